@@ -1,7 +1,7 @@
 //! Executables that take requests: clients that speak in lines, and commands that run on request. The scenarios
 //! of manifests are built on this. Not a stable API.
 
-use std::cell::RefCell;
+use std::cell::{Cell, RefCell};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::ops::Range;
@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use stormglass_history::History;
 use stormglass_kernel::Kernel;
+use stormglass_kernel::internal::Dialed;
 use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
@@ -67,8 +68,13 @@ where
     }
 
     /// The [lower bounds](Tuned::bound) that the fault-free run shows at the end of its fault phase.
-    fn bounds(&self, _cluster: &Cluster<Program<Q, A>>) -> Vec<Tuned> {
+    fn bounds(&self, _ghost: &C, _cluster: &Cluster<Program<Q, A>>) -> Vec<Tuned> {
         Vec::new()
+    }
+
+    /// True if it judges errors without a fault, so that seeds should aim requests at the timeouts of idle servers.
+    fn aims_requests(&self) -> bool {
+        false
     }
 
     /// True if a run may leave out all requests of the fault phase, so that a sweep can send its own.
@@ -158,6 +164,8 @@ pub(crate) struct OnDuty<Q, A> {
     has_printed: bool,
     /// The output of a client ends within a line.
     lacks_newline: bool,
+    /// An agent leaves the connections of unanswered requests open.
+    pub(crate) keeps_connections: Cell<bool>,
 }
 
 impl<Q, A> OnDuty<Q, A> {
@@ -168,6 +176,7 @@ impl<Q, A> OnDuty<Q, A> {
             wrong_answer: None,
             has_printed: false,
             lacks_newline: false,
+            keeps_connections: Cell::new(false),
         }
     }
 
@@ -204,6 +213,9 @@ impl<Q, A> OnDuty<Q, A> {
         let Duty::Agent(agent) = &mut self.duty else { return };
         // It reads packets whole.
         while !agent.get_mut().runs_command() && kernel.deliver_rest() {}
+        if self.keeps_connections.get() {
+            Dialed::keep_abandoned(kernel);
+        }
         if let Err(problem) = agent.get_mut().advance(kernel, answers) {
             self.wrong_answer.get_or_insert(problem);
         }

@@ -1,4 +1,4 @@
-//! Shows programs to stories, debuggers and snapshots. A search uses none of this.
+//! Shows programs to stories, debuggers, snapshots and the automatic checkers.
 
 use std::cell::Cell;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -95,6 +95,23 @@ impl Inspection {
         if self.notes_activity.get() {
             self.activity.get_mut().printed.extend(lines_of(printed));
         }
+    }
+}
+
+#[doc(hidden)]
+impl<Q, A> Program<Q, A> {
+    /// The operating system of a node that runs no function.
+    pub fn kernel_of_executable(&self) -> Option<&Kernel> {
+        match self.running.as_ref()? {
+            Running::Function(_) => None,
+            Running::Executable(processes) => Some(processes.peek_kernel()),
+            Running::Waiting(kernel, _) => Some(kernel),
+        }
+    }
+
+    /// Lets its agent leave the connection of an unanswered request open, so that a checker sees if an answer ever comes.
+    pub fn keep_unanswered_connections(&self) {
+        self.duty.iter().for_each(|duty| duty.keeps_connections.set(true));
     }
 }
 

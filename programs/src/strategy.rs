@@ -104,6 +104,7 @@ where
                 .map_or(self.setup.settings.calm / 4, |it| it.recovery() / 2),
             extends: wishes.extends,
             moves_requests: is_driven || self.has_movable_requests(),
+            aims_requests: self.driver.as_ref().is_some_and(|it| it.aims_requests()),
             is_prompt,
             has_chosen_sharing: self.servers.seeds_per_start.is_some(),
             properties_of_recovery: self.driver.as_ref().map_or_else(Vec::new, |it| {
@@ -176,7 +177,7 @@ where
                 let paused = world.run_quiet(&mut learner);
                 let mut profile = std::mem::take(&mut learner.seen).finish(world);
                 let successes = learner.unrefused.map(|it| successes(it, world.history()));
-                let of_driver = self.driver.as_ref().map(|it| it.bounds(world));
+                let of_driver = self.driver.as_ref().map(|it| it.bounds(world.ghost(), world));
                 profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
                 let baseline = is_whole.then(|| {
                     world

@@ -138,6 +138,12 @@ impl Processes {
         &mut self.kernel
     }
 
+    /// The operating system, for reading.
+    #[doc(hidden)]
+    pub fn peek_kernel(&self) -> &Kernel {
+        &self.kernel
+    }
+
     /// Number of their system calls so far.
     #[doc(hidden)]
     pub fn call_count(&self) -> u64 {

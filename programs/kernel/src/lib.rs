@@ -18,6 +18,7 @@
 
 #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 pub mod calls;
+mod census;
 mod descriptors;
 mod disk;
 mod edges;
@@ -56,6 +57,7 @@ pub mod internal {
     pub use crate::calls::operations::{Operation, Support};
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub use crate::calls::row::{Argument, CallRow};
+    pub use crate::census::Census;
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub use crate::disk::operations::FileOperation;
     pub use crate::edges::{Module, ReachedEdges};

@@ -14,6 +14,7 @@ use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
 use crate::automatic::Warnings;
+use crate::automatic::watch::Watch;
 use crate::gaps::Usage;
 use crate::known::Signs;
 use crate::manifest::Role;
@@ -59,6 +60,7 @@ pub(crate) struct Judges {
     pub(crate) operators: Progress,
     pub(crate) timeline: Timeline,
     pub(crate) signs: Signs,
+    pub(crate) watch: Watch,
     pub(crate) usage: Usage,
     pub(crate) warnings: Warnings,
     /// The nodes that have not got ready before the end of the fault phase. The faults wait for them.

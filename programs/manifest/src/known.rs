@@ -13,6 +13,7 @@ use stormglass_simulator::{
 };
 
 use crate::antithesis::SUCCEED;
+use crate::automatic::watch::{ANSWERED, NO_LEAK};
 use crate::judges::{ASSERTIONS, CHECKS, CHECKS_END, Judges, Node};
 use crate::manifest::{Manifest, Role};
 use crate::operators::FINISH;
@@ -22,7 +23,8 @@ use crate::work;
 const RESTART: Duration = Duration::from_millis(500);
 
 /// The properties whose failure does not show that the whole system is out of order.
-const SINGLE_CHECKS: [&str; 6] = [CHECKS, CHECKS_END, FINISH, SUCCEED, work::DONE, work::READABLE];
+const SINGLE_CHECKS: [&str; 8] =
+    [ANSWERED, NO_LEAK, CHECKS, CHECKS_END, FINISH, SUCCEED, work::DONE, work::READABLE];
 
 /// A table `[[known]]`. Each of its lists of texts or faults needs one match, unless it is empty.
 #[derive(Clone, Debug)]

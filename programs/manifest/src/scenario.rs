@@ -14,6 +14,8 @@ use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
+use crate::automatic::Mode;
+use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::http::client::Client;
 use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
@@ -144,7 +146,7 @@ impl Manifest {
             programs =
                 programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
         }
-        programs = self.with_uptime(programs);
+        programs = self.with_watch(self.with_uptime(programs));
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
                 .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
@@ -294,13 +296,14 @@ impl Driver<Request, Answer, Judges> for Manifest {
     ) {
         judges.operators.observe(self, warm_up, cluster, event);
         judges.timeline.observe(self, warm_up, cluster, event);
+        self.watch(judges, warm_up, cluster, event);
         judges.signs.observe(&self.known, warm_up, cluster, event);
         judges.usage.observe(self, cluster, event);
         judges.judge(self, warm_up, cluster, event);
     }
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
-        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE]
+        &[PROGRESS, CHECKS, CHECKS_END, EQUAL, HEALTHY, UP, work::DONE, ANSWERED, NO_LEAK]
     }
 
     fn damages(&self) -> &'static [(&'static str, Damage)] {
@@ -309,14 +312,21 @@ impl Driver<Request, Answer, Judges> for Manifest {
             (CHECKS_END, Damage::Stuck),
             (HEALTHY, Damage::Stuck),
             (UP, Damage::Stuck),
+            (ANSWERED, Damage::Stuck),
+            (NO_LEAK, Damage::Error),
+            (CAUSED, Damage::Error),
             (FINISH, Damage::Stuck),
             (work::READABLE, Damage::Stuck),
             (PROTOCOL, Damage::Error),
         ]
     }
 
-    fn bounds(&self, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
-        self.lifetimes(cluster)
+    fn bounds(&self, judges: &Judges, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
+        [self.lifetimes(cluster), judges.watch.bounds(self)].concat()
+    }
+
+    fn aims_requests(&self) -> bool {
+        self.checks.automatic.mode == Mode::Fail && self.clients.is_some()
     }
 
     fn lists_defects(&self) -> bool {
@@ -344,7 +354,9 @@ impl Driver<Request, Answer, Judges> for Manifest {
     fn delays(&self, judges: &Judges, now: Time, next: Option<&Request>) -> bool {
         // Commands inside a server that never starts again would be awaited for ever.
         let has_commands = || judges.operators.delays(now, next) || judges.timeline.is_busy();
-        judges.delay(now, next) || !judges.signs.is_out_for_good() && has_commands()
+        judges.delay(now, next)
+            || next.is_none() && judges.watch.delays(self, now)
+            || !judges.signs.is_out_for_good() && has_commands()
     }
 
     fn pacing(&self) -> Option<&dyn Pacing<judges::Node, Judges>> {
@@ -358,6 +370,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     fn count(&self, judges: &Judges, counters: &mut Counters) {
         judges.assertions.count(counters);
         judges.operators.count(self, counters);
+        judges.watch.count(self, counters);
         judges.timeline.count(self, counters);
         judges.count_unjudged(self, counters);
         judges.usage.count(self, counters);

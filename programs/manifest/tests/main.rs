@@ -38,6 +38,7 @@ mod summaries;
 mod uptime;
 mod users;
 mod volumes;
+mod watch;
 mod work;
 mod workloads;
 

@@ -101,12 +101,16 @@ impl Exchange {
         self.deadline
     }
 
-    /// Sends and receives without waiting. After a result, the connection is closed.
+    /// Sends and receives without waiting. After a result, the connection is closed or [abandoned](Dialed::abandon).
     pub fn advance(&mut self, kernel: &mut Kernel, now: Time) -> Option<Result<Response, Failure>> {
         let late = (now >= self.deadline).then_some(Err(Failure::TimedOut));
         let result = self.transfer(kernel).transpose().or(late)?;
         if let Some(connection) = self.connection.take() {
-            connection.close(kernel);
+            let is_unanswered = self.sent == self.text.len() && self.received.is_empty();
+            match result {
+                Err(Failure::TimedOut) if is_unanswered => connection.abandon(kernel),
+                _ => connection.close(kernel),
+            }
         }
         Some(result)
     }

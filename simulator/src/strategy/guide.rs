@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
 
+use super::idle::space_requests;
 use super::times::{fit_outages, gather_requests, times_of_requests};
 use super::{Profile, SeedKind, Strategy};
 use crate::faults::{Episodes, Faults, Odds, Shape, Tuned, in_order};
@@ -77,25 +78,30 @@ impl Episodes<'_> {
         self.rng = Rng::new(self.seed, "guide", 0);
         let (kept, warm_up) = (self.planner.kept_extension, self.scenario.warm_up());
         let longest = match kind {
-            SeedKind::Few { .. } => {
+            SeedKind::Few { .. } | SeedKind::Idle => {
                 strategy.longest_extension(self.settings, warm_up, guide.profile)
             }
             _ => Duration::ZERO,
         };
         let latest = usual + kept.unwrap_or(longest);
+        let mut spaced = Vec::new();
         match kind {
+            SeedKind::Idle => spaced = self.idle_times(guide, latest),
             SeedKind::Few { nth } => self.few(guide, nth, latest, odds),
             SeedKind::Timing => self.timing(guide, latest, odds),
             SeedKind::Storm => self.thin_out(first),
             SeedKind::Random | SeedKind::Places(_) => {}
         }
         self.narrow(strategy, first);
-        let needed = fit_outages(&mut self.plan[first..], strategy, latest).saturating_sub(usual);
+        let needed = fit_outages(&mut self.plan[first..], strategy, latest);
+        let needed = needed.max(spaced.last().copied().unwrap_or_default()).saturating_sub(usual);
         let extension =
             kept.unwrap_or(Duration::from_secs(needed.as_millis().div_ceil(1_000) as u64));
         times_of_requests(self.plan).filter(|at| **at > usual).for_each(|at| *at += extension);
         self.plan.extend(Tuned::of_search(extension, Some(guide.profile)));
-        if strategy.moves_requests {
+        if kind == SeedKind::Idle {
+            space_requests(self.plan, usual, &spaced);
+        } else if strategy.moves_requests {
             let phase = warm_up..usual + extension;
             gather_requests(self.plan, &phase, self.settings.latency, &mut self.rng);
         }

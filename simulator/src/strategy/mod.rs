@@ -9,6 +9,7 @@
 //! | `seed_plan` | maps a seed to its [`SeedPlan`]; begin here |
 //! | `guide` | completes the faults of a seed by the profile |
 //! | `few` | draws the faults of a seed that has one or two |
+//! | `idle` | times the requests of a seed that aims them at the timeouts of idle servers |
 //! | [`places`] | chooses the places of programs that get a fault |
 //! | `times`, `timing` | the times of outages and requests; the lengths of the phases |
 //! | `profile`, `limits` | the facts of the fault-free run; the faults that single nodes may have |
@@ -19,6 +20,7 @@ mod baseline;
 pub mod effort;
 mod few;
 pub(crate) mod guide;
+mod idle;
 mod limits;
 pub mod places;
 mod profile;
@@ -60,6 +62,8 @@ pub struct Strategy {
     pub extends: bool,
     /// Requests of the fault phase may move towards the faults.
     pub moves_requests: bool,
+    /// Some seeds [aim requests](SeedKind::Idle) at timeouts.
+    pub aims_requests: bool,
     /// Last requests may begin right after the faults, and a run ends as soon as they have passed.
     pub is_prompt: bool,
     /// The user has set the number of seeds per start.

@@ -14,6 +14,8 @@ use crate::{Cluster, Event, Scenario, Watch, World};
 const LONGEST_TIMEOUT: Duration = Duration::from_secs(64);
 /// Longer outages cost more, and are drawn less often in proportion.
 const CHEAP: Duration = Duration::from_secs(12);
+/// Shorter timeouts are ticks, and end no idle connection.
+const SHORTEST_IDLE: Duration = Duration::from_millis(500);
 
 /// The behaviour of a system without faults, after its warm-up. The default knows nothing.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -64,6 +66,21 @@ impl Profile {
         let beyond = |timeout: Duration| whole_millis(timeout * 21 / 20 + latency * 2);
         let fitting = own.filter(|it| (latency * 4..CHEAP).contains(it)).map(beyond);
         BTreeSet::from_iter(fitting.filter(|it| *it <= longest)).into_iter().collect()
+    }
+
+    /// Draws a timeout after which one of so many servers may close an idle connection.
+    ///
+    /// An event loop shows only the rest of a timer that began earlier. Most such timeouts are whole seconds.
+    pub(crate) fn idle_timeout(&self, rng: &mut Rng, servers: u32) -> Duration {
+        let own = self.timeouts.iter().filter(|(node, _)| node.0 < servers).map(|it| it.1);
+        let mut timeouts = Vec::from_iter(own.filter(|it| *it >= SHORTEST_IDLE));
+        timeouts.retain(|it| rng.below(it.as_millis() as u64) < CHEAP.as_millis() as u64 / 2);
+        if timeouts.is_empty() || rng.below(4) == 0 {
+            return Duration::from_secs(rng.within(1..=10));
+        }
+        let timeout = *rng.pick(&timeouts);
+        let whole = Duration::from_secs(timeout.as_millis().div_ceil(1_000) as u64);
+        *rng.pick(&[timeout, whole, whole, whole + Duration::from_secs(1)])
     }
 
     /// Draws the length of an outage of a node: mostly just below or beyond a timeout that it or a peer sets.

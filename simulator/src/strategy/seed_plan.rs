@@ -11,7 +11,7 @@
 
 use serde::Serialize;
 
-use self::Turn::{Few, Places, Storm, Timing};
+use self::Turn::{Few, Idle, Places, Storm, Timing};
 use super::Strategy;
 
 /// A [`SeedKind`] without its details.
@@ -21,12 +21,13 @@ enum Turn {
     Places,
     Timing,
     Storm,
+    Idle,
 }
 
 /// The kinds of twelve successive seeds. A storm is expensive, and its failure takes long to shrink, so storms are rare
-/// and come last.
+/// and come last. Unless the strategy aims requests, the idle seed is a storm, too.
 const CYCLE: [Turn; 12] =
-    [Few, Places, Few, Few, Places, Timing, Few, Places, Timing, Storm, Places, Storm];
+    [Few, Places, Few, Few, Places, Timing, Few, Places, Timing, Idle, Places, Storm];
 /// Without a learned profile, this is the first seed that may try places. Such seeds are cheap, and random faults find
 /// the shallow bugs.
 const FIRST_PLACE: u64 = 100;
@@ -68,6 +69,8 @@ pub enum SeedKind {
     Storm,
     /// No random faults, but some at places of the programs.
     Places(PlacePlan),
+    /// No faults. Each request comes just as a timeout of the idle system ends.
+    Idle,
 }
 
 /// A class of places. A seed tries only some classes, so that numerous places do not crowd out the others.
@@ -140,7 +143,11 @@ impl Strategy {
     }
 
     fn kind_of(&self, seed: u64) -> SeedKind {
-        let turn = |it: &Turn| if *it == Places && !self.tries_places { Few } else { *it };
+        let turn = |it: &Turn| match it {
+            Places if !self.tries_places => Few,
+            Idle if !self.aims_requests => Storm,
+            _ => *it,
+        };
         let length = CYCLE.len() as u64;
         let (round, position) = (seed / length, (seed % length) as usize);
         let own = turn(&CYCLE[position]);
@@ -155,6 +162,7 @@ impl Strategy {
             Few | Places => SeedKind::Few { nth },
             Timing => SeedKind::Timing,
             Storm => SeedKind::Storm,
+            Idle => SeedKind::Idle,
         }
     }
 }
@@ -177,7 +185,7 @@ mod tests {
                     assert_eq!(Some(plan), places.next());
                     assert!(plan.trial.is_none() || plan.trial == trials.next());
                 }
-                SeedKind::Random | SeedKind::Timing | SeedKind::Storm => {}
+                SeedKind::Random | SeedKind::Timing | SeedKind::Storm | SeedKind::Idle => {}
             }
         }
     }

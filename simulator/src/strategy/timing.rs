@@ -158,6 +158,14 @@ impl<M: Machine> Cluster<M> {
         value_of(&format!("{BOUND}{unit}"), &self.plan)
     }
 
+    /// The units of all its lower bounds.
+    pub fn bounds(&self) -> impl Iterator<Item = &str> {
+        self.plan.iter().filter_map(|deviation| match deviation {
+            Deviation::Knob(knob) => knob.name.strip_prefix(BOUND),
+            _ => None,
+        })
+    }
+
     /// The end of the faults, if last requests have begun before the system had to work again.
     pub fn early_checks(&self) -> Option<Time> {
         self.clients.last.is_early.then_some(self.heal)

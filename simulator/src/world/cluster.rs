@@ -303,6 +303,14 @@ impl<M: Machine> Cluster<M> {
         from != to && self.network.is_slow(&self.plan, from, to, self.count())
     }
 
+    /// True while a link or a disk is impaired, or a node is down or paused.
+    #[doc(hidden)]
+    pub fn has_outage(&self) -> bool {
+        !self.network.is_whole()
+            || !self.bad_disks.is_empty()
+            || self.nodes.iter().any(|node| node.machine.is_none() || node.paused.is_some())
+    }
+
     /// The operations of clients so far. Empty if the scenario has no
     /// [clients that wait for answers](crate::Scenario::clients).
     pub fn history(&self) -> &History<M::Request, M::Response> {

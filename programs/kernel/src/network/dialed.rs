@@ -37,4 +37,25 @@ impl Dialed {
     pub fn close(self, kernel: &mut Kernel) {
         kernel.close_object(self.0);
     }
+
+    /// Gives up waiting for an answer. Ends the connection, unless the node [keeps](Dialed::keep_abandoned) it.
+    pub fn abandon(self, kernel: &mut Kernel) {
+        match &mut kernel.network.abandoned {
+            Some(kept) => kept.push(self.0),
+            None => self.close(kernel),
+        }
+    }
+
+    /// Lets a node keep its abandoned connections, and ends those that the other side has answered or closed.
+    pub fn keep_abandoned(kernel: &mut Kernel) {
+        let mut kept = kernel.network.abandoned.take().unwrap_or_default();
+        kept.retain(|id| {
+            let is_silent = kernel.read_stream(*id, &mut [0], true) == Err(Errno::EAGAIN);
+            if !is_silent {
+                kernel.close_object(*id);
+            }
+            is_silent
+        });
+        kernel.network.abandoned = Some(kept);
+    }
 }

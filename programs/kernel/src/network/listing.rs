@@ -19,6 +19,8 @@ pub struct ListedConnection {
     pub is_service: bool,
     /// The network no longer passes its packets.
     pub is_forgotten: bool,
+    /// The other side writes no more.
+    pub is_ended: bool,
     /// It is open, and a thread waits for it.
     pub is_awaited: bool,
 }
@@ -39,6 +41,7 @@ impl Kernel {
                 port: if stream.is_service { route.local } else { route.remote }.port(),
                 is_service: stream.is_service,
                 is_forgotten: stream.is_forgotten,
+                is_ended: stream.input.is_ended,
                 is_awaited: is_watched && stream.phase == Phase::Open && !stream.input.is_ended,
             })
         });

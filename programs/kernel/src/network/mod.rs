@@ -54,6 +54,8 @@ pub(crate) struct Network {
     /// The addresses of connections in `TIME_WAIT`, each with the end of that state.
     time_wait: BTreeMap<SocketAddr, (Time, Claim)>,
     rest: Option<Rest>,
+    /// The [abandoned](dialed::Dialed::abandon) connections, if the node keeps them.
+    abandoned: Option<Vec<ObjectId>>,
 }
 
 impl Network {
@@ -70,6 +72,7 @@ impl Network {
             next_port: FIRST_FREE,
             time_wait: BTreeMap::new(),
             rest: None,
+            abandoned: None,
         }
     }
 

@@ -1,5 +1,11 @@
 //! The checkers that need no specification, and the keys `automatic` and `accept` that control them.
 
+mod errors;
+mod faults;
+mod levels;
+mod traffic;
+pub(crate) mod watch;
+
 use std::collections::BTreeSet;
 
 use stormglass_simulator::{Counters, Violation};
@@ -33,7 +39,7 @@ impl Automatic {
         detail: impl FnOnce() -> String,
     ) -> Option<Violation> {
         match self.mode {
-            _ if self.accepted.iter().any(|pattern| matches(pattern, name)) => None,
+            _ if self.accepts(name) => None,
             Mode::Off => None,
             Mode::Warn => {
                 warnings.0.insert(name.to_owned());
@@ -45,6 +51,10 @@ impl Automatic {
                 Some(Violation::new(format!("{detail}\n{remedy}")).because(name))
             }
         }
+    }
+
+    fn accepts(&self, name: &str) -> bool {
+        self.accepted.iter().any(|pattern| matches(pattern, name))
     }
 }
 

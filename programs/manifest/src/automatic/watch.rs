@@ -1,0 +1,378 @@
+//! The checkers of hangs, of errors without a cause, and of leaks.
+//!
+//! They read packets and count the resources of kernels, so they work for all clients that speak plain HTTP. A finding
+//! counts only if the fault-free run does not show the same [`Subject`]. Seeds and logs list those subjects as bounds.
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+use std::time::Duration;
+
+use stormglass_machine::{Effect, NodeId, Time};
+use stormglass_process::internal::CHANGES;
+use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned};
+
+use super::errors::Errors;
+use super::faults::Faults;
+use super::levels::{Levels, Resource};
+use super::traffic::{Change, Connection, State, Traffic};
+use super::{Mode, Warnings};
+use crate::Manifest;
+use crate::judges::{Healed, Judges, Node, PROGRESS};
+use crate::scenario::Simulated;
+
+pub(crate) const ANSWERED: &str = "requests are answered or closed";
+pub(crate) const CAUSED: &str = "errors have a cause";
+pub(crate) const NO_LEAK: &str = "nothing leaks";
+
+/// Time for which the end of a run waits for an answer or a release, unless `checks.within` is longer. It outlasts the
+/// usual timeouts of 60 s and 120 s, and the 127 s of a TCP connect.
+const WAIT: Duration = Duration::from_secs(180);
+
+/// A transaction that is idle for so long without any fault is held on purpose.
+const HELD: Duration = Duration::from_secs(1);
+
+/// The unit of the bound that tells the runs of seeds from the fault-free run.
+const REQUESTS: &str = "HTTP requests";
+
+/// The subject of a finding.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Subject {
+    Hang(&'static str),
+    Error(&'static str),
+    /// The transactions of one node at another.
+    Transaction(NodeId, NodeId),
+    Growth(NodeId, Resource),
+}
+
+impl Subject {
+    fn name(self, manifest: &Manifest) -> String {
+        let group = |node| &manifest.group_of(node).name;
+        match self {
+            Subject::Hang(request) => format!("hang: {request}"),
+            Subject::Error(request) => format!("error: {request}"),
+            Subject::Transaction(from, to) => {
+                format!("leak: transaction of {} at {}", group(from), group(to))
+            }
+            Subject::Growth(node, resource) => {
+                format!("leak: {}", describe(node, resource, |node| group(node).clone()))
+            }
+        }
+    }
+
+    /// The unit of the bound which says that the fault-free run shows it.
+    fn unit(self, manifest: &Manifest) -> String {
+        format!("case of `{}`", self.name(manifest))
+    }
+}
+
+fn describe(node: NodeId, resource: Resource, name: impl Fn(NodeId) -> String) -> String {
+    let kind = match resource {
+        Resource::Connections(peer) => {
+            return format!("connections of {} to {}", name(node), name(peer));
+        }
+        Resource::Accepted => "accepted connections",
+        Resource::Processes => "processes",
+        Resource::Threads => "threads",
+        Resource::Descriptors => "descriptors",
+    };
+    format!("{kind} of {}", name(node))
+}
+
+/// A hang or a leak, unless it ends in time.
+struct Suspicion {
+    property: &'static str,
+    name: String,
+    detail: String,
+    /// The time from which it has lasted.
+    since: Time,
+}
+
+/// The ghost state of these checkers.
+#[derive(Default)]
+pub(crate) struct Watch {
+    /// The nodes of clients. All nodes before them are servers.
+    clients: Option<Range<u32>>,
+    faults: Faults,
+    traffic: Traffic,
+    errors: Errors,
+    levels: Levels,
+    in_flight: u32,
+    /// Number of the HTTP requests of clients that have ended.
+    requests: u64,
+    /// The errors, late answers and idle transactions of this run, by any cause.
+    seen: BTreeSet<Subject>,
+    /// The units of the bounds of this run, once the faults have ended.
+    usual: BTreeSet<String>,
+    healed: Option<Healed>,
+    now: Time,
+    /// The run already fails for a last request.
+    has_failed: bool,
+}
+
+impl Watch {
+    /// Returns the name and the detail of an error without a cause.
+    fn observe(
+        &mut self,
+        manifest: &Manifest,
+        warm_up: Duration,
+        cluster: &Cluster<Node>,
+        event: Event<'_, Node>,
+    ) -> Option<(String, String)> {
+        let clients = self.clients.get_or_insert_with(|| manifest.client_nodes()).clone();
+        self.now = cluster.now();
+        self.faults.observe(warm_up, cluster, event);
+        match event {
+            Event::Effect { node, effect: Effect::Send { to, message } } => {
+                let is_disturbed = self.faults.reach(self.now, manifest.phases.recovery);
+                let (change, before) =
+                    self.traffic.follow((node, *to), message, self.now, is_disturbed)?;
+                if clients.contains(&before.dialer.0) {
+                    return self.follow_client(manifest, cluster, change, &before);
+                }
+                self.follow_server(manifest, change, &before);
+            }
+            // The other clients leave at their timeout, which tests the cancellation of requests.
+            Event::Started { node }
+                if manifest.checks.automatic.mode == Mode::Fail
+                    && clients.clone().step_by(2).any(|it| it == node.0) =>
+            {
+                cluster.machine(node).keep_unanswered_connections();
+            }
+            Event::Client { what: ClientEvent::Invoked { .. }, .. } => {
+                if self.in_flight > 0 {
+                    self.errors.crowded = Some(Time::MAX);
+                } else if !self.faults.reach(self.now, Duration::ZERO) {
+                    self.levels.count(cluster, clients.start, self.faults.count);
+                }
+                self.in_flight += 1;
+            }
+            Event::Client {
+                what: ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp,
+                ..
+            } => {
+                self.in_flight = self.in_flight.saturating_sub(1);
+                if self.in_flight == 1 {
+                    self.errors.crowded = Some(self.now);
+                }
+            }
+            Event::Crashed { node, .. } => self.traffic.forget(node),
+            Event::Healed => {
+                self.traffic.find_lost(cluster);
+                self.usual = cluster.bounds().map(str::to_owned).collect();
+            }
+            Event::Stepped { node, .. } if cluster.time_in_recovery().is_some() => {
+                self.healed = Healed::of(manifest, warm_up, cluster);
+                self.has_failed = self.has_failed
+                    || [PROGRESS, CHANGES].iter().any(|it| cluster.meets_demands(it).is_err());
+                self.levels.recount(cluster, node);
+            }
+            _ => {}
+        }
+        None
+    }
+
+    fn follow_client(
+        &mut self,
+        manifest: &Manifest,
+        cluster: &Cluster<Node>,
+        change: Change<'_>,
+        before: &Connection,
+    ) -> Option<(String, String)> {
+        let State::Requested(call) = before.state else { return None };
+        if matches!(change, Change::Asked) {
+            return None;
+        }
+        self.requests += 1;
+        if matches!(change, Change::Left | Change::Aborted) {
+            self.seen.insert(Subject::Hang(call.name));
+        }
+        self.seen.extend(self.overdue(manifest, before));
+        let error = self.errors.note(manifest, (before, call), change)?;
+        let (subject, times) = (Subject::Error(call.name), (self.now, manifest.phases.recovery));
+        self.seen.insert(subject);
+        if self.errors.has_cause((before.service, call), &mut self.faults, times)
+            || cluster.bound(&subject.unit(manifest)).is_some()
+            || manifest.checks.automatic.mode == Mode::Fail && cluster.bound(REQUESTS).is_none()
+        {
+            return None;
+        }
+        let faults = match self.faults.count {
+            0 => "No fault has occurred, and this request has succeeded before",
+            _ => "This request has already succeeded again after the last fault",
+        };
+        let (request, host) = (call.name, manifest.host(before.service));
+        let detail = format!("`{request}` to {host} {error}. {faults}");
+        Some((format!("{} {error}", subject.name(manifest)), detail))
+    }
+
+    fn follow_server(&mut self, manifest: &Manifest, change: Change<'_>, before: &Connection) {
+        if before.state == State::InTransaction {
+            self.seen.extend(self.overdue(manifest, before));
+        }
+        if matches!(change, Change::Dropped | Change::Aborted)
+            && before.state != State::New
+            && self.faults.reach(before.opened, manifest.phases.recovery)
+        {
+            self.faults.dead_connections += 1;
+        }
+    }
+
+    /// The subject of a connection whose request or transaction has been waiting for long.
+    fn overdue(&self, manifest: &Manifest, it: &Connection) -> Option<Subject> {
+        match it.state {
+            State::Requested(call) if self.is_of_client(it) => (self.now
+                >= call.sent + manifest.phases.patience)
+                .then_some(Subject::Hang(call.name)),
+            State::InTransaction => {
+                (self.now >= it.used + HELD).then_some(Subject::Transaction(it.dialer, it.service))
+            }
+            _ => None,
+        }
+    }
+
+    fn is_of_client(&self, connection: &Connection) -> bool {
+        self.clients.as_ref().is_some_and(|it| it.contains(&connection.dialer.0))
+    }
+
+    fn is_of_server(&self, connection: &Connection) -> bool {
+        self.clients.as_ref().is_some_and(|it| connection.dialer.0 < it.start)
+    }
+
+    /// The facts of the fault-free run that the checkers of seeds need.
+    pub(crate) fn bounds(&self, manifest: &Manifest) -> Vec<Tuned> {
+        let waiting = self.traffic.iter().filter_map(|it| self.overdue(manifest, it));
+        let grown = self.levels.grown().map(|(node, resource)| Subject::Growth(node, resource));
+        let subjects = self.seen.iter().copied().chain(waiting).chain(grown);
+        let units = BTreeSet::from_iter(subjects.map(|it| it.unit(manifest)));
+        let fails = manifest.checks.automatic.mode == Mode::Fail;
+        let requests = fails.then(|| Tuned::bound(self.requests, REQUESTS));
+        units.iter().map(|unit| Tuned::bound(1, unit)).chain(requests).collect()
+    }
+
+    /// The hangs and leaks of a run with faults, if it ended now.
+    fn suspicions(&self, manifest: &Manifest) -> Vec<Suspicion> {
+        if self.healed.is_none() || self.faults.count == 0 || self.has_failed {
+            return Vec::new();
+        }
+        let wait = humantime::format_duration(manifest.wait());
+        let host = |node| manifest.host(node);
+        let mut all = Vec::new();
+        let mut add = |property, subject: Subject, circumstance: &str, since, detail| {
+            let name = subject.name(manifest) + circumstance;
+            if !self.usual.contains(&subject.unit(manifest))
+                && !manifest.checks.automatic.accepts(&name)
+            {
+                all.push(Suspicion { property, name, detail, since });
+            }
+        };
+        for it in self.traffic.iter().filter(|it| !it.is_lost) {
+            let (dialer, service) = (it.dialer, it.service);
+            match it.state {
+                State::Requested(call) if self.is_of_client(it) => {
+                    let detail = format!(
+                        "{} has neither answered nor closed `{}` of {}, {wait} after the recovery",
+                        host(service),
+                        call.name,
+                        host(dialer)
+                    );
+                    let lost = self.lost_connection(manifest);
+                    add(ANSWERED, Subject::Hang(call.name), &lost, call.sent, detail);
+                }
+                State::InTransaction if self.is_of_server(it) && it.is_disturbed => {
+                    let detail = format!(
+                        "{} has left a transaction open at {}, and has not used its connection within {wait} \
+                         after the recovery",
+                        host(dialer),
+                        host(service)
+                    );
+                    add(NO_LEAK, Subject::Transaction(dialer, service), "", it.used, detail);
+                }
+                _ => {}
+            }
+        }
+        for (node, resource, trend) in self.levels.leaks() {
+            let detail = format!(
+                "the {} have risen from {} to {}, in {} steps that each followed a fault, and have not returned \
+                 within {wait} after the recovery",
+                describe(node, resource, host),
+                trend.rises[0],
+                trend.level,
+                trend.rises.len()
+            );
+            add(NO_LEAK, Subject::Growth(node, resource), "", Time::ZERO, detail);
+        }
+        all
+    }
+
+    /// The end of the name of a hang, if a server still awaits an answer that a fault has lost. A missing timeout is
+    /// common, and must not hide other hangs.
+    fn lost_connection(&self, manifest: &Manifest) -> String {
+        let is_awaited = |it: &&Connection| it.is_lost && it.is_awaited() && self.is_of_server(it);
+        let group = |node| &manifest.group_of(node).name;
+        self.traffic.iter().find(is_awaited).map_or_else(String::new, |it| {
+            format!(", while {} awaits a lost answer of {}", group(it.dialer), group(it.service))
+        })
+    }
+
+    /// True if the end of the run must wait, since a hang or a leak may yet end.
+    pub(crate) fn delays(&self, manifest: &Manifest, now: Time) -> bool {
+        let fails = manifest.checks.automatic.mode == Mode::Fail;
+        self.healed.filter(|_| fails).is_some_and(|healed| {
+            let has_time = |it: &Suspicion| now < it.since.max(healed.recovered) + manifest.wait();
+            self.suspicions(manifest).iter().any(has_time)
+        })
+    }
+
+    /// Counts the leaks of a run that only warns, and so has not waited for them.
+    pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
+        let (automatic, mut warnings) = (&manifest.checks.automatic, Warnings::default());
+        for it in self.suspicions(manifest) {
+            if it.property == NO_LEAK && self.now >= it.since + manifest.phases.recovery {
+                automatic.report(&mut warnings, &it.name, String::new);
+            }
+        }
+        warnings.count(counters);
+    }
+}
+
+impl Manifest {
+    fn wait(&self) -> Duration {
+        WAIT.max(self.phases.check)
+    }
+
+    /// Shows an event to these checkers.
+    pub(crate) fn watch(
+        &self,
+        judges: &mut Judges,
+        warm_up: Duration,
+        cluster: &Cluster<Node>,
+        event: Event<'_, Node>,
+    ) {
+        if self.checks.automatic.mode != Mode::Off
+            && let Some((name, detail)) = judges.watch.observe(self, warm_up, cluster, event)
+        {
+            judges.find(self, CAUSED, &name, || detail);
+        }
+    }
+
+    /// Adds their properties, unless they only warn.
+    pub(crate) fn with_watch(&self, mut programs: Simulated) -> Simulated {
+        if self.checks.automatic.mode != Mode::Fail {
+            return programs;
+        }
+        for property in [ANSWERED, NO_LEAK] {
+            let manifest = self.clone();
+            programs = programs.finally(property, move |world| {
+                let mut all = world.ghost().watch.suspicions(&manifest).into_iter();
+                let violation = all.find(|it| it.property == property).and_then(|it| {
+                    manifest
+                        .checks
+                        .automatic
+                        .report(&mut Warnings::default(), &it.name, || it.detail)
+                });
+                violation.map_or(Ok(()), Err)
+            });
+        }
+        programs.always(CAUSED, |world, _| Judges::verdict(world.ghost(), CAUSED))
+    }
+}
