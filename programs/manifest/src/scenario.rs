@@ -14,7 +14,6 @@ use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
-use crate::automatic::Mode;
 use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::http::client::Client;
 use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
@@ -326,7 +325,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     }
 
     fn aims_requests(&self) -> bool {
-        self.checks.automatic.mode == Mode::Fail && self.clients.is_some()
+        self.checks.automatic.fails() && self.clients.is_some()
     }
 
     fn lists_defects(&self) -> bool {

@@ -30,7 +30,7 @@ fn watched(habits: &str, faults: &str, keys: &str) -> Project {
         [clients]
         url = "http://web"
         count = 1
-        operations = 40
+        operations = 80
         http.order = "POST /orders/{{number}}"
         {keys}"#,
         if habits.contains("closes") { "closes" } else { "" }
@@ -98,8 +98,9 @@ fn a_resource_that_grows_with_each_fault_is_a_leak() {
 #[test]
 fn an_abandoned_transaction_is_a_leak() {
     let signature = "nothing leaks [leak: transaction of web at db]";
-    watched("keeps-transaction", "only = ['delay']", FAILS).assert_fails(6, signature, "web-0");
-    watched("leads", "only = ['delay', 'crash']", FAILS).assert_passes(6);
+    watched("keeps-transaction", "only = ['pause', 'slow link']", FAILS)
+        .assert_fails(4, signature, "web-0");
+    watched("leads", "only = ['pause', 'crash']", FAILS).assert_passes(3);
 }
 
 #[test]

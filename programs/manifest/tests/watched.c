@@ -81,7 +81,7 @@ static void *lead(void *unused) {
 
 // Returns the status of the answer, or 0 for none.
 static int order(void) {
-    if (has("starts-workers") && workers++ < 30) start(rest, 100000);
+    if (has("starts-workers") && workers++ < 60) start(rest, 100000);
     if (time(0) < broken_until || has("fails-sometimes") && ++workers % 3 == 0) return 500;
     if (transact() == OK || has("retries") && transact() == OK) return 200;
     if (has("forgets")) return 0;

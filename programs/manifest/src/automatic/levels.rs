@@ -47,6 +47,8 @@ pub(super) struct Trend {
     pub(super) rises: Vec<usize>,
     /// Number of the rises without a fault since the first of those.
     other_rises: usize,
+    /// The latest count has followed a fault, and has shown no rise. A pool may refill only with the next request.
+    may_rise_late: bool,
 }
 
 /// The occasion of a count.
@@ -64,16 +66,19 @@ impl Trend {
         if self.rises.is_empty() {
             self.other_rises = 0;
         }
+        let is_late = self.may_rise_late;
+        self.may_rise_late = count == Count::AfterFault && level <= self.level;
         match count {
             _ if level <= self.level => {}
             Count::AfterFault => self.rises.push(self.level),
+            Count::WithoutFault if is_late => self.rises.push(self.level),
             Count::WithoutFault => self.other_rises += 1,
             Count::Busy => return,
         }
         (self.level, self.highest) = (level, self.highest.max(level));
     }
 
-    /// One late rise may still be the work of a fault.
+    /// A few other rises may be those of a pool under load.
     fn is_leak(&self) -> bool {
         self.rises.len() >= RISES && self.other_rises * RISES <= self.rises.len()
     }

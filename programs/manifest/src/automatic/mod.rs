@@ -53,6 +53,11 @@ impl Automatic {
         }
     }
 
+    /// True if findings fail their runs.
+    pub(crate) fn fails(&self) -> bool {
+        self.mode == Mode::Fail
+    }
+
     fn accepts(&self, name: &str) -> bool {
         self.accepted.iter().any(|pattern| matches(pattern, name))
     }

@@ -61,7 +61,7 @@ impl Subject {
 
     /// The unit of the bound which says that the fault-free run shows it.
     fn unit(self, manifest: &Manifest) -> String {
-        format!("case of `{}`", self.name(manifest))
+        format!("reason not to report `{}`", self.name(manifest))
     }
 }
 
@@ -133,7 +133,7 @@ impl Watch {
             }
             // The other clients leave at their timeout, which tests the cancellation of requests.
             Event::Started { node }
-                if manifest.checks.automatic.mode == Mode::Fail
+                if manifest.checks.automatic.fails()
                     && clients.clone().step_by(2).any(|it| it == node.0) =>
             {
                 cluster.machine(node).keep_unanswered_connections();
@@ -192,7 +192,7 @@ impl Watch {
         self.seen.insert(subject);
         if self.errors.has_cause((before.service, call), &mut self.faults, times)
             || cluster.bound(&subject.unit(manifest)).is_some()
-            || manifest.checks.automatic.mode == Mode::Fail && cluster.bound(REQUESTS).is_none()
+            || manifest.checks.automatic.fails() && cluster.bound(REQUESTS).is_none()
         {
             return None;
         }
@@ -238,14 +238,16 @@ impl Watch {
         self.clients.as_ref().is_some_and(|it| connection.dialer.0 < it.start)
     }
 
-    /// The facts of the fault-free run that the checkers of seeds need.
+    /// The facts of the fault-free run that the checkers of seeds need. Checkers that only warn add nothing to logs.
     pub(crate) fn bounds(&self, manifest: &Manifest) -> Vec<Tuned> {
+        if !manifest.checks.automatic.fails() {
+            return Vec::new();
+        }
         let waiting = self.traffic.iter().filter_map(|it| self.overdue(manifest, it));
         let grown = self.levels.grown().map(|(node, resource)| Subject::Growth(node, resource));
         let subjects = self.seen.iter().copied().chain(waiting).chain(grown);
         let units = BTreeSet::from_iter(subjects.map(|it| it.unit(manifest)));
-        let fails = manifest.checks.automatic.mode == Mode::Fail;
-        let requests = fails.then(|| Tuned::bound(self.requests, REQUESTS));
+        let requests = [Tuned::bound(self.requests, REQUESTS)];
         units.iter().map(|unit| Tuned::bound(1, unit)).chain(requests).collect()
     }
 
@@ -259,9 +261,7 @@ impl Watch {
         let mut all = Vec::new();
         let mut add = |property, subject: Subject, circumstance: &str, since, detail| {
             let name = subject.name(manifest) + circumstance;
-            if !self.usual.contains(&subject.unit(manifest))
-                && !manifest.checks.automatic.accepts(&name)
-            {
+            if !self.is_usual(manifest, subject) && !manifest.checks.automatic.accepts(&name) {
                 all.push(Suspicion { property, name, detail, since });
             }
         };
@@ -304,6 +304,14 @@ impl Watch {
         all
     }
 
+    /// True if the fault-free run shows a subject. Checkers that only warn have no bounds, and ask their own run.
+    fn is_usual(&self, manifest: &Manifest, subject: Subject) -> bool {
+        match manifest.checks.automatic.fails() {
+            true => self.usual.contains(&subject.unit(manifest)),
+            false => self.seen.contains(&subject),
+        }
+    }
+
     /// The end of the name of a hang, if a server still awaits an answer that a fault has lost. A missing timeout is
     /// common, and must not hide other hangs.
     fn lost_connection(&self, manifest: &Manifest) -> String {
@@ -316,8 +324,7 @@ impl Watch {
 
     /// True if the end of the run must wait, since a hang or a leak may yet end.
     pub(crate) fn delays(&self, manifest: &Manifest, now: Time) -> bool {
-        let fails = manifest.checks.automatic.mode == Mode::Fail;
-        self.healed.filter(|_| fails).is_some_and(|healed| {
+        self.healed.filter(|_| manifest.checks.automatic.fails()).is_some_and(|healed| {
             let has_time = |it: &Suspicion| now < it.since.max(healed.recovered) + manifest.wait();
             self.suspicions(manifest).iter().any(has_time)
         })
@@ -357,7 +364,7 @@ impl Manifest {
 
     /// Adds their properties, unless they only warn.
     pub(crate) fn with_watch(&self, mut programs: Simulated) -> Simulated {
-        if self.checks.automatic.mode != Mode::Fail {
+        if !self.checks.automatic.fails() {
             return programs;
         }
         for property in [ANSWERED, NO_LEAK] {
