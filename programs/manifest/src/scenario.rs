@@ -15,6 +15,7 @@ use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, S
 
 use crate::audit::Audit;
 use crate::automatic::footprint::{self, checker::Checker};
+use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::http::client::Client;
 use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
@@ -147,7 +148,7 @@ impl Manifest {
             programs =
                 programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
         }
-        programs = self.with_uptime(programs);
+        programs = self.with_watch(self.with_uptime(programs));
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
                 .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
@@ -312,6 +313,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     ) {
         judges.operators.observe(self, warm_up, cluster, event);
         judges.timeline.observe(self, warm_up, cluster, event);
+        self.watch(judges, warm_up, cluster, event);
         judges.signs.observe(&self.known, warm_up, cluster, event);
         judges.usage.observe(self, cluster, event);
         judges.judge(self, warm_up, cluster, event);
@@ -326,6 +328,8 @@ impl Driver<Request, Answer, Judges> for Manifest {
             HEALTHY,
             UP,
             work::DONE,
+            ANSWERED,
+            NO_LEAK,
             footprint::ONCE,
             footprint::WHOLE,
         ]
@@ -337,6 +341,9 @@ impl Driver<Request, Answer, Judges> for Manifest {
             (CHECKS_END, Damage::Stuck),
             (HEALTHY, Damage::Stuck),
             (UP, Damage::Stuck),
+            (ANSWERED, Damage::Stuck),
+            (NO_LEAK, Damage::Error),
+            (CAUSED, Damage::Error),
             (FINISH, Damage::Stuck),
             (work::READABLE, Damage::Stuck),
             (PROTOCOL, Damage::Error),
@@ -344,8 +351,12 @@ impl Driver<Request, Answer, Judges> for Manifest {
         ]
     }
 
-    fn bounds(&self, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
-        self.lifetimes(cluster)
+    fn bounds(&self, judges: &Judges, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
+        [self.lifetimes(cluster), judges.watch.bounds(self)].concat()
+    }
+
+    fn aims_requests(&self) -> bool {
+        self.checks.automatic.fails() && self.clients.is_some()
     }
 
     fn lists_defects(&self) -> bool {
@@ -373,7 +384,9 @@ impl Driver<Request, Answer, Judges> for Manifest {
     fn delays(&self, judges: &Judges, now: Time, next: Option<&Request>) -> bool {
         // Commands inside a server that never starts again would be awaited for ever.
         let has_commands = || judges.operators.delays(now, next) || judges.timeline.is_busy();
-        judges.delay(now, next) || !judges.signs.is_out_for_good() && has_commands()
+        judges.delay(now, next)
+            || next.is_none() && judges.watch.delays(self, now)
+            || !judges.signs.is_out_for_good() && has_commands()
     }
 
     fn pacing(&self) -> Option<&dyn Pacing<judges::Node, Judges>> {
@@ -387,6 +400,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     fn count(&self, judges: &Judges, counters: &mut Counters) {
         judges.assertions.count(counters);
         judges.operators.count(self, counters);
+        judges.watch.count(self, counters);
         judges.timeline.count(self, counters);
         judges.count_unjudged(self, counters);
         judges.usage.count(self, counters);

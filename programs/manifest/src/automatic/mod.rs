@@ -1,6 +1,11 @@
 //! The checkers that need no specification, and the keys `automatic` and `accept` that control them.
 
+mod errors;
+mod faults;
 pub(crate) mod footprint;
+mod levels;
+mod traffic;
+pub(crate) mod watch;
 
 use std::collections::BTreeSet;
 
@@ -51,6 +56,15 @@ impl Automatic {
                 Some(Violation::new(format!("{detail}\n{remedy}")).because(name))
             }
         }
+    }
+
+    /// True if findings fail their runs.
+    pub(crate) fn fails(&self) -> bool {
+        self.mode == Mode::Fail
+    }
+
+    fn accepts(&self, name: &str) -> bool {
+        self.accepted.iter().any(|pattern| matches(pattern, name))
     }
 }
 
