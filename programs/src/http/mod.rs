@@ -107,7 +107,7 @@ impl Exchange {
         let late = (now >= self.deadline).then_some(Err(Failure::TimedOut));
         let result = self.transfer(kernel).transpose().or(late)?;
         if let Some(connection) = self.connection.take() {
-            let is_unanswered = self.sent == self.text.len() && self.received.is_empty();
+            let is_unanswered = self.sent == self.bytes.len() && self.received.is_empty();
             match result {
                 Err(Failure::TimedOut) if is_unanswered => connection.abandon(kernel),
                 _ => connection.close(kernel),
