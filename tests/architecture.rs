@@ -148,6 +148,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-decoders", &["stormglass-machine"]),
     ("stormglass-kernel", &["stormglass-machine", "stormglass-decoders"]),
     ("stormglass-images", &[]),
+    ("stormglass-outside", &[]),
     ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
@@ -174,6 +175,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-decoders",
             "stormglass-kernel",
             "stormglass-images",
+            "stormglass-outside",
             "stormglass-process",
         ],
     ),

@@ -20,6 +20,7 @@ use stormglass_simulator::{
 
 use crate::agent::Agent;
 use crate::output::with_output;
+use crate::outside::{Fires, Service};
 use crate::running::End;
 use crate::{Executable, Program, Programs};
 
@@ -113,7 +114,7 @@ where
     }
 
     /// Adds to the counters at the end of a run.
-    fn count(&self, ghost: &C, counters: &mut Counters);
+    fn count(&self, ghost: &C, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters);
 
     /// Further [inputs](stormglass_simulator::Scenario::inputs) for logs.
     fn inputs(&self) -> Vec<(String, String)>;
@@ -133,6 +134,8 @@ pub enum Duty<Q, A> {
     },
     /// Code of the test answers the requests.
     Agent(Box<RefCell<dyn Agent<Q, A>>>),
+    /// It takes none. Code of the test serves the connections of other nodes.
+    Service(Box<dyn Service>),
 }
 
 /// The lines of a client.
@@ -181,6 +184,7 @@ impl<Q, A> OnDuty<Q, A> {
             Duty::Client(_) => false,
             Duty::Command { .. } => self.running_for.is_none(),
             Duty::Agent(agent) => !agent.borrow().runs_command(),
+            Duty::Service(_) => true,
         }
     }
 
@@ -209,10 +213,24 @@ impl<Q, A> OnDuty<Q, A> {
         }
     }
 
-    /// The time at which an agent or one of its connections continues.
+    pub(crate) fn service(&self) -> Option<&dyn Service> {
+        if let Duty::Service(service) = &self.duty { Some(&**service) } else { None }
+    }
+
+    /// Lets a service continue.
+    pub(crate) fn serve(&mut self, kernel: &mut Kernel, fires: &mut Fires<'_>) {
+        let Duty::Service(service) = &mut self.duty else { return };
+        while kernel.deliver_rest() {}
+        service.advance(kernel, fires);
+    }
+
+    /// The time at which an agent, a service or one of their connections continues.
     pub(crate) fn deadline(&self, kernel: &Kernel) -> Option<Time> {
-        let Duty::Agent(agent) = &self.duty else { return None };
-        agent.borrow().deadline().into_iter().chain(kernel.network_deadline()).min()
+        let own = match &self.duty {
+            Duty::Agent(agent) => agent.borrow().deadline(),
+            _ => self.service()?.deadline(),
+        };
+        own.into_iter().chain(kernel.network_deadline()).min()
     }
 
     /// Takes a request. Returns false if it is of the wrong kind.
@@ -226,6 +244,7 @@ impl<Q, A> OnDuty<Q, A> {
                 starts(&request)
             }
             Duty::Agent(agent) => agent.get_mut().take(id, request, kernel),
+            Duty::Service(_) => false,
         }
     }
 

@@ -61,6 +61,8 @@ pub struct Executable {
     pub(crate) user: Option<String>,
     pub(crate) default_home: Option<&'static str>,
     pub(crate) has_sdk_library: bool,
+    /// The certificate that each of its bundles of roots ends with.
+    pub(crate) further_root: Option<&'static str>,
     pub(crate) is_of_antithesis: bool,
     /// The commands of the preparation.
     pub(crate) commands: Vec<Vec<OsString>>,
@@ -86,6 +88,8 @@ pub(crate) enum Code {
     Function(Arc<dyn Fn() + Send + Sync>),
     /// The node has no process.
     None,
+    /// The node has no process, and stands for the outside world.
+    Outside(Arc<dyn crate::outside::ServicePlan>),
 }
 
 impl fmt::Debug for Code {
@@ -94,6 +98,7 @@ impl fmt::Debug for Code {
             Code::File(path) => path.fmt(formatter),
             Code::Function(_) => formatter.write_str("a function"),
             Code::None => formatter.write_str("none"),
+            Code::Outside(plan) => plan.fmt(formatter),
         }
     }
 }
@@ -148,6 +153,7 @@ impl Executable {
             user: None,
             default_home: None,
             has_sdk_library: false,
+            further_root: None,
             is_of_antithesis: false,
             commands: Vec::new(),
             ready_ports: Vec::new(),

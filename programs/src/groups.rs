@@ -6,6 +6,7 @@ use std::sync::Arc;
 use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
 
+use crate::executable::Code;
 use crate::node::Tunables;
 use crate::preparation::Unprepared;
 use crate::temporary::Temporary;
@@ -82,6 +83,9 @@ impl Names {
             .extend((node.count > 1 && node.is_named()).then(|| (node.group.to_owned(), node.id)));
         zone.services
             .extend(programs[0].services.iter().map(|(name, port)| (name.clone(), node.id, *port)));
+        if matches!(programs[0].code, Code::Outside(_)) {
+            zone.outside = Some(node.id);
+        }
         self.moving.extend(programs[0].changes_address.then_some(node.id));
         let chosen = programs.iter().filter_map(|program| program.host_name.clone());
         // Containers may have equal host names.

@@ -87,6 +87,7 @@ impl Executable {
         if self.has_sdk_library {
             layout = layout.sdk_library(stormglass_host::internal::SDK_LIBRARY);
         }
+        layout = self.further_root.into_iter().fold(layout, Layout::further_root);
         // The folder in which a user happens to call a command must not matter.
         let is_package = Path::new("Cargo.toml").exists();
         if self.root.is_none() && (is_package || matches!(self.code, Code::Function(_))) {

@@ -46,6 +46,7 @@ mod isolation;
 mod last;
 mod node;
 mod output;
+mod outside;
 mod places;
 mod preemption;
 mod preparation;
@@ -92,6 +93,7 @@ pub mod internal {
     pub use crate::http::{Exchange, Failure, HttpRequest, Response, ResponseReader, Url};
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
+    pub use crate::outside::{Fires, Service, ServicePlan};
     pub use crate::preparation::Unprepared;
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};

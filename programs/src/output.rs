@@ -27,6 +27,8 @@ pub(crate) struct Output {
     pub(crate) is_stale: bool,
     /// The current step has added to the text.
     pub(crate) is_new: bool,
+    /// The connection on which the last step has received data of the outside world.
+    pub(crate) outside_answer: Option<u32>,
     /// The system calls of the current step, if they are shown.
     pub(crate) calls: Rc<RefCell<String>>,
     /// The lines that the current step has written to `/dev/sdk.jsonl`.

@@ -142,9 +142,11 @@ where
     ) -> Program<Q, A> {
         let (prepared, common) = (self.prepared(), &self.servers.common);
         let families = self.families(id);
+        let mut duty = self.driver.as_ref().and_then(|driver| driver.duty(id));
         let (boot, code) = match nodes_of(&self.servers.groups).nth(id.index()) {
             Some((group, node)) => {
                 let program = group.program(node, version, knobs);
+                duty = duty.or_else(|| program.outside_duty());
                 let boot =
                     prepared.boot((node, count), &program, &group.programs(node, knobs), common);
                 // Only unusual knobs can lead here.
@@ -171,12 +173,13 @@ where
             }
         };
         let boot = Boot { warm_up: Scenario::warm_up(self), ..boot };
-        if let Some(duty) = self.driver.as_ref().and_then(|driver| driver.duty(id)) {
+        if let Some(duty) = duty {
             // It belongs to the test, so it meets no errors of calls and no signals.
             let families = families.of_clients();
             let (preemption, places) = match duty {
                 Duty::Client(_) => (boot.preemption, Places::of_client(families)),
                 Duty::Agent(_) => (None, Places::of_client(families)),
+                Duty::Service(_) => (None, Places::new("outside", families, &[])),
                 Duty::Command { .. } => (None, Places::default()),
             };
             let boot = Boot { stops: None, preemption, families, ..boot };
@@ -330,7 +333,7 @@ where
 
     fn counters(&self, world: &World<'_, Self>, counters: &mut Counters) {
         if let Some(driver) = &self.driver {
-            driver.count(world.ghost(), counters);
+            driver.count(world.ghost(), world, counters);
         }
         for damaged @ (node, folder) in &self.servers.common.damaged {
             let has_target = damage::has_target(&mut self.files_of(world, *node), folder);

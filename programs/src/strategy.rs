@@ -80,9 +80,12 @@ where
         let wishes = &self.servers.wishes;
         let (learns, mut limits) =
             (wishes.learns.unwrap_or_else(|| self.has_executables()), wishes.limits.clone());
+        let count = *self.nodes().end();
         if learns && limits.nodes.is_empty() {
-            let count = *self.nodes().end();
             limits.nodes.resize(self.server_count(count) as usize, NodeFaults::ALL);
+        }
+        // The nodes beyond the list belong to the test.
+        if learns || !limits.nodes.is_empty() {
             limits.nodes.resize(count as usize, NodeFaults::OF_TEST);
         }
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));

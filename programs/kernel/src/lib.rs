@@ -69,7 +69,7 @@ pub mod internal {
     pub use crate::files::users::Owners;
     pub use crate::kernel::earlier;
     pub use crate::limits::Excess;
-    pub use crate::network::dialed::Dialed;
+    pub use crate::network::dialed::{Dialed, Listening};
     pub use crate::network::hosts::Zone;
     pub use crate::network::kinds::is_unclassified;
     pub use crate::network::listing::ListedConnection;

@@ -36,6 +36,7 @@ mod logs;
 mod manifest;
 mod operators;
 mod outside;
+mod parent_files;
 mod protocol;
 mod read;
 mod requests;

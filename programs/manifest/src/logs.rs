@@ -101,6 +101,7 @@ impl Manifest {
     /// The IDs of its images follow.
     pub(crate) fn checksums(&self) -> Vec<(String, String)> {
         let mut paths = BTreeSet::from_iter(self.compose.iter().flat_map(|it| it.files.clone()));
+        paths.extend(self.outside.iter().flat_map(|it| it.recordings.clone()));
         paths.remove(&self.folder.join(&self.file_name));
         for (_, node) in self.nodes() {
             let words =

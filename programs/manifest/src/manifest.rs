@@ -19,6 +19,7 @@ use crate::http::client::Endpoints;
 use crate::images::Images;
 use crate::known::Defect;
 use crate::operators::Operators;
+use crate::outside::Outside;
 use crate::scenario::Simulated;
 use crate::settings::Setting;
 use crate::work::Work;
@@ -49,6 +50,8 @@ pub struct Manifest {
     /// The requests of clients that have no process.
     pub(crate) http: Option<Endpoints>,
     pub(crate) work: Vec<Arc<Work>>,
+    /// Set by [`Manifest::turn_outside_on`].
+    pub(crate) outside: Option<Arc<Outside>>,
     pub(crate) checks: Checks,
     pub(crate) operators: Operators,
     /// The table `[settings]`.
@@ -82,6 +85,8 @@ pub(crate) enum Role {
     Finally,
     /// Runs the command of an operator beside the servers.
     Operator,
+    /// Stands for the outside world, and has no process.
+    Outside,
 }
 
 #[derive(Clone, Debug)]

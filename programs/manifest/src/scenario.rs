@@ -145,6 +145,7 @@ impl Manifest {
                 programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
         }
         programs = self.with_uptime(programs);
+        programs = self.with_outside(programs);
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
                 .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
@@ -172,6 +173,9 @@ impl Manifest {
         is_upgraded: bool,
     ) -> impl Fn(stormglass_process::Node) -> Executable + Send + Sync + use<> {
         let executables = Vec::from_iter(group.nodes.iter().map(|node| {
+            if let (Role::Outside, Some(outside)) = (group.role, &self.outside) {
+                return Executable::outside(outside.clone());
+            }
             let upgrade = node.upgrade.as_ref().filter(|_| is_upgraded);
             let executable = self.executable(node, upgrade.unwrap_or(&node.run));
             if group.role == Role::Server { executable } else { executable.driven() }
@@ -215,7 +219,7 @@ impl Manifest {
             node.prepare.iter().map(|it| self.words(it)).fold(executable, Executable::prepare);
         executable =
             node.inner.iter().map(|it| self.words(it)).fold(executable, Executable::inner_command);
-        node.options.apply(executable)
+        self.trusting_outside(node.options.apply(executable))
     }
 
     /// The code of the test that answers the requests of a node.
@@ -259,7 +263,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
             return Some(Duty::Agent(agent));
         }
         match self.node(node).0 {
-            Role::Server => None,
+            Role::Server | Role::Outside => None,
             Role::Client => Some(Duty::Client(Box::new(Session::default()))),
             Role::Operator => Some(Duty::Command {
                 starts: |request| matches!(request, Request::Operator(_)),
@@ -296,6 +300,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
         judges.timeline.observe(self, warm_up, cluster, event);
         judges.signs.observe(&self.known, warm_up, cluster, event);
         judges.usage.observe(self, cluster, event);
+        self.observe_outside(cluster, event);
         judges.judge(self, warm_up, cluster, event);
     }
 
@@ -355,7 +360,8 @@ impl Driver<Request, Answer, Judges> for Manifest {
         (!self.operators.is_empty() || self.set_up.is_some()).then(|| self.concurrent_clients().end)
     }
 
-    fn count(&self, judges: &Judges, counters: &mut Counters) {
+    fn count(&self, judges: &Judges, cluster: &Cluster<judges::Node>, counters: &mut Counters) {
+        crate::outside::count(cluster, counters);
         judges.assertions.count(counters);
         judges.operators.count(self, counters);
         judges.timeline.count(self, counters);

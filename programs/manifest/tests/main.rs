@@ -26,6 +26,7 @@ mod linux;
 mod logs;
 mod operators;
 mod options;
+mod outside;
 mod places;
 mod plan;
 mod pressed;

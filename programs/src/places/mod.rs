@@ -189,26 +189,37 @@ impl Places {
             return kernel.decide_call(&mut |point| env.fires(point));
         }
         let file = kernel.undecided_file();
-        kernel.decide_call(&mut |point| {
-            let chosen = self.choose_call((env.node(), point), file.as_deref(), env.sites()?);
-            let place = chosen.map(|(place, _)| place);
-            // These seeds crash a cheap node again and again instead.
-            let is_constant =
-                !self.is_cheap && env.sites()?.aims().is_some_and(|aims| is_constant(point, aims));
-            let values = match chosen {
-                Some((place, fault)) => self.fire(place, &fault, env),
-                None if is_constant => env.fires(&point.aimed_if(true)),
-                None => env.fires(point),
-            };
-            let call = Call { node: env.node(), now: self.now, point, file: file.as_deref() };
-            match values.zip(env.sites().and_then(Sites::aims)) {
-                Some((values, aims)) => {
-                    self.syncs.note_fault(place.unwrap_or_default(), call, values, aims)
-                }
-                None => self.syncs.note_success(call),
+        kernel.decide_call(&mut |point| self.decide(point, file.as_deref(), env))
+    }
+
+    /// Decides one fault of a call. `file` is the one for whose disk the call waits.
+    pub(crate) fn decide<M: Machine>(
+        &mut self,
+        point: &Point,
+        file: Option<&[u8]>,
+        env: &mut Env<'_, M>,
+    ) -> Option<[u64; 4]> {
+        if !self.is_active {
+            return env.fires(point);
+        }
+        let chosen = self.choose_call((env.node(), point), file, env.sites()?);
+        let place = chosen.map(|(place, _)| place);
+        // These seeds crash a cheap node again and again instead.
+        let is_constant =
+            !self.is_cheap && env.sites()?.aims().is_some_and(|aims| is_constant(point, aims));
+        let values = match chosen {
+            Some((place, fault)) => self.fire(place, &fault, env),
+            None if is_constant => env.fires(&point.aimed_if(true)),
+            None => env.fires(point),
+        };
+        let call = Call { node: env.node(), now: self.now, point, file };
+        match values.zip(env.sites().and_then(Sites::aims)) {
+            Some((values, aims)) => {
+                self.syncs.note_fault(place.unwrap_or_default(), call, values, aims)
             }
-            values
-        })
+            None => self.syncs.note_success(call),
+        }
+        values
     }
 
     /// Returns the place of a call and its fault, if it gets that of this point.

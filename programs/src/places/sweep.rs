@@ -14,6 +14,8 @@ use super::faults::{Act, Fault};
 
 /// The milliseconds for which a sync holds its thread: the most that its fault allows.
 const SYNC_HOLD: u64 = 100;
+/// The seconds for which a provider holds its answer: the most that its fault allows.
+const LATEST_ANSWER: u64 = 120;
 
 impl Places {
     /// Counts a step that is no action. Returns true if it gets the first of these faults.
@@ -56,6 +58,7 @@ impl Places {
     ) -> Option<Point> {
         let family = Family::ALL.iter().find(|it| it.row().point.shares_family(point))?;
         let (way, fault) = match (family, family.row().class) {
+            (Family::LATE_ANSWER, _) => (Way::Error, point.aimed_with(LATEST_ANSWER)),
             (_, Class::Error) => (Way::Error, *point),
             (Family::SLOW_SYNC, _) => {
                 (Way::Hold(Duration::from_millis(SYNC_HOLD)), point.aimed_with(SYNC_HOLD))

@@ -266,7 +266,11 @@ impl Prepared {
         for (node, programs) in all.iter().filter(|(_, programs)| !programs[0].is_driven) {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
             layouts.push(boot.layout.clone());
-            actors.insert(node.id, Actor::new(boot, Code::of(&programs[0], stage.knobs)));
+            let actor = Actor::new(boot, Code::of(&programs[0], stage.knobs));
+            actors.insert(
+                node.id,
+                programs[0].outside_duty().into_iter().fold(actor, Actor::on_duty),
+            );
         }
         let rng = Rng::new(0, "rehearsal", 0);
         Ok((Rehearsal::new(actors, stage.date, stage.settings.latency, rng), layouts))

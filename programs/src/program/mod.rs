@@ -344,6 +344,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let now = env.now();
         if let (Some(duty), Some(running)) = (&mut self.duty, &mut self.running) {
             duty.advance(running.kernel(), &mut self.desk.answers.borrow_mut());
+            duty.serve(running.kernel(), &mut |point| self.places.decide(point, None, env));
         }
         if matches!(self.running, Some(Running::Waiting(..)))
             && let Err(message) = self.load(now)

@@ -178,6 +178,7 @@ where
                 self.take_request(id, request).map_err(|message| ("request", message))
             }
         };
+        self.output.outside_answer = self.kernel().take_outside_answer();
         if let Err((place, message)) = taken {
             return self.ends.borrow_mut().fail(place.to_owned(), message);
         }

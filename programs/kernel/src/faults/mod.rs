@@ -78,6 +78,21 @@ row::families! {
     Error RANDOM_CHOICE: FaultFamily<1> = FaultFamily::new("a random choice is {}", [0..=u64::MAX]).choice(),
         effect(Chooses);
 
+    // The providers of a manifest's outside world.
+
+    /// An outside provider refuses a call with status 429, before any effect.
+    Error RATE_LIMIT: FaultFamily = FaultFamily::new("the provider refuses it with 429", []).at_most_one_in(4);
+
+    /// An outside provider refuses a call with status 503, before any effect.
+    Error UNAVAILABLE_PROVIDER: FaultFamily = FaultFamily::new("the provider refuses it with 503", []).at_most_one_in(4);
+
+    /// A call takes effect at an outside provider, which closes the connection without an answer.
+    Error LOST_ANSWER: FaultFamily = FaultFamily::new("it takes effect, and the answer is lost", []).at_most_one_in(4);
+
+    /// A call takes effect at an outside provider, which answers up to 120 s later, or at the end of the faults.
+    Error LATE_ANSWER: FaultFamily<1> =
+        FaultFamily::new("it takes effect, and the answer is up to {} s late", [1..=120]).at_most_one_in(4);
+
     // Processes and threads.
 
     /// A node gets `SIGTERM`, and is killed unless it exits within its grace period, by default 2 s. Then it starts

@@ -47,7 +47,7 @@ fn without_values(description: &str) -> impl Iterator<Item = &str> {
 /// A kind of packet, a port, a file or a call. Its faults are named, numbered and counted apart from those of others.
 pub(crate) struct Subject {
     /// `None` if its faults have the descriptions of their families.
-    name: Option<&'static str>,
+    pub(crate) name: Option<&'static str>,
     points: [OnceLock<Box<Point>>; Family::ALL.len()],
     of_streams: OnceLock<StreamFaults>,
 }
@@ -134,6 +134,12 @@ impl Kernel {
         fires: &mut Fires<'_>,
     ) -> Option<[u64; 4]> {
         if self.allows(family) { fires(subject.point(family)) } else { None }
+    }
+
+    /// Asks for a fault of the outside call with this name. Returns its first parameter if it occurs.
+    #[doc(hidden)]
+    pub fn ask_about_call(&self, family: Family, name: &str, fires: &mut Fires<'_>) -> Option<u64> {
+        self.ask(family, Subject::of(Some(name)), fires).map(|[value, ..]| value)
     }
 
     /// Asks for [`LATE_WAKE`](super::LATE_WAKE), if the input of this step has woken a thread. `cause` names that input.

@@ -50,6 +50,7 @@ mod permissions;
 pub(crate) mod pool;
 mod processes;
 mod real;
+mod roots;
 mod shared;
 pub(crate) mod sharing;
 mod system;

@@ -43,6 +43,8 @@ pub(super) struct RealDisk {
     /// The path of the running executable, if it is visible.
     pub(super) executable: Option<Bytes>,
     pub(super) sdk_library: Option<&'static [u8]>,
+    /// See [`Layout::further_root`](super::Layout::further_root).
+    pub(super) further_root: Option<&'static str>,
     pub(super) order: FileOrder,
     /// See [`Layout::preparing`](super::Layout::preparing).
     pub(super) is_preparing: bool,
@@ -151,6 +153,9 @@ impl RealDisk {
         }
         if let Some(installed) = self.installed.as_ref().filter(|_| is_writable) {
             installed.relocate(&mut lower, &real);
+        }
+        if let Some(certificate) = self.further_root {
+            super::roots::extend(&mut lower, certificate);
         }
         Some(lower)
     }

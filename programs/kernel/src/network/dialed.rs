@@ -2,8 +2,35 @@
 
 use std::net::SocketAddr;
 
+use stormglass_machine::NodeId;
+
+use super::address::wildcard;
+use super::listeners::MOST_BACKLOG;
 use crate::descriptors::{Object, ObjectId};
-use crate::{Errno, Kernel, Result};
+use crate::faults::subjects::Subject;
+use crate::{Action, Errno, Kernel, Result};
+
+/// A listening socket that belongs to no process. It is valid only in the kernel that has opened it.
+#[derive(Debug)]
+pub struct Listening(ObjectId);
+
+impl Listening {
+    /// Listens at a port of the node's IPv4 address.
+    pub fn open(kernel: &mut Kernel, port: u16) -> Result<Listening> {
+        let id = kernel.descriptors.add(Object::Null);
+        kernel.renew(id, Some(SocketAddr::new(wildcard(false), port)));
+        let listening = kernel.listen_tcp(id, MOST_BACKLOG);
+        listening.map(|()| Listening(id)).inspect_err(|_| kernel.close_object(id))
+    }
+
+    /// Takes the oldest connection that waits. Also returns the other node, and the number that both sides have for it.
+    pub fn accept(&self, kernel: &mut Kernel) -> Option<(Dialed, NodeId, u32)> {
+        let id = kernel.listener(self.0).ok()?.waiting.pop_front()?;
+        let stream = kernel.stream(id);
+        let (remote, number) = (stream.route().remote, stream.connection);
+        Some((Dialed(id), kernel.node_of(remote.ip()).expect("only nodes connect"), number))
+    }
+}
 
 /// A connection that belongs to no process. It is valid only in the kernel that has opened it.
 #[derive(Debug)]
@@ -26,6 +53,15 @@ impl Dialed {
     /// Writes without waiting. Returns the number of bytes that were taken.
     pub fn write(&self, kernel: &mut Kernel, bytes: &[u8]) -> Result<usize> {
         kernel.write_stream(self.0, bytes)
+    }
+
+    /// Names the packet of the write that has just succeeded, for logs and stories.
+    pub fn name_written(&self, kernel: &mut Kernel, name: &str) {
+        if let Some((_, position)) = kernel.stream(self.0).output.unsent
+            && let Some(Action::Send { packet, .. }) = kernel.actions.get_mut(position)
+        {
+            packet.kind = Subject::of(Some(name)).name.unwrap_or(packet.kind);
+        }
     }
 
     /// Reads without waiting. Returns the number of bytes; 0 is the end.

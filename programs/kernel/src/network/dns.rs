@@ -194,6 +194,9 @@ impl Kernel {
         if name == "localhost" {
             return [false, true].map(loopback).map(address_record).into();
         }
+        if let Some(address) = self.outside_address(name) {
+            return vec![address_record(address)];
+        }
         let addresses = |node| [false, true].map(|is_v6| self.answered_ip(node, is_v6));
         self.nodes_named(name).into_iter().flat_map(addresses).map(address_record).collect()
     }

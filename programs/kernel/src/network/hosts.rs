@@ -25,6 +25,8 @@ pub struct Zone {
     pub networks: BTreeMap<NodeId, BTreeSet<String>>,
     /// The names that only one node knows.
     pub extra_hosts: BTreeMap<NodeId, Vec<(String, IpAddr)>>,
+    /// The node that has all other names.
+    pub outside: Option<NodeId>,
 }
 
 /// The fault families of lookups. The last one needs a node whose address has changed.
@@ -77,7 +79,7 @@ impl Kernel {
 
     /// True if the name server knows more names than `/etc/hosts`.
     pub(crate) fn has_unlisted_names(&self) -> bool {
-        !self.network.zone.unlisted.is_empty()
+        !self.network.zone.unlisted.is_empty() || self.network.zone.outside.is_some()
     }
 
     /// The nodes that have a name.
@@ -114,7 +116,10 @@ impl Kernel {
         }
         match &self.nodes_named(&name)[..] {
             [] if name == "ip6-localhost" => vec![loopback(true)],
-            [] => Vec::from_iter(resolve(&name).map(IpAddr::from).or_else(|| name.parse().ok())),
+            [] => {
+                let own = resolve(&name).map(IpAddr::from).or_else(|| name.parse().ok());
+                Vec::from_iter(own.or_else(|| self.outside_address(&name)))
+            }
             nodes => nodes.iter().map(|node| self.answered_ip(*node, false)).collect(),
         }
     }

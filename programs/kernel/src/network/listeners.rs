@@ -161,7 +161,7 @@ impl Kernel {
         true
     }
 
-    fn listener(&mut self, id: ObjectId) -> Result<&mut Listener> {
+    pub(super) fn listener(&mut self, id: ObjectId) -> Result<&mut Listener> {
         match &mut self.descriptors.get_mut(id).object {
             Object::Listener(listener) => Ok(listener),
             Object::Datagrams(_) => Err(Errno::EOPNOTSUPP),

@@ -13,6 +13,7 @@ pub(crate) mod listing;
 pub(crate) mod local;
 mod moves;
 pub(crate) mod options;
+mod outside;
 pub(crate) mod packet;
 mod ports;
 mod routing;
@@ -54,6 +55,8 @@ pub(crate) struct Network {
     /// The addresses of connections in `TIME_WAIT`, each with the end of that state.
     time_wait: BTreeMap<SocketAddr, (Time, Claim)>,
     rest: Option<Rest>,
+    /// The connection on which data of the outside world has just reached an open socket.
+    answered: Option<u32>,
 }
 
 impl Network {
@@ -70,6 +73,7 @@ impl Network {
             next_port: FIRST_FREE,
             time_wait: BTreeMap::new(),
             rest: None,
+            answered: None,
         }
     }
 

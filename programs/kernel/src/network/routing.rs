@@ -13,6 +13,9 @@ use crate::{Action, Kernel, Packet, Segment};
 impl Kernel {
     /// Takes a packet from another node.
     pub fn deliver(&mut self, from: NodeId, packet: Packet) {
+        if self.network.zone.outside == Some(from) {
+            self.note_outside_answer(from, &packet);
+        }
         let (route, kind) = (self.route_of(from, &packet), packet.kind);
         self.receive(route, wire::unpack(packet), kind);
     }

@@ -54,7 +54,7 @@ impl Manifest {
 
     /// True if the user has added a workload or a judge.
     fn is_judged(&self) -> bool {
-        self.nodes().any(|(role, _)| !matches!(role, Role::Server | Role::Operator))
+        self.nodes().any(|(role, _)| !matches!(role, Role::Server | Role::Operator | Role::Outside))
             || !self.operators.compared.is_empty()
             || self.set_up.is_some()
             || !self.checks.sometimes.is_empty()

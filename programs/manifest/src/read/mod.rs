@@ -18,6 +18,7 @@ pub(crate) mod limits;
 mod node;
 mod operators;
 mod options;
+mod outside;
 mod placeholders;
 mod rules;
 mod settings;
@@ -51,6 +52,7 @@ const KEYS: &[&str] = &[
     "clients",
     "checks",
     "operators",
+    "outside",
     "settings",
     "faults",
     "known",
@@ -176,6 +178,7 @@ pub(crate) fn manifest(
         clients: clients.map(clients::read).transpose()?,
         http: None,
         work: Vec::new(),
+        outside: None,
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
         operators: Default::default(),
         varied,
@@ -192,6 +195,7 @@ pub(crate) fn manifest(
     health::complete(&mut manifest, cluster, &servers, faults)?;
     application::complete(&mut manifest, &servers, clients, checks)?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
+    outside::complete(&mut manifest, &top, false)?;
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }
 

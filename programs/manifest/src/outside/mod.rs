@@ -1,0 +1,159 @@
+//! The outside world: one further node that has all other names, and the checker of its calls.
+
+mod node;
+
+use std::fmt;
+use std::path::PathBuf;
+use std::sync::Arc;
+use std::time::Duration;
+
+use stormglass_machine::internal::hash_of;
+use stormglass_machine::{Kind as _, NodeId};
+use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
+use stormglass_process::Executable;
+use stormglass_process::internal::{Rules, Service, ServicePlan};
+use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Violation};
+
+use self::node::Server;
+use crate::change::Change;
+use crate::judges::Node;
+use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
+use crate::protocol::body;
+use crate::scenario::Simulated;
+use crate::workload::type_of;
+
+pub(crate) const ONCE: &str = "outside calls take effect once";
+
+/// The name of its group, and that for a manifest which has taken the first.
+const NAMES: [&str; 2] = ["outside", "stormglass-outside"];
+
+/// The settings of the outside world.
+pub(crate) struct Outside {
+    config: Arc<Config>,
+    /// The files from which answers come.
+    pub(crate) recordings: Vec<PathBuf>,
+    /// The host names of the servers. The other nodes belong to the test, so their calls meet no faults.
+    servers: Vec<String>,
+    round_trip: Duration,
+    has_clients: bool,
+}
+
+impl fmt::Debug for Outside {
+    /// A recording can be large.
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "Outside({:x})", hash_of(&self.config))
+    }
+}
+
+impl ServicePlan for Outside {
+    fn start(&self) -> Box<dyn Service> {
+        let ledger = Ledger::new(self.round_trip, self.has_clients);
+        Box::new(Server::new(self.config.clone(), self.servers.clone(), ledger))
+    }
+}
+
+impl Manifest {
+    /// Adds the node of the outside world. It comes last, so that all others keep their numbers.
+    pub(crate) fn turn_outside_on(&mut self, config: Config, recordings: Vec<PathBuf>) {
+        let mut servers = self.hosts();
+        let is_taken = self.groups.iter().any(|it| it.name.eq_ignore_ascii_case(NAMES[0]))
+            || servers.contains(&format!("{}-0", NAMES[0]));
+        servers.truncate(self.client_nodes().start as usize);
+        let node = manifest::Node {
+            run: Command { file: self.file.clone(), ..Command::default() },
+            ready: None,
+            image: None,
+            upgrade: None,
+            prepare: Vec::new(),
+            env: Vec::new(),
+            secrets: Secrets(Vec::new()),
+            files: Vec::new(),
+            options: Change::from_iter([]),
+            rules: Rules::default(),
+            inner: Vec::new(),
+            is_service: false,
+        };
+        let name = NAMES[usize::from(is_taken)].to_owned();
+        self.groups.push(Group { name, role: Role::Outside, nodes: vec![node] });
+        let (round_trip, has_clients) = (self.phases.latency * 2, self.clients.is_some());
+        let config = config.into();
+        self.outside =
+            Some(Outside { config, recordings, servers, round_trip, has_clients }.into());
+    }
+
+    /// Lets a node trust the certificates of the outside world, if there is one.
+    pub(crate) fn trusting_outside(&self, executable: Executable) -> Executable {
+        match self.outside {
+            Some(_) => executable.trust(authority_pem(), &java_store()),
+            None => executable,
+        }
+    }
+
+    pub(crate) fn with_outside(&self, programs: Simulated) -> Simulated {
+        match self.outside {
+            Some(_) => programs.finally(ONCE, |world| verdict(world)),
+            None => programs,
+        }
+    }
+
+    /// Tells the outside world what no provider can see: the requests of clients, the arrival of its answers, and
+    /// the end of the faults.
+    pub(crate) fn observe_outside(&self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
+        let Some(server) = self.outside.as_ref().and_then(|_| server(cluster)) else { return };
+        match event {
+            Event::Client { what: ClientEvent::Invoked { request }, .. } => {
+                let body = body(request);
+                server.ledger().note_request(body.as_ref().map_or(request.kind(), type_of));
+            }
+            Event::Stepped { node, .. }
+                if let Some(connection) = cluster.get(node).and_then(Node::outside_answer) =>
+            {
+                server.ledger().note_received(connection);
+            }
+            Event::Input { .. } => server.is_healed.set(cluster.time_in_recovery().is_some()),
+            _ => {}
+        }
+    }
+}
+
+fn server(cluster: &Cluster<Node>) -> Option<&Server> {
+    cluster.get(NodeId(cluster.count() - 1))?.service()
+}
+
+/// The effects that the servers have had on the outside world so far, the oldest first.
+pub(crate) fn effects(cluster: &Cluster<Node>) -> Vec<Effect> {
+    let Some(server) = server(cluster) else { return Vec::new() };
+    let ledger = server.ledger();
+    ledger.effects().iter().filter(|it| server.host_of(it.caller).is_some()).cloned().collect()
+}
+
+fn verdict(cluster: &Cluster<Node>) -> Verdict {
+    let Some(server) = server(cluster) else { return Ok(()) };
+    let ledger = server.ledger();
+    let mut harmful =
+        ledger.repeats().into_iter().filter(|it| it.repetition == Repetition::Harmful);
+    let found = harmful.find_map(|it| Some((it.effect, server.host_of(it.effect.caller)?)));
+    let Some((Effect { pattern, .. }, host)) = found else { return Ok(()) };
+    let detail = format!(
+        "`{pattern}` has taken effect twice: {host} has repeated it after a lost or late answer, without the same \
+         idempotency key. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
+    );
+    Err(Violation::new(detail).because(pattern))
+}
+
+/// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.
+pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
+    let Some(server) = server(cluster) else { return };
+    for Effect { pattern, .. } in effects(cluster) {
+        counters.add(&format!("outside effects: {pattern}"), 1);
+    }
+    for repeat in
+        server.ledger().repeats().iter().filter(|it| it.repetition == Repetition::Tolerated)
+    {
+        // A report shows a `Warning` only if each seed has it.
+        let pattern = &repeat.effect.pattern;
+        counters.add(&format!("WARNING: `{pattern}` is repeated after a lost or late answer"), 1);
+    }
+    server.problems.iter().for_each(|problem| counters.raise(CounterKind::Warning(problem)));
+}

@@ -1,0 +1,108 @@
+//! The outside world: its names, the trust in its certificates, and the checker of its calls.
+
+use stormglass_campaign::Runnable as _;
+
+use crate::Project;
+use crate::http::assert_refused;
+
+const ONCE: &str = "outside calls take effect once [POST pay.test/v1/charges]";
+
+/// A variant of `charges.py`. The `keys` continue the table `[outside]`.
+fn shop(variant: &str, keys: &str) -> Project {
+    let manifest = format!(
+        r#"name = "shop"
+        [nodes.shop]
+        run = "/usr/bin/python3 -S charges.py {variant}"
+        [clients]
+        url = "http://shop"
+        http.buy = "POST /buy"
+        operations = 4
+        [outside]
+        answers."GET pay.test/v1/account".json.live = false
+        {keys}"#
+    );
+    Project::new(&manifest).with("charges.py", include_str!("charges.py"))
+}
+
+fn only(faults: &str) -> String {
+    format!("[faults]\nonly = [{faults}]\nlasts = '3s'")
+}
+
+fn signatures(project: &Project) -> Vec<String> {
+    project.report(2).failures.into_iter().map(|it| it.signature).collect()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_double_charge_is_found_with_default_settings() {
+    assert_eq!(signatures(&shop("retries", "")), [ONCE]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_way_to_miss_an_answer_shows_a_double_charge() {
+    for fault in ["'lost answer'", "'late answer'", "'connection reset'"] {
+        assert_eq!(signatures(&shop("retries", &only(fault))), [ONCE], "{fault}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn correct_shops_pass() {
+    let refusals = "'rate limit', 'unavailable provider'";
+    let all = &only(&format!("{refusals}, 'lost answer', 'late answer'"));
+    for (variant, keys) in [("key", all), ("gives-up", all), ("retries", &only(refusals))] {
+        assert_eq!(signatures(&shop(variant, keys)), [""; 0], "{variant}");
+    }
+    let accepted = format!("accept = ['POST pay.test/v1/charges']\n{}", only("'lost answer'"));
+    assert_eq!(signatures(&shop("retries", &accepted)), [""; 0]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_seed_with_tls_has_one_hash() {
+    let project = shop("key", "");
+    let scenario = project.open().expect("it is valid").scenario().expect("it starts");
+    let [first, second] = [(); 2].map(|()| scenario.run(1, false));
+    assert!(first.passed && first.chain == second.chain);
+}
+
+#[test]
+fn nodes_keep_their_names_and_only_bundles_get_the_authority() {
+    let script = r#"set -ex
+        address() { getent ahostsv4 $1 | head -1 | cut -d ' ' -f 1; }
+        [ "$(address any.example) $(address s3.test) $(address a.invalid)" = "11.0.0.1 10.0.0.1 " ]
+        [ "$(tail -c 200 roots)" = "$(tail -c 200 $SSL_CERT_FILE)" ]
+        [ "$(cat chain source | wc -c)" = LENGTH ]
+        [ "${JAVA_TOOL_OPTIONS#*.jks} $NODE_EXTRA_CA_CERTS" = " -Xmx1g own" ]"#;
+    let pem =
+        format!("-----BEGIN CERTIFICATE-----\n{}\n-----END CERTIFICATE-----\n", "A".repeat(2000));
+    let (chain, source) = (pem.repeat(3), format!("ROOTS = '''{}'''", pem.repeat(9)));
+    let manifest = r#"name = "names"
+        outside = true
+        env = { JAVA_TOOL_OPTIONS = "-Xmx1g", NODE_EXTRA_CA_CERTS = "own" }
+        nodes.outside = { run = "sleep 1000", aliases = ["s3.test"] }
+        checks.finally = "sh check.sh"
+        faults = { only = [], lasts = "1s" }"#;
+    Project::new(manifest)
+        .with("check.sh", script.replace("LENGTH", &(chain.len() + source.len()).to_string()))
+        .with("roots", pem.repeat(9))
+        .with("chain", chain)
+        .with("source", source)
+        .assert_passes(1);
+}
+
+#[test]
+fn mistakes_are_explained() {
+    for (keys, problem) in [
+        ("answers.'post a.test' = {}", "this names no calls"),
+        ("answers.'a.test' = { json = 1, text = '' }", "an answer has one body"),
+        ("answers.'a.test'.status = 99", "from 200 to 599"),
+        ("answers.'a.test'.headers.Content-Length = 1", "remove this header"),
+        ("recordings = 'missing.har'", "there is no file `missing.har`"),
+        ("recordings = 'charges.py'", "name a HAR file"),
+        ("acept = []", "did you mean `accept`"),
+    ] {
+        assert_refused(&shop("key", keys), problem);
+    }
+}

@@ -1,0 +1,184 @@
+//! The answers of providers, and the calls whose repetition a manifest accepts.
+
+use std::collections::BTreeSet;
+
+use crate::call::{Call, MAIL, Request, path_of, without_ids};
+use crate::har::Recorded;
+use crate::session::{MAIL_PORTS, SECURE_MAIL_PORTS};
+
+/// The usual ports of HTTP. Each takes it with and without TLS.
+const WEB_PORTS: [u16; 12] = [80, 443, 3000, 4000, 4318, 5000, 8000, 8080, 8443, 8888, 9000, 9443];
+
+/// Stands for a fresh id in an answer.
+const ID: &str = "{id}";
+
+/// The behaviour of all providers.
+#[derive(Clone, Debug, Default, Hash)]
+pub struct Config {
+    answers: Vec<(Target, Answer)>,
+    pub(crate) recorded: Vec<Recorded>,
+    accepted: Vec<Target>,
+}
+
+/// A set of calls: those of a host, of one method or all, and of one path or all.
+#[derive(Clone, Debug, Hash)]
+pub struct Target {
+    method: Option<String>,
+    pub(crate) host: String,
+    pub(crate) port: Option<u16>,
+    pub(crate) path: Option<String>,
+}
+
+/// An answer of HTTP.
+#[derive(Clone, Debug, Hash)]
+pub struct Answer {
+    pub(crate) status: u16,
+    pub(crate) headers: Vec<(String, String)>,
+    pub(crate) body: Vec<u8>,
+}
+
+impl Config {
+    /// Adds an answer, in which `{id}` stands for a fresh id. The first that fits a call counts.
+    pub fn answer(&mut self, target: Target, answer: Answer) {
+        self.answers.push((target, answer));
+    }
+
+    /// Accepts that these calls take effect twice. The host `mail` stands for all mail.
+    pub fn accept(&mut self, target: Target) {
+        self.accepted.push(target);
+    }
+
+    /// The usual ports, and those that its answers name.
+    pub fn ports(&self) -> BTreeSet<u16> {
+        let targets = self.answers.iter().map(|it| &it.0).chain(&self.accepted);
+        let named = targets.map(|it| it.port).chain(self.recorded.iter().map(|it| it.port));
+        named.flatten().chain(WEB_PORTS).chain(MAIL_PORTS).chain(SECURE_MAIL_PORTS).collect()
+    }
+
+    pub(crate) fn accepts(&self, call: &Call) -> bool {
+        self.accepted.iter().any(|target| match call {
+            Call::Http(request) => target.has(request),
+            Call::Mail { .. } => target.host == MAIL,
+        })
+    }
+
+    /// The answer of the manifest, or else the closest one of a recording, or else the default.
+    pub(crate) fn answer_to(&self, request: &Request, id: &str) -> Answer {
+        if let Some((_, answer)) = self.answers.iter().find(|(target, _)| target.has(request)) {
+            return answer.with_id(id);
+        }
+        let of_host = self
+            .recorded
+            .iter()
+            .filter(|it| it.method == request.method && it.host == request.host);
+        let closest = |form: fn(&str) -> String| {
+            let wanted = form(&request.target);
+            of_host.clone().find(|it| form(&it.target) == wanted)
+        };
+        closest(str::to_owned)
+            .or_else(|| closest(|it| path_of(it).to_owned()))
+            .or_else(|| closest(|it| without_ids(path_of(it))))
+            .map_or_else(|| Answer::json(200, "{}"), |it| it.answer.clone())
+    }
+}
+
+impl Target {
+    /// Reads `HOST`, `HOST/PATH` or `METHOD HOST/PATH`. A `*` stands for any characters.
+    ///
+    /// # Errors
+    ///
+    /// The problem and its remedy.
+    pub fn parse(text: &str) -> Result<Target, String> {
+        let (method, url) = text.split_once(' ').map_or((None, text), |it| (Some(it.0), it.1));
+        let is_method = |it: &str| !it.is_empty() && it.bytes().all(|it| it.is_ascii_uppercase());
+        let is_in_host = |it: char| it.is_ascii_alphanumeric() || "-_.*".contains(it);
+        let target = Target::of_url(url).filter(|it| {
+            method.is_none_or(is_method) && it.host.chars().all(is_in_host) && !url.contains(' ')
+        });
+        match target {
+            _ if url.contains('?') => Err("a query does not choose an answer; remove it".to_owned()),
+            Some(target) => Ok(Target { method: method.map(str::to_owned), ..target }),
+            None => Err(
+                r#"this names no calls; write "api.example.com" or "POST api.example.com/v1/orders/*""#
+                    .to_owned(),
+            ),
+        }
+    }
+
+    /// Splits a URL, whose scheme is optional. The path keeps its query.
+    pub(crate) fn of_url(url: &str) -> Option<Target> {
+        let rest = url.strip_prefix("https://").or(url.strip_prefix("http://")).unwrap_or(url);
+        let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+        let (host, port) = match host.split_once(':') {
+            Some((host, port)) => (host, Some(port.parse().ok().filter(|port| *port > 0)?)),
+            None => (host, None),
+        };
+        let (host, path) = (host.to_ascii_lowercase(), (!path.is_empty()).then(|| path.to_owned()));
+        (!host.is_empty()).then_some(Target { method: None, host, port, path })
+    }
+
+    fn has(&self, request: &Request) -> bool {
+        self.method.as_ref().is_none_or(|method| *method == request.method)
+            && fits(&self.host, &request.host)
+            && self.path.as_ref().is_none_or(|path| fits(path, request.path()))
+    }
+}
+
+/// True if a text has the form of a pattern, in which `*` stands for any characters.
+fn fits(pattern: &str, text: &str) -> bool {
+    let Some((first, others)) = pattern.split_once('*') else { return pattern == text };
+    let (middle, last) = others.rsplit_once('*').unwrap_or(("", others));
+    let inner = text.strip_prefix(first).and_then(|rest| rest.strip_suffix(last));
+    middle.split('*').fold(inner, |rest, part| Some(rest?.split_once(part)?.1)).is_some()
+}
+
+impl Answer {
+    /// An answer with a body of JSON.
+    pub fn json(status: u16, body: &str) -> Answer {
+        Answer::of_type(status, "application/json", body)
+    }
+
+    /// An answer with plain text.
+    pub fn text(status: u16, body: &str) -> Answer {
+        Answer::of_type(status, "text/plain; charset=utf-8", body)
+    }
+
+    fn of_type(status: u16, kind: &str, body: &str) -> Answer {
+        let headers = vec![("Content-Type".to_owned(), kind.to_owned())];
+        Answer { status, headers, body: body.into() }
+    }
+
+    /// Adds a header, in place of those with its name.
+    ///
+    /// # Errors
+    ///
+    /// The problem and its remedy, if the header is invalid or belongs to the connection.
+    pub fn set_header(&mut self, name: &str, value: &str) -> Result<(), &'static str> {
+        check_header(name, value)?;
+        self.headers.retain(|(own, _)| !own.eq_ignore_ascii_case(name));
+        self.headers.push((name.to_owned(), value.to_owned()));
+        Ok(())
+    }
+
+    fn with_id(&self, id: &str) -> Answer {
+        let headers =
+            self.headers.iter().map(|(name, value)| (name.clone(), value.replace(ID, id)));
+        let body = String::from_utf8_lossy(&self.body).replace(ID, id).into_bytes();
+        Answer { status: self.status, headers: headers.collect(), body }
+    }
+}
+
+pub(crate) fn check_header(name: &str, value: &str) -> Result<(), &'static str> {
+    const OF_CONNECTION: [&str; 5] =
+        ["connection", "content-encoding", "content-length", "keep-alive", "transfer-encoding"];
+    match http::HeaderName::try_from(name) {
+        Err(_) => Err("this is no name of a header; use letters, digits and hyphens"),
+        Ok(name) if OF_CONNECTION.contains(&name.as_str()) => {
+            Err("the provider frames its answers itself; remove this header")
+        }
+        Ok(_) if value.contains(char::is_control) => {
+            Err("a header has one line of text; shorten it")
+        }
+        Ok(_) => Ok(()),
+    }
+}

@@ -1,0 +1,183 @@
+//! A call of a provider: its names, its content, and the harm of its repetition.
+
+use serde_json::Value;
+
+use crate::tls::hash;
+
+/// The pattern of each mail.
+pub(crate) const MAIL: &str = "mail";
+
+/// Most characters of a body in a story.
+const SHOWN: usize = 200;
+
+/// A part of a path with so many characters is an id, even without a digit.
+const LONGEST_WORD: usize = 32;
+
+/// The names under which providers take an idempotency key, in the form of [`plain`]. Headers may have a prefix.
+const KEYS: [&str; 3] = ["idempotencykey", "idempotencytoken", "paypalrequestid"];
+
+/// The ends of the names under which a receiver finds the id of an event, by which it can drop a repeated one.
+const EVENT_IDS: [&str; 8] = [
+    "eventid",
+    "messageid",
+    "webhookid",
+    "deliveryid",
+    "delivery",
+    "deduplicationid",
+    "dedupkey",
+    "svixid",
+];
+
+/// The harm of a call that takes effect twice.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Repetition {
+    /// There is none: the call is idempotent, or the manifest accepts its repetition.
+    Harmless,
+    /// The sender cannot avoid it, or the receiver can notice it. It deserves a warning.
+    Tolerated,
+    /// It is a bug.
+    Harmful,
+}
+
+/// A request of HTTP, or a mail.
+#[derive(Debug)]
+pub(crate) enum Call {
+    Http(Request),
+    Mail { recipients: Vec<String>, subject: String },
+}
+
+#[derive(Debug)]
+pub(crate) struct Request {
+    pub(crate) method: String,
+    /// In lower case, without a port.
+    pub(crate) host: String,
+    /// The path with its query.
+    pub(crate) target: String,
+    /// The names are in lower case.
+    pub(crate) headers: Vec<(String, String)>,
+    pub(crate) body: Vec<u8>,
+}
+
+impl Call {
+    /// Its name without ids, which is the same in each run.
+    pub(crate) fn pattern(&self) -> String {
+        match self {
+            Call::Http(it) => format!("{} {}{}", it.method, it.host, without_ids(it.path())),
+            Call::Mail { .. } => MAIL.to_owned(),
+        }
+    }
+
+    /// One line for a story.
+    pub(crate) fn text(&self) -> String {
+        let text = match self {
+            Call::Http(Request { method, host, target, body, .. }) => {
+                let body = match str::from_utf8(body) {
+                    Ok(text) if text.chars().nth(SHOWN).is_none() => text.to_owned(),
+                    Ok(text) => text.chars().take(SHOWN).chain(['…']).collect(),
+                    Err(_) => format!("<{} bytes>", body.len()),
+                };
+                format!("{method} {host}{target} {body}")
+            }
+            Call::Mail { recipients, subject } => {
+                format!("mail to {}: {subject}", recipients.join(", "))
+            }
+        };
+        let words = text.split(|it: char| it.is_whitespace() || it.is_control());
+        Vec::from_iter(words.filter(|word| !word.is_empty())).join(" ")
+    }
+
+    /// The hash of the parts that a retry keeps. Headers and the body of a mail have dates and signatures.
+    pub(crate) fn content(&self) -> [u8; 32] {
+        let Call::Http(request) = self else { return hash(self.text().as_bytes()) };
+        let Request { method, host, target, body, .. } = request;
+        let mut content = format!("{method} {host}{target}\n").into_bytes();
+        // Each attempt draws a new boundary.
+        let boundary = request.header("content-type").and_then(|it| it.split_once("boundary="));
+        let boundary = boundary.map(|(_, it)| format!("--{}", it.trim_matches('"')));
+        let is_boundary =
+            |line: &&[u8]| boundary.as_ref().is_some_and(|it| line.starts_with(it.as_bytes()));
+        let lines = body.split_inclusive(|byte| *byte == b'\n');
+        lines.filter(|line| !is_boundary(line)).for_each(|line| content.extend_from_slice(line));
+        hash(&content)
+    }
+
+    /// `None` if it changes nothing.
+    pub(crate) fn repetition(&self) -> Option<Repetition> {
+        let Call::Http(request) = self else { return Some(Repetition::Tolerated) };
+        let fields = request.fields();
+        let has = |wanted: &str| fields.iter().any(|(name, _)| name == wanted);
+        let mut names = fields.iter().chain(&request.headers).map(|(name, _)| plain(name));
+        let is_event_id = |name: String| {
+            ["id", "ceid"].contains(&&*name) || EVENT_IDS.iter().any(|end| name.ends_with(end))
+        };
+        Some(match &*request.method {
+            // By RFC 9110, section 9.2, and RFC 6749, whose requests only fetch a token.
+            "GET" | "HEAD" | "OPTIONS" | "TRACE" | "QUERY" => return None,
+            _ if has("grant_type") => return None,
+            "PUT" | "DELETE" => Repetition::Harmless,
+            // Most of these set fields, and few add to them.
+            "PATCH" => Repetition::Tolerated,
+            _ if names.any(is_event_id) => Repetition::Tolerated,
+            _ => Repetition::Harmful,
+        })
+    }
+
+    /// Its idempotency key, with the endpoint for which that counts.
+    pub(crate) fn key(&self) -> Option<String> {
+        let Call::Http(request) = self else { return None };
+        let fields = request.fields();
+        let (_, key) = request.headers.iter().chain(&fields).find(|(name, value)| {
+            !value.is_empty() && KEYS.iter().any(|key| plain(name).ends_with(key))
+        })?;
+        Some(format!("{} {}{} {key}", request.method, request.host, request.path()))
+    }
+}
+
+impl Request {
+    pub(crate) fn path(&self) -> &str {
+        path_of(&self.target)
+    }
+
+    pub(crate) fn header(&self, name: &str) -> Option<&str> {
+        self.headers.iter().find(|(own, _)| own == name).map(|(_, value)| &**value)
+    }
+
+    /// The texts and numbers at the top of a body of JSON, or the fields of a form.
+    fn fields(&self) -> Vec<(String, String)> {
+        if let Ok(Value::Object(fields)) = serde_json::from_slice(&self.body) {
+            let scalar = |(name, value)| match value {
+                Value::String(text) => Some((name, text)),
+                Value::Number(number) => Some((name, number.to_string())),
+                _ => None,
+            };
+            return fields.into_iter().filter_map(scalar).collect();
+        }
+        let is_form = self.header("content-type").is_some_and(|it| it.contains("form-urlencoded"));
+        let form = str::from_utf8(&self.body).ok().filter(|_| is_form).unwrap_or_default();
+        let pairs = form.split('&').filter_map(|pair| pair.split_once('='));
+        pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+    }
+}
+
+/// A name in small letters, without separators: `Event-Id`, `event_id` and `eventId` are equal.
+fn plain(name: &str) -> String {
+    name.replace(['-', '_'], "").to_ascii_lowercase()
+}
+
+/// A target without its query.
+pub(crate) fn path_of(target: &str) -> &str {
+    target.split_once('?').map_or(target, |(path, _)| path)
+}
+
+/// A path with `*` for each part that is an id or an address.
+pub(crate) fn without_ids(path: &str) -> String {
+    let is_id = |part: &str| {
+        let digits = part.matches(|it: char| it.is_ascii_digit()).count();
+        // A single digit after a letter belongs to a word, as in `v1` and `oauth2`.
+        let is_word = digits == 1 && part.len() <= 8 && part.starts_with(char::is_alphabetic);
+        let is_name = is_word && !part.contains(['_', '-']);
+        digits > 0 && !is_name || part.contains('@') || part.len() >= LONGEST_WORD
+    };
+    Vec::from_iter(path.split('/').map(|part| if is_id(part) { "*" } else { part })).join("/")
+}

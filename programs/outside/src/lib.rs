@@ -1,0 +1,33 @@
+//! The outside world of a simulation: providers of HTTP, HTTPS and SMTP that count their effects. Not a stable API.
+//!
+//! The crate has no sockets, clocks or random numbers. Its user moves the bytes of each [`Session`], and decides the
+//! [`Fault`] of each call. So equal inputs give equal bytes, also with TLS.
+//!
+//! | module | job |
+//! |---|---|
+//! | `providers` | carries out calls: faults, idempotency keys, answers; begin here |
+//! | `session` | one connection, with or without TLS |
+//! | `http`, `smtp` | turn bytes into calls, and answers into bytes |
+//! | `call` | the name of a call, and the harm of its repetition |
+//! | `answers`, `har` | the answers of a manifest, and those of a recording |
+//! | `ledger` | the effects of a run, and the checker that finds repeated ones |
+//! | `authority`, `tls` | the certificates, and deterministic TLS |
+#![forbid(unsafe_code)]
+
+mod answers;
+mod authority;
+mod call;
+mod har;
+mod http;
+mod ledger;
+mod providers;
+mod session;
+mod smtp;
+mod tls;
+
+pub use answers::{Answer, Config, Target};
+pub use authority::{authority_pem, java_store};
+pub use call::Repetition;
+pub use ledger::{Effect, Ledger, Repeat};
+pub use providers::{Fault, Providers, Served};
+pub use session::{Caller, Session};

@@ -1,0 +1,102 @@
+//! The checker finds a call that takes effect twice, and spares the equal calls of correct systems.
+
+use std::time::Duration;
+
+use stormglass_outside::Repetition::{Harmful, Tolerated};
+use stormglass_outside::{Config, Fault, Repetition, Target};
+
+use crate::{World, request};
+
+/// The verdicts on a run, which has a letter for each event: a `r`equest or an `o`ther type of request of a client; a
+/// call that is `a`nswered, `l`oses its answer, is `d`elayed, is `u`navailable, or whose answer is in the `n`etwork;
+/// and `.` for a second.
+fn verdicts(config: Config, call: &str, events: &str) -> Vec<Repetition> {
+    let mut world = World::new(config);
+    for event in events.chars() {
+        match event {
+            'r' | 'o' => world.providers.ledger.note_request(&event.to_string()),
+            'a' => _ = world.call(call, None),
+            'l' => _ = world.call(call, Some(Fault::LostAnswer)),
+            'd' => _ = world.call(call, Some(Fault::LateAnswer(Duration::from_secs(60)))),
+            'u' => _ = world.call(call, Some(Fault::Unavailable)),
+            'n' => {
+                let session = &mut world.connect(80);
+                world.say(session, call);
+            }
+            _ => world.now += Duration::from_secs(1),
+        }
+    }
+    world.providers.ledger.repeats().iter().map(|it| it.repetition).collect()
+}
+
+fn of_charge(events: &str) -> Vec<Repetition> {
+    verdicts(Config::default(), &request("POST /charges", "", "amount=5"), events)
+}
+
+#[test]
+fn a_retry_after_a_missing_answer_is_found() {
+    for events in ["rla", "rd..a", "rn.a", "orla", "rlla", "rl.a.....rarara", "ra.....rla"] {
+        assert_eq!(of_charge(events), [Harmful], "{events}");
+    }
+}
+
+#[test]
+fn the_equal_calls_of_correct_systems_pass() {
+    for (system, events) in [
+        ("a retry after a refusal", "rua"),
+        ("two users who buy the same", "rlra"),
+        ("two jobs in a queue", "rr.la"),
+        ("two equal calls at once", "rna"),
+        ("two equal calls for each request", "rla.....raa"),
+        ("a heartbeat", "ra.l.a.a"),
+        ("a heartbeat that retries", "a.rla.a"),
+        ("a slow heartbeat among requests", "rl.....a..rrr...a"),
+    ] {
+        assert_eq!(of_charge(events), [], "{system}");
+    }
+    assert_eq!(of_charge("la"), [Tolerated], "no request has caused it");
+}
+
+#[test]
+fn the_kind_of_a_call_decides_the_harm() {
+    const FORM: &str = "Content-Type: application/x-www-form-urlencoded\r\n";
+    for (line, headers, body, wanted) in [
+        ("GET /a", "", "", None),
+        ("PUT /a", "", "", None),
+        ("DELETE /a", "", "", None),
+        ("POST /a", "Idempotency-Key: 1\r\n", "", None),
+        ("POST /token", FORM, "grant_type=client_credentials", None),
+        ("PATCH /a", "", "", Some(Tolerated)),
+        ("POST /hook", "Webhook-Id: 1\r\n", "", Some(Tolerated)),
+        ("POST /hook", "", r#"{"id":7}"#, Some(Tolerated)),
+        ("POST /hook", "", r#"{"eventId":"7"}"#, Some(Tolerated)),
+        ("POST /a", "X-Request-Id: 1\r\n", r#"{"order_id":7,"card":{"id":1}}"#, Some(Harmful)),
+        ("POST /a", "Idempotency-Key:\r\n", "", Some(Harmful)),
+    ] {
+        let found = verdicts(Config::default(), &request(line, headers, body), "rla");
+        assert_eq!(found.first().copied(), wanted, "{line} {headers} {body}");
+    }
+}
+
+#[test]
+fn a_new_key_or_boundary_does_not_hide_a_retry() {
+    let mut world = World::new(Config::default());
+    world.providers.ledger.note_request("buy");
+    for (word, fault) in [("one", Some(Fault::LostAnswer)), ("two", None)] {
+        let headers = format!(
+            "Idempotency-Key: {word}\r\nContent-Type: multipart/form-data; boundary={word}\r\n"
+        );
+        world.call(&request("POST /a", &headers, &format!("--{word}\r\nx\r\n--{word}--")), fault);
+    }
+    assert_eq!(world.providers.ledger.repeats().len(), 1);
+}
+
+#[test]
+fn accepted_calls_may_repeat() {
+    for (target, count) in [("pay.test", 0), ("POST pay.test/a", 0), ("pay.test/b", 1), ("mail", 1)]
+    {
+        let mut config = Config::default();
+        config.accept(Target::parse(target).expect("it is valid"));
+        assert_eq!(verdicts(config, &request("POST /a", "", ""), "rla").len(), count, "{target}");
+    }
+}

@@ -1,0 +1,90 @@
+//! The node that stands for the outside world, and the trust of the other nodes in it. Not a stable API.
+//!
+//! Unlike an [`Agent`](crate::agent::Agent), it takes no requests of the test. So it also runs in the rehearsal, and
+//! a server may call it before it is ready.
+
+use std::any::Any;
+use std::ffi::{OsStr, OsString};
+use std::fmt::Debug;
+use std::net::Ipv4Addr;
+use std::sync::Arc;
+
+use stormglass_kernel::Kernel;
+use stormglass_machine::Time;
+use stormglass_machine::internal::Point;
+
+use crate::driver::Duty;
+use crate::executable::Code;
+use crate::{Executable, Program};
+
+/// Its address in the simulated network. Programs that guard against forged requests refuse private addresses.
+const ADDRESS: Ipv4Addr = Ipv4Addr::new(11, 0, 0, 1);
+
+// The files of the authority in each node. No real trust store may get it, since its private key is public.
+const PEM: &str = "/etc/stormglass/outside.pem";
+const JAVA_STORE: &str = "/etc/stormglass/outside.jks";
+
+const JAVA_OPTIONS: &str = "JAVA_TOOL_OPTIONS";
+
+/// Decides a fault, and returns its parameters if it occurs.
+pub type Fires<'f> = dyn FnMut(&Point) -> Option<[u64; 4]> + 'f;
+
+/// Code of the test that serves the connections of a node.
+pub trait Service: Any {
+    /// Continues its work, in each step of its node.
+    fn advance(&mut self, kernel: &mut Kernel, fires: &mut Fires<'_>);
+
+    /// The time at which it continues without any other event.
+    fn deadline(&self) -> Option<Time>;
+}
+
+/// The description of a [`Service`]. Its `Debug` must differ if its answers do, since rehearsals are cached.
+pub trait ServicePlan: Debug + Send + Sync {
+    /// Creates the service for a run.
+    fn start(&self) -> Box<dyn Service>;
+}
+
+impl Executable {
+    /// The program of the node that has all names which no other node has.
+    #[doc(hidden)]
+    pub fn outside(plan: Arc<dyn ServicePlan>) -> Self {
+        Executable::of(Code::Outside(plan)).address(ADDRESS)
+    }
+
+    /// Lets the node trust an authority, which is given in PEM and as a key store of Java. Call it after the node has
+    /// its variables, which keep their values.
+    #[doc(hidden)]
+    pub fn trust(mut self, pem: &'static str, java_store: &[u8]) -> Self {
+        // Node.js has its roots compiled in, and an image may have no bundle.
+        for name in ["SSL_CERT_FILE", "NODE_EXTRA_CA_CERTS"] {
+            self.environment.entry(name.into()).or_insert_with(|| PEM.into());
+        }
+        // A later option of the user replaces this one.
+        let mut options = OsString::from(format!("-Djavax.net.ssl.trustStore={JAVA_STORE}"));
+        if let Some(own) = self.environment.get(OsStr::new(JAVA_OPTIONS)) {
+            options.extend([" ".as_ref(), own.as_os_str()]);
+        }
+        self.further_root = Some(pem);
+        self.env(JAVA_OPTIONS, options).file(PEM, pem).file(JAVA_STORE, java_store)
+    }
+
+    /// The duty of its node, if that is the outside world.
+    pub(crate) fn outside_duty<Q, A>(&self) -> Option<Duty<Q, A>> {
+        let Code::Outside(plan) = &self.code else { return None };
+        Some(Duty::Service(plan.start()))
+    }
+}
+
+impl<Q: 'static, A: 'static> Program<Q, A> {
+    /// Its service, if that has this type.
+    #[doc(hidden)]
+    pub fn service<T: Service>(&self) -> Option<&T> {
+        (self.duty.as_ref()?.service()? as &dyn Any).downcast_ref()
+    }
+
+    /// See [`Kernel::take_outside_answer`].
+    #[doc(hidden)]
+    pub fn outside_answer(&self) -> Option<u32> {
+        self.output.outside_answer
+    }
+}
