@@ -151,6 +151,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-flows", &[]),
     ("stormglass-images", &[]),
     ("stormglass-stores", &["stormglass-machine"]),
+    ("stormglass-outside", &[]),
     ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
@@ -177,6 +178,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-decoders",
             "stormglass-kernel",
             "stormglass-images",
+            "stormglass-outside",
             "stormglass-process",
         ],
     ),

@@ -67,7 +67,7 @@ pub trait Peers {
     /// The files of a node that is up.
     fn files(&self, node: NodeId) -> Option<Files>;
 
-    /// Passes the [notes](Agent::notes) of a node's agent, if it has any.
+    /// Passes the [notes](Agent::notes) of a node's agent, or its [`Service`](crate::internal::Service).
     fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any));
 }
 

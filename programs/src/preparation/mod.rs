@@ -279,8 +279,8 @@ impl Prepared {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
             layouts.push(boot.layout.clone());
             let actor = Actor::new(boot, Code::of(&programs[0], stage.knobs));
-            actors
-                .insert(node.id, if studies(node) { study::without_process(actor) } else { actor });
+            let duty = studies(node).then(study::duty).or_else(|| programs[0].outside_duty());
+            actors.insert(node.id, duty.into_iter().fold(actor, Actor::on_duty));
         }
         let rng = Rng::new(0, "rehearsal", 0);
         Ok((Rehearsal::new(actors, stage.date, stage.settings.latency, rng), layouts))

@@ -8,7 +8,7 @@ use std::cell::RefCell;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 
-use super::rehearsal::{Actor, Rehearsal};
+use super::rehearsal::Rehearsal;
 use super::{Unprepared, Versions, state_of};
 use crate::NoRequest;
 use crate::agent::{Agent, Peers};
@@ -79,7 +79,7 @@ impl Laboratory<'_> {
 }
 
 /// Keeps the network of a study's node going.
-pub(super) fn without_process(actor: Actor) -> Actor {
+pub(super) fn duty() -> Duty<NoRequest, ()> {
     struct Idle;
 
     impl Agent<NoRequest, ()> for Idle {
@@ -92,5 +92,5 @@ pub(super) fn without_process(actor: Actor) -> Actor {
         }
     }
 
-    actor.on_duty(Duty::Agent(Box::new(RefCell::new(Idle))))
+    Duty::Agent(Box::new(RefCell::new(Idle)))
 }

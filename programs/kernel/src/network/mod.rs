@@ -13,6 +13,7 @@ pub(crate) mod listing;
 pub(crate) mod local;
 mod moves;
 pub(crate) mod options;
+mod outside;
 pub(crate) mod packet;
 mod ports;
 mod routing;
@@ -56,6 +57,8 @@ pub(crate) struct Network {
     rest: Option<Rest>,
     /// The [abandoned](dialed::Dialed::abandon) connections, if the node keeps them.
     abandoned: Option<Vec<ObjectId>>,
+    /// The connection on which data of the outside world has just reached an open socket.
+    answered: Option<u32>,
 }
 
 impl Network {
@@ -73,6 +76,7 @@ impl Network {
             time_wait: BTreeMap::new(),
             rest: None,
             abandoned: None,
+            answered: None,
         }
     }
 

@@ -19,6 +19,7 @@ pub(crate) mod limits;
 mod node;
 mod operators;
 mod options;
+mod outside;
 mod placeholders;
 mod rules;
 mod settings;
@@ -54,6 +55,7 @@ const KEYS: &[&str] = &[
     "clients",
     "checks",
     "operators",
+    "outside",
     "settings",
     "faults",
     "known",
@@ -193,6 +195,7 @@ pub(crate) fn manifest(
         http: None,
         flows: None,
         work: Vec::new(),
+        outside: None,
         checks: checks.map(self::checks).transpose()?.unwrap_or_default(),
         operators: Default::default(),
         varied,
@@ -209,6 +212,8 @@ pub(crate) fn manifest(
     health::complete(&mut manifest, cluster, &servers, faults)?;
     application::complete(&mut manifest, &servers, clients, [checks, faults])?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
+    let has_flows = manifest.flows.is_some();
+    outside::complete(&mut manifest, &top, has_flows)?;
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }
 

@@ -3,7 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use stormglass_machine::NodeId;
 use stormglass_machine::internal::hash_of;
+use stormglass_outside::{Effect, Repetition};
+use stormglass_process::internal::Peers;
 use stormglass_stores::{Cell, Contents, Table};
 
 /// Longer values are prose, and no states.
@@ -14,6 +17,12 @@ const LONGEST_WORD: usize = 40;
 pub(crate) enum Quantity {
     /// Number of the rows of a table.
     Rows(String),
+    /// Number of the calls that have changed the outside world, by their pattern.
+    Calls {
+        pattern: String,
+        /// Providers expect repetitions, as of mail.
+        may_repeat: bool,
+    },
     /// The sum of a column, in millionths.
     Sum(Column),
     /// Number of the rows that have a value such as `paid`. Values with digits do not count, since they are times or ids.
@@ -31,23 +40,35 @@ impl Quantity {
     pub(crate) fn name(&self) -> String {
         match self {
             Quantity::Rows(table) => format!("rows: {table}"),
+            Quantity::Calls { pattern, .. } => format!("calls: {pattern}"),
             Quantity::Sum(it) | Quantity::Word(it, _) => {
                 format!("values: {}.{}", it.table, it.name)
             }
         }
     }
 
-    pub(crate) fn table(&self) -> &str {
-        match self {
-            Quantity::Rows(table) => table,
-            Quantity::Sum(column) | Quantity::Word(column, _) => &column.table,
-        }
+    /// The rows of its table, if it describes a column.
+    pub(crate) fn rows(&self) -> Option<Quantity> {
+        let (Quantity::Sum(column) | Quantity::Word(column, _)) = self else { return None };
+        Some(Quantity::Rows(column.table.clone()))
+    }
+
+    /// True if a change above its footprint is no finding. A failure may leave a row in any state, and repeated calls
+    /// have a [checker of their own](crate::outside).
+    pub(super) fn may_exceed(&self) -> bool {
+        matches!(self, Quantity::Word(..) | Quantity::Calls { .. })
+    }
+
+    /// True if a failed step must make all of its change or none.
+    pub(super) fn is_atomic(&self) -> bool {
+        !matches!(self, Quantity::Word(..) | Quantity::Calls { may_repeat: true, .. })
     }
 
     /// A noun for it.
     pub(crate) fn subject(&self) -> String {
         match self {
             Quantity::Rows(table) => format!("the number of rows in {table}"),
+            Quantity::Calls { pattern, .. } => format!("the number of effects of `{pattern}`"),
             Quantity::Sum(it) => format!("the sum of {}.{}", it.table, it.name),
             Quantity::Word(it, word) => {
                 format!("the number of rows in {} with {} = {word:?}", it.table, it.name)
@@ -60,7 +81,7 @@ impl Quantity {
         let sign = if amount > 0 { "+" } else { "" };
         match self {
             Quantity::Sum(_) => format!("{sign}{}", Cell::Number(amount)),
-            Quantity::Rows(_) | Quantity::Word(..) => format!("{sign}{amount}"),
+            _ => format!("{sign}{amount}"),
         }
     }
 }
@@ -79,6 +100,14 @@ impl Census {
     pub(crate) fn add(&mut self, contents: &Contents) {
         let lasting = contents.tables.iter().filter(|(name, _)| !contents.expiring.contains(*name));
         lasting.for_each(|(name, table)| self.add_table(name, table));
+    }
+
+    /// Adds the effects on the outside world, which is this node.
+    pub(crate) fn add_calls(&mut self, peers: &dyn Peers, outside: NodeId) {
+        for Effect { pattern, repetition, .. } in crate::outside::effects(peers, outside) {
+            let may_repeat = repetition != Repetition::Harmful;
+            add(&mut self.amounts, Quantity::Calls { pattern, may_repeat }, 1);
+        }
     }
 
     fn add_table(&mut self, table: &str, Table { columns, rows }: &Table) {

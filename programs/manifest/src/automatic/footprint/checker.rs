@@ -10,7 +10,7 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Agent, Peers};
 use stormglass_stores::{Address, Read};
 
-use super::census::Census;
+use super::census::{Census, Quantity};
 use super::stores::{Session, Unread};
 use super::verdict::{Difference, Part};
 use super::{HONEST, ONCE, WHOLE};
@@ -54,6 +54,7 @@ pub(crate) struct Checker {
     flows: Arc<Flows>,
     automatic: Automatic,
     clients: Vec<NodeId>,
+    outside: Option<NodeId>,
     logins: Vec<Address>,
     studied: Studied,
     notes: Notes,
@@ -80,6 +81,7 @@ impl Checker {
             flows,
             automatic: manifest.checks.automatic.clone(),
             clients: manifest.nodes_of(Role::Client),
+            outside: manifest.nodes_of(Role::Outside).pop(),
             logins: manifest.logins(),
             studied: Studied::default(),
             notes: Notes::default(),
@@ -101,6 +103,7 @@ impl Checker {
             return Err("a client has crashed, and has forgotten its steps".to_owned());
         }
         self.studied.stores.count_files(peers, &mut census)?;
+        self.outside.inspect(|node| census.add_calls(peers, *node));
         let left = self.studied.stores.addresses(&self.logins);
         Ok(Round { ledger, census, left, session: None })
     }
@@ -211,10 +214,9 @@ impl Agent<Request, Answer> for Checker {
     fn learn(&mut self, studied: &str) {
         self.studied = Studied::read(studied);
         let automatic = &self.automatic;
-        // The words of a table whose rows are accepted would show the same finding again.
-        self.studied.footprints.retain(|it| {
-            !automatic.accepts(&it.name()) && !automatic.accepts(&format!("rows: {}", it.table()))
-        });
+        // The columns of a table whose rows are accepted would show the same finding again.
+        let is_accepted = |it: &Quantity| automatic.accepts(&it.name());
+        self.studied.footprints.retain(|it| !is_accepted(it) && !it.rows().iter().any(is_accepted));
         self.notes.gaps = std::mem::take(&mut self.studied.gaps);
     }
 

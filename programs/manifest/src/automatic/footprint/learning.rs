@@ -52,7 +52,7 @@ impl Trials {
         let measures = Vec::from_iter(measures.filter(|it| self.holds(it)));
         let columns = BTreeSet::from_iter(measures.iter().filter_map(|it| match &it.quantity {
             Quantity::Word(column, _) => Some(column),
-            Quantity::Rows(_) | Quantity::Sum(_) => None,
+            _ => None,
         }));
         let states = columns.into_iter().filter_map(|column| {
             let known = own().chain([base]).flat_map(|it| it.words_of(column));

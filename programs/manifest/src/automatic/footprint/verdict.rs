@@ -92,8 +92,7 @@ impl Footprints {
     pub(crate) fn difference(&self, ledger: &Ledger, census: &Census) -> Option<Difference<'_>> {
         let amount = self.measures.iter().find_map(|measure| {
             let (found, allowed) = (measure.found(census), measure.allowed(ledger));
-            // A failure may leave a row in any state, so only a missing state counts.
-            let may_exceed = matches!(measure.quantity, Quantity::Word(..));
+            let may_exceed = measure.quantity.may_exceed();
             (found < *allowed.start() || found > *allowed.end() && !may_exceed).then(|| {
                 let steps = measure.effects.iter().map(|it| it.step);
                 let steps = steps.filter(|it| ledger.of(*it) != Default::default()).collect();
@@ -112,9 +111,10 @@ impl Footprints {
     }
 
     fn half(&self, ledger: &Ledger, census: &Census) -> Option<Difference<'_>> {
-        let exact = self.measures.iter().filter(|it| !matches!(it.quantity, Quantity::Word(..)));
+        let exact = self.measures.iter().filter(|it| it.quantity.is_atomic());
         let exact = Vec::from_iter(exact);
-        let rest = Vec::from_iter(exact.iter().map(|it| it.found(census) - it.of_answered(ledger)));
+        let found = |it: &Measure| it.found(census).min(*it.allowed(ledger).end());
+        let rest = Vec::from_iter(exact.iter().map(|it| found(it) - it.of_answered(ledger)));
         let mut doubts = BTreeMap::<(bool, StepId), Doubt>::new();
         for (position, measure) in exact.iter().enumerate() {
             for &Effect { step, first, again } in &measure.effects {

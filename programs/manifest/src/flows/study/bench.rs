@@ -76,6 +76,9 @@ impl<'s, 'l> Bench<'s, 'l> {
                 .extend(servers.into_iter().filter_map(|it| Some((it, peers.files(it)?))));
             bench.logins = manifest.logins();
             bench.find_servers()?;
+            for node in manifest.nodes_of(Role::Outside) {
+                bench.base.add_calls(bench.laboratory.peers(), node);
+            }
         }
         Ok(bench)
     }
@@ -174,6 +177,9 @@ impl<'s, 'l> Bench<'s, 'l> {
     /// Takes a census, and returns the changes since the one before.
     fn measure(&mut self) -> Result<Census, String> {
         let mut census = Census::default();
+        for node in self.manifest.nodes_of(Role::Outside) {
+            census.add_calls(self.laboratory.peers(), node);
+        }
         self.find_files();
         self.stores.count_files(self.laboratory.peers(), &mut census).map_err(unreadable)?;
         for address in self.stores.addresses(&self.logins) {
