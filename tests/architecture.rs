@@ -178,6 +178,8 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-decoders",
             "stormglass-kernel",
             "stormglass-images",
+            "stormglass-flows",
+            "stormglass-stores",
             "stormglass-outside",
             "stormglass-process",
         ],

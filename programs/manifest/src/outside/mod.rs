@@ -11,7 +11,7 @@ use stormglass_machine::internal::hash_of;
 use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
 use stormglass_process::Executable;
-use stormglass_process::internal::{Rules, Service, ServicePlan};
+use stormglass_process::internal::{Peers, Rules, Service, ServicePlan};
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Violation};
 
