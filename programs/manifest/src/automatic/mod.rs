@@ -62,10 +62,6 @@ impl Automatic {
     pub(crate) fn fails(&self) -> bool {
         self.mode == Mode::Fail
     }
-
-    fn accepts(&self, name: &str) -> bool {
-        self.accepted.iter().any(|pattern| matches(pattern, name))
-    }
 }
 
 /// The names of the findings of a run that only warn.

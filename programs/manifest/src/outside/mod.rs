@@ -149,7 +149,7 @@ fn verdict(cluster: &Cluster<Node>) -> Verdict {
 /// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.
 pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
     let Some(server) = server(cluster) else { return };
-    for Effect { pattern, .. } in effects(cluster) {
+    for Effect { pattern, .. } in effects(cluster, NodeId(cluster.count() - 1)) {
         counters.add(&format!("outside effects: {pattern}"), 1);
     }
     for repeat in
