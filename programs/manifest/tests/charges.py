@@ -1,5 +1,5 @@
-"""A shop that charges the same for each request, and tries again after an error. Its argument chooses a variant."""
-import os, socket, ssl, sys
+"""A shop that charges for each request, and tries again after an error. Its argument may name a field with an id."""
+import contextlib, json, os, socket, ssl, sys, time
 from urllib.request import Request, urlopen
 
 variant, context = sys.argv[1], ssl.create_default_context()
@@ -10,9 +10,10 @@ def call(path, body=None, headers={}):
 
 
 def charge():
-    headers = {"Idempotency-Key": os.urandom(8).hex()} if variant == "key" else {}
-    body = b'{"event_id":"%s"}' % os.urandom(8).hex().encode() if variant == "event" else b"amount=5"
-    for _ in range(1 if variant == "gives-up" else 3):
+    fresh = os.urandom(8).hex()
+    headers = {"Idempotency-Key": fresh} if variant == "key" else {}
+    body = json.dumps({variant: fresh} if variant.endswith("_id") else {"amount": 5}).encode()
+    for _ in range(3):
         try:
             return b"200 OK", call("/v1/charges", body, headers)
         except OSError:
@@ -21,7 +22,11 @@ def charge():
 
 
 # It is not ready before the outside world has answered.
-assert call("/v1/account") == b'{"live":false}'
+while True:
+    with contextlib.suppress(OSError):
+        assert call("/v1/account") == b'{"live":false}'
+        break
+    time.sleep(0.1)
 listener = socket.create_server(("", 80))
 while True:
     with listener.accept()[0] as connection:

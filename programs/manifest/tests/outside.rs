@@ -1,6 +1,6 @@
 //! The outside world: its names, the trust in its certificates, and the checker of its calls.
 
-use stormglass_campaign::Runnable as _;
+use stormglass_campaign::{Options, Report, Runnable as _};
 
 use crate::Project;
 use crate::http::assert_refused;
@@ -16,7 +16,7 @@ fn shop(variant: &str, keys: &str) -> Project {
         [clients]
         url = "http://shop"
         http.buy = "POST /buy"
-        operations = 4
+        operations = 6
         [outside]
         answers."GET pay.test/v1/account".json.live = false
         {keys}"#
@@ -28,8 +28,15 @@ fn only(faults: &str) -> String {
     format!("[faults]\nonly = [{faults}]\nlasts = '3s'")
 }
 
+/// The report of a campaign with a sweep.
+fn campaign(project: &Project) -> Report {
+    let scenario = project.open().expect("it is valid").scenario().expect("it starts");
+    let out = project.0.path().join("logs");
+    scenario.campaign(&Options { out, shrink_attempts: 1, fail_fast: true, ..Options::new(0..10) })
+}
+
 fn signatures(project: &Project) -> Vec<String> {
-    project.report(2).failures.into_iter().map(|it| it.signature).collect()
+    campaign(project).failures.into_iter().map(|it| it.signature).collect()
 }
 
 #[test]
@@ -40,22 +47,26 @@ fn a_double_charge_is_found_with_default_settings() {
 
 #[test]
 #[ignore = "slow"]
-fn each_way_to_miss_an_answer_shows_a_double_charge() {
-    for fault in ["'lost answer'", "'late answer'", "'connection reset'"] {
-        assert_eq!(signatures(&shop("retries", &only(fault))), [ONCE], "{fault}");
-    }
+fn no_double_charge_is_found_with_an_idempotency_key() {
+    assert_eq!(signatures(&shop("key", "")), [""; 0]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn correct_shops_pass() {
-    let refusals = "'rate limit', 'unavailable provider'";
-    let all = &only(&format!("{refusals}, 'lost answer', 'late answer'"));
-    for (variant, keys) in [("key", all), ("gives-up", all), ("retries", &only(refusals))] {
-        assert_eq!(signatures(&shop(variant, keys)), [""; 0], "{variant}");
-    }
-    let accepted = format!("accept = ['POST pay.test/v1/charges']\n{}", only("'lost answer'"));
-    assert_eq!(signatures(&shop("retries", &accepted)), [""; 0]);
+fn a_late_answer_shows_a_double_charge_and_a_refusal_does_not() {
+    assert_eq!(signatures(&shop("order_id", &only("'late answer'"))), [ONCE]);
+    assert_eq!(
+        signatures(&shop("order_id", &only("'rate limit', 'unavailable provider'"))),
+        [""; 0]
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_repeated_event_only_warns() {
+    let report = campaign(&shop("event_id", &only("'lost answer'")));
+    let is_warning = |name: &String| name.starts_with("WARNING: `POST pay.test/v1/charges`");
+    assert!(report.failures.is_empty() && report.facts.keys().any(is_warning), "{report}");
 }
 
 #[test]

@@ -3,7 +3,8 @@
 //! A call *repeats* an earlier one if it has the same content, and the caller has not got the earlier answer. Correct
 //! systems also make equal calls, so three rules spare them:
 //!
-//! - Two users may buy the same. So there must be more equal calls than the clients have sent requests of any one type.
+//! - Two users may buy the same. So there must be more equal calls than the clients have sent requests of any one type,
+//!   unless each request has had a content of its own.
 //! - One request may make several equal calls. So there must be no such surplus without missing answers.
 //! - A heartbeat goes on after a lost answer. So the repetition must come sooner than the equal calls around it.
 
@@ -25,6 +26,8 @@ pub struct Effect {
     pub repetition: Repetition,
     /// The node and the connection from which it came.
     pub caller: Caller,
+    /// The value of [`Ledger::open_request`] at its time.
+    pub open_request: Option<u32>,
     at: Duration,
     delivery: Delivery,
     /// The number of requests of the most frequent type, up to its time.
@@ -54,6 +57,8 @@ pub struct Repeat<'l> {
 /// The effects of a run, and the requests that may have caused them.
 #[derive(Debug)]
 pub struct Ledger {
+    /// The number of the latest request for which a client waits. Stories show its steps.
+    pub open_request: Option<u32>,
     effects: Vec<Effect>,
     /// The positions of the effects of each content.
     equal: BTreeMap<[u8; 32], Vec<usize>>,
@@ -69,7 +74,7 @@ impl Ledger {
     /// Creates an empty one. No retry can arrive sooner than a `round_trip` after its call.
     pub fn new(round_trip: Duration, has_clients: bool) -> Ledger {
         let (effects, equal, awaited, requests) = Default::default();
-        Ledger { effects, equal, awaited, requests, round_trip, has_clients }
+        Ledger { open_request: None, effects, equal, awaited, requests, round_trip, has_clients }
     }
 
     /// The effects so far, the oldest first.
@@ -98,13 +103,14 @@ impl Ledger {
         }
     }
 
+    /// Adds an effect. Returns true if its caller may have missed the answer to the previous equal one.
     pub(crate) fn add(
         &mut self,
         call: &Call,
         repetition: Repetition,
         caller: Caller,
         at: Duration,
-    ) {
+    ) -> bool {
         let equal = self.equal.entry(call.content()).or_default();
         let is_retry = equal.last().map(|position| &self.effects[*position]).is_some_and(|last| {
             // The clock of the provider may run a little slower than the network.
@@ -122,9 +128,23 @@ impl Ledger {
             caller,
             at,
             delivery: Delivery::Withheld,
-            requests: self.requests.values().copied().max().unwrap_or(0),
+            open_request: self.open_request,
+            requests: self.most_requests(),
             is_retry,
         });
+        is_retry
+    }
+
+    fn most_requests(&self) -> usize {
+        self.requests.values().copied().max().unwrap_or(0)
+    }
+
+    /// True if the calls with this pattern tell their requests apart, as by the number of an order: they have as many
+    /// contents as there are requests, and only retries share one.
+    fn is_distinctive(&self, pattern: &str) -> bool {
+        let classes = self.equal.values().filter(|all| self.effects[all[0]].pattern == pattern);
+        classes.clone().count() >= self.most_requests()
+            && classes.flat_map(|all| &all[1..]).all(|it| self.effects[*it].is_retry)
     }
 
     /// The first repetition of each content, the oldest first. Later calls can excuse one, so ask at the end of a run.
@@ -132,7 +152,10 @@ impl Ledger {
         let classes =
             self.equal.values().map(|all| Vec::from_iter(all.iter().map(|it| &self.effects[*it])));
         let mut repeats = Vec::from_iter(classes.filter_map(|equal| {
-            let (effect, has_cause) = (repeat_among(&equal)?, equal[0].requests > 0);
+            let (effect, has_cause) = (
+                repeat_among(&equal, || self.is_distinctive(&equal[0].pattern))?,
+                equal[0].requests > 0,
+            );
             let repetition = match effect.repetition {
                 Repetition::Harmless => return None,
                 _ if self.has_clients && !has_cause => Repetition::Tolerated,
@@ -146,7 +169,7 @@ impl Ledger {
 }
 
 /// The first of some equal calls that none of the three rules explains.
-fn repeat_among<'l>(equal: &[&'l Effect]) -> Option<&'l Effect> {
+fn repeat_among<'l>(equal: &[&'l Effect], is_distinctive: impl Fn() -> bool) -> Option<&'l Effect> {
     let is_surplus = |count: usize, effect: &Effect| count > effect.requests.max(1);
     let first_attempts = equal.iter().filter(|it| !it.is_retry);
     if first_attempts.zip(1..).any(|(effect, count)| is_surplus(count, effect)) {
@@ -157,7 +180,7 @@ fn repeat_among<'l>(equal: &[&'l Effect]) -> Option<&'l Effect> {
     let is_repeat = |&nth: &usize| {
         let mut around = [nth - 1, nth + 1].into_iter().filter_map(usual_interval);
         equal[nth].is_retry
-            && is_surplus(nth + 1, equal[nth])
+            && (is_surplus(nth + 1, equal[nth]) || is_distinctive())
             && around.all(|usual| interval(nth) < Some(usual / 2))
     };
     (1..equal.len()).find(is_repeat).map(|nth| equal[nth])

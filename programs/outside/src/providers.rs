@@ -109,14 +109,17 @@ impl Providers {
             Call::Http(request) => self.config.answer_to(request, &session.fresh_id()),
             Call::Mail { .. } => Answer::text(200, ""),
         };
+        let mut remark = "";
         // A form may answer its success with a redirect. The higher codes ask for the same call elsewhere, or refuse it.
         if let (Some(repetition), ..=303) = (repetition, answer.status) {
             let repetition =
                 if self.config.accepts(call) { Repetition::Harmless } else { repetition };
-            self.ledger.add(call, repetition, session.caller, now);
+            if self.ledger.add(call, repetition, session.caller, now) {
+                remark = ", although an equal call has taken effect without an answer";
+            }
         }
         self.keys.extend(key.map(|key| (key, answer.clone())));
-        (answer, "")
+        (answer, remark)
     }
 }
 

@@ -92,6 +92,19 @@ fn a_new_key_or_boundary_does_not_hide_a_retry() {
 }
 
 #[test]
+fn a_retry_among_many_requests_is_found_if_each_has_its_own_content() {
+    for (orders, count) in [("1223", 1), ("122", 0), ("122311", 0)] {
+        let mut world = World::new(Config::default());
+        (0..3).for_each(|_| world.providers.ledger.note_request("buy"));
+        for (nth, order) in orders.chars().enumerate() {
+            let fault = (nth == 1).then_some(Fault::LostAnswer);
+            world.call(&request("POST /charges", "", &order.to_string()), fault);
+        }
+        assert_eq!(world.providers.ledger.repeats().len(), count, "{orders}");
+    }
+}
+
+#[test]
 fn accepted_calls_may_repeat() {
     for (target, count) in [("pay.test", 0), ("POST pay.test/a", 0), ("pay.test/b", 1), ("mail", 1)]
     {

@@ -2,11 +2,13 @@
 
 mod node;
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_history::{CallId, Outcome};
 use stormglass_machine::internal::hash_of;
 use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
@@ -111,7 +113,14 @@ impl Manifest {
             {
                 server.ledger().note_received(connection);
             }
-            Event::Input { .. } => server.is_healed.set(cluster.time_in_recovery().is_some()),
+            Event::Input { node, .. } if node.0 + 1 == cluster.count() => {
+                server.is_healed.set(cluster.time_in_recovery().is_some());
+                let open = cluster.history().calls().iter().rposition(|call| {
+                    matches!(call.outcome, Outcome::Unknown { at: None })
+                        && self.is_client(call.client.0)
+                });
+                server.ledger().open_request = open.map(|call| call as u32);
+            }
             _ => {}
         }
     }
@@ -134,26 +143,27 @@ fn verdict(cluster: &Cluster<Node>) -> Verdict {
     let mut harmful =
         ledger.repeats().into_iter().filter(|it| it.repetition == Repetition::Harmful);
     let found = harmful.find_map(|it| Some((it.effect, server.host_of(it.effect.caller)?)));
-    let Some((Effect { pattern, .. }, host)) = found else { return Ok(()) };
+    let Some((Effect { pattern, open_request, .. }, host)) = found else { return Ok(()) };
     let detail = format!(
         "`{pattern}` has taken effect twice: {host} has repeated it after a lost or late answer, without the same \
          idempotency key. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
     );
-    Err(Violation::new(detail).because(pattern))
+    Err(Violation::new(detail).because(pattern).shown_by(open_request.map(CallId)))
 }
 
 /// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.
 pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
     let Some(server) = server(cluster) else { return };
-    for Effect { pattern, .. } in effects(cluster) {
-        counters.add(&format!("outside effects: {pattern}"), 1);
-    }
-    for repeat in
-        server.ledger().repeats().iter().filter(|it| it.repetition == Repetition::Tolerated)
-    {
+    let mut counts = BTreeMap::<String, u64>::new();
+    let mut add = |name: String| *counts.entry(name).or_default() += 1;
+    effects(cluster).iter().for_each(|it| add(format!("outside effects of `{}`", it.pattern)));
+    for repeat in server.ledger().repeats() {
         // A report shows a `Warning` only if each seed has it.
-        let pattern = &repeat.effect.pattern;
-        counters.add(&format!("WARNING: `{pattern}` is repeated after a lost or late answer"), 1);
+        if repeat.repetition == Repetition::Tolerated {
+            let pattern = &repeat.effect.pattern;
+            add(format!("WARNING: `{pattern}` is repeated after a lost or late answer"));
+        }
     }
+    counts.iter().for_each(|(name, count)| counters.add(name, *count));
     server.problems.iter().for_each(|problem| counters.raise(CounterKind::Warning(problem)));
 }
