@@ -1,8 +1,8 @@
 //! Runs unmodified Linux executables on a simulated operating system.
 //!
 //! Each simulated process is one real process with one real thread. A small *stub* lives in it at a high address,
-//! and receives the program's system calls as signals, by Linux's syscall user dispatch. It passes them through
-//! shared memory to the node's [`Kernel`](stormglass_kernel::Kernel), which stays in the simulator.
+//! and receives the program's system calls as signals, by syscall user dispatch or else by seccomp. It passes them
+//! through shared memory to the node's [`Kernel`](stormglass_kernel::Kernel), which stays in the simulator.
 //!
 //! In a busy process, frequent calls become jumps to the stub, and the simulator's thread moves into that process. A call
 //! then needs neither a signal nor a switch of processes.
@@ -25,6 +25,7 @@ mod memory;
 mod mutexes;
 mod native;
 mod preemption;
+mod probe;
 mod processes;
 #[path = "../stub/protocol.rs"]
 #[allow(dead_code, reason = "the stub uses the rest")]
@@ -50,6 +51,7 @@ pub mod internal {
         sites::{SiteName, Sites},
         source::{Frame, Source},
     };
+    pub use crate::probe::{Interception, probe};
     pub use crate::real::{
         Fallback, VisitCounts, allow_visits, can_protect_visits, count_visit, end_visits,
         visit_counts,

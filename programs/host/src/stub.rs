@@ -9,7 +9,8 @@ use std::rc::Rc;
 use stormglass_kernel::calls::Sysno;
 
 use crate::Error;
-use crate::protocol::{self, CHANNEL, CODE, Command, DATA, Message, VDSO};
+use crate::probe::OTHER_COMPUTER;
+use crate::protocol::{self, CHANNEL, Command, DATA, Message, VDSO};
 use crate::real::{Channel, Channels, RealProcess, Visited};
 
 /// The stub's descriptor of the node's memory file.
@@ -17,8 +18,6 @@ pub(crate) const MEMORY_FILE: u64 = 1;
 
 /// Period of the timer that finds loops without system calls, in microseconds of CPU time.
 pub(crate) const TICK: u64 = 4000;
-
-const PR_SET_SYSCALL_USER_DISPATCH: u64 = 59;
 
 /// A real process with a stub.
 pub(crate) struct Stub {
@@ -34,7 +33,7 @@ pub(crate) struct Stub {
     folder_in_proc: Option<String>,
 }
 
-fn cannot_start(error: io::Error) -> Error {
+pub(crate) fn cannot_start(error: io::Error) -> Error {
     Error(format!("this computer cannot start a process for an executable: {error}"))
 }
 
@@ -85,13 +84,17 @@ impl Stub {
     fn armed(process: RealProcess, channel: Channel) -> Stub {
         let (visited, queued, used, failure, folder_in_proc) = Default::default();
         let mut stub = Stub { process, channel, visited, queued, used, failure, folder_in_proc };
-        stub.call(
-            Sysno::prctl,
-            [PR_SET_SYSCALL_USER_DISPATCH, 1, CODE.start, CODE.end - CODE.start],
-        );
+        stub.queue(Command::TrapCalls);
         let period = stub.argument([0, TICK, 0, TICK]);
         stub.call(Sysno::setitimer, [libc::ITIMER_VIRTUAL as u64, period]);
         stub
+    }
+
+    /// The result of [`Command::TrapCalls`].
+    pub(crate) fn mechanism(&mut self) -> Result<i64, Error> {
+        self.queue(Command::TrapCalls);
+        self.flush();
+        self.check().map(|()| self.message().result)
     }
 
     /// Interrupts the program by `SIGALRM` after so many microseconds of real time, if it runs then.
@@ -277,12 +280,15 @@ fn call<const N: usize>(name: Sysno, given: [u64; N]) -> Command {
 fn describe_failure(message: &Message) -> Error {
     let error = io::Error::from_raw_os_error(-message.result as i32);
     Error(match message.commands[message.count] {
-        Command::Call { number, arguments: [PR_SET_SYSCALL_USER_DISPATCH, ..] }
-            if number == Sysno::prctl.id() as u64 =>
+        Command::TrapCalls => format!(
+            "executables need syscall user dispatch or seccomp, and this computer refuses both: {error}; {OTHER_COMPUTER}"
+        ),
+        Command::Call { number, arguments: [option, ..] }
+            if (number, option) == (Sysno::prctl.id() as u64, libc::PR_SET_TSC as u64) =>
         {
             format!(
-                "executables need the syscall user dispatch of Linux 5.11 or later: {error}; \
-                 on ARM, use a guest of `qemu-system-x86_64 -accel tcg -cpu max,-smap,-la57`"
+                "executables need prctl(PR_SET_TSC), which hides the real time, and this computer refuses it: \
+                 {error}; {OTHER_COMPUTER}"
             )
         }
         Command::Call { number, arguments } => {

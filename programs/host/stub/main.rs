@@ -7,6 +7,7 @@
 #![no_main]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
 
+mod calls;
 mod context;
 mod fetch;
 mod gate;
@@ -272,6 +273,7 @@ unsafe fn carry_out(command: Command, message: &mut Message) -> i64 {
                 system_call(CLOSE, [file as u64]);
                 result
             }
+            Command::TrapCalls => calls::trap(),
             // CLONE_PARENT and SIGCHLD.
             Command::Fork { .. } => system_call(CLONE, [0x8011]),
             Command::Resume => {

@@ -171,7 +171,13 @@ pub enum Command {
     Fork { position: u64 },
     /// Continues the program with the message's registers.
     Resume,
+    /// Lets the system calls from outside of [`CODE`] trap. The result names the mechanism. It may be repeated.
+    TrapCalls,
 }
+
+/// The results of [`Command::TrapCalls`].
+pub const BY_DISPATCH: i64 = 0;
+pub const BY_SECCOMP: i64 = 1;
 
 /// Number of readings in a streak that take no time.
 pub const FREE_READINGS: u64 = 16;

@@ -18,7 +18,7 @@ pub(super) const PATIENCE: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec:
 
 /// The memory file with the channels of a node. A forked stub finds its new channel in it.
 pub(crate) struct Channels {
-    pub(super) file: File,
+    pub(crate) file: File,
     length: Cell<u64>,
     /// Positions of channels that are no longer used.
     free: RefCell<Vec<u64>>,

@@ -12,6 +12,7 @@ use std::sync::OnceLock;
 
 use super::{Channel, memory_file};
 use crate::Error;
+use crate::probe::OTHER_COMPUTER;
 
 /// Checks that the processor has the instructions of the stub, and finds its registers.
 pub(crate) fn check_processor() -> Result<(), Error> {
@@ -22,8 +23,9 @@ pub(crate) fn check_processor() -> Result<(), Error> {
         super::context::detect();
         return Ok(());
     }
-    let needs = "Linux 5.11 or later, and a processor with FSGSBASE and XSAVE";
-    Err(Error(format!("executables need {needs}; this computer does not offer these instructions")))
+    Err(Error(format!(
+        "executables need the instructions FSGSBASE and XSAVE, which this computer does not offer; {OTHER_COMPUTER}"
+    )))
 }
 
 /// The stub's executable, as a memory file.

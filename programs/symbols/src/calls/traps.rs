@@ -22,7 +22,7 @@ const PR_SET_SYSCALL_USER_DISPATCH: c_int = 59;
 const PR_SYS_DISPATCH_ON: u64 = 1;
 /// The `si_code` of a reported call.
 const SYS_USER_DISPATCH: c_int = 2;
-/// True if this computer can report system calls, which all programs need. It takes Linux 5.11.
+/// True if this computer can report system calls, which functions need. It takes Linux 5.11.
 pub fn simulates_direct_calls() -> bool {
     report_calls().is_ok()
 }
@@ -38,8 +38,9 @@ pub(crate) fn turn_on() -> std::result::Result<(), String> {
 fn report_all() -> std::result::Result<(), String> {
     report_calls().map_err(|error| {
         format!(
-            "programs need syscall user dispatch, and this computer refuses it with {error:?}. Use Linux 5.11 \
-             or later, without an emulator such as gVisor, QEMU's user mode, Rosetta or Valgrind"
+            "functions as nodes need syscall user dispatch, and this computer refuses it with {error:?}. Use Linux \
+             5.11 or later, without a sandbox or an emulator such as gVisor, QEMU's user mode, Rosetta or Valgrind. Or \
+             build the program as an executable, which can also run through seccomp"
         )
     })?;
     report_counter(true).map_err(|error| {
@@ -83,7 +84,12 @@ fn report_counter(reports: bool) -> Result<()> {
 /// Lets `RDTSC` trap in the calling thread, as it does in executables. In a virtual machine, a switch between two
 /// processes takes three times as long if they differ in that. The thread's own next `RDTSC` undoes it.
 pub fn trap_counter() {
-    let _ = turn_on();
+    // Executables may run without dispatch, so this must not ask for it.
+    if !SWITCHES.with(|it| it.reports_counter.get()) {
+        set_handlers();
+        unblock(libc::SIGSEGV);
+        let _ = report_counter(true);
+    }
 }
 
 /// Lets `RDTSC` work again until the next node runs. New threads and processes inherit the setting, and the
