@@ -71,7 +71,11 @@ const WRONG: &[(&str, &str)] = &[
     ),
     (
         "[faults]\noff = [\"partitions\"]",
-        "5: faults.off: `partitions` is unknown; did you mean `cut`",
+        "5: faults.off: `partitions` is unknown; did you mean `partition`",
+    ),
+    (
+        "[faults]\noff = [\"disk\"]",
+        "5: faults.off: `disk` is unknown; did you mean `slow disk` or `full disk` or `empty disk`? Or",
     ),
     (
         "[faults]\noff = [\"xyz\"]",
@@ -93,6 +97,24 @@ fn an_error_names_file_line_and_remedy_with_any_line_ends() {
         let error = parse(&text).expect_err(&text);
         assert!(error.starts_with("m.toml:") && error.contains(expected), "{error}");
         assert_eq!(parse(format!("\u{feff}{}", text.replace('\n', "\r\n"))).err(), Some(error));
+    }
+}
+
+#[test]
+fn the_usual_names_of_faults_mean_ours() {
+    let read = |name: &str| {
+        let text = format!("name = \"a\"\nnodes.a.run = \"a\"\nfaults.only = [\"{name}\"]");
+        // The rest of the description has the text of the manifest, with its escaped quotes.
+        format!("{:?}", parse(text).expect(name)).replace(&format!("\\\"{name}\\\""), "")
+    };
+    for (usual, ours) in [
+        ("Partition", "cut"),
+        ("kill", "crash"),
+        ("packet-loss", "drop"),
+        ("timeout", "connection forgotten"),
+    ] {
+        assert_eq!(read(usual), read(ours));
+        assert_ne!(read(usual), read("pause"));
     }
 }
 
