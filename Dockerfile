@@ -1,0 +1,22 @@
+# The command stormglass in a container, for x86-64 computers that do not run Linux with glibc.
+#   docker build -t stormglass .
+#   docker run --rm -v "${PWD}:/project" -v stormglass:/cache stormglass campaign compose.yaml
+# It runs no executables on ARM, not even with --platform linux/amd64. See docs/reference/platforms.md.
+
+# The development container uses this stage.
+FROM rust:1-bookworm AS build
+COPY . /source
+RUN cargo install --locked --path /source/cli --no-default-features --features registries \
+        --root /usr/local --target-dir /tmp/target \
+    && rm -rf /tmp/target /source
+
+FROM debian:bookworm-slim
+# Registries need the certificates.
+RUN apt-get update \
+    && apt-get install --yes --no-install-recommends ca-certificates \
+    && rm -rf /var/lib/apt/lists/*
+COPY --from=build /usr/local/bin/stormglass /usr/local/bin/stormglass
+ENV STORMGLASS_CACHE=/cache
+WORKDIR /project
+ENTRYPOINT ["stormglass"]
+CMD ["--help"]
