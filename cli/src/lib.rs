@@ -37,6 +37,7 @@ mod manifests;
 #[cfg(target_os = "linux")]
 mod orphans;
 mod pattern;
+mod platform;
 mod problem;
 mod project;
 mod replaced;
@@ -245,6 +246,13 @@ pub mod tested {
 
     pub fn has_colours(name: &str, value: &str) -> bool {
         crate::has_colours(|wanted| (wanted == name).then(|| value.into()))
+    }
+
+    /// The error of a build for another system than Linux with glibc.
+    pub fn refusal(system: &'static str, processor: &'static str, arguments: &str) -> String {
+        let platform = crate::platform::Platform { system, processor, has_glibc: false };
+        let (reason, remedy) = platform.refusal(arguments);
+        crate::Problem::with_details(reason, &remedy).to_string()
     }
 
     pub fn is_package_name(name: &str) -> bool {

@@ -21,7 +21,7 @@ use crate::problem::Problem;
 )]
 mod supported;
 
-pub(crate) use supported::{Manifest, allow_pulls, draft, example, exec, images};
+pub(crate) use supported::{Manifest, allow_pulls, draft, example, exec, findings, images};
 
 /// Manifests and their scenarios.
 pub(crate) struct Manifests {

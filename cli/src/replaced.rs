@@ -41,13 +41,13 @@ pub(crate) fn check(path: &Path, kind: Kind, option: &str) -> Result<(), Problem
         true => Ok(()),
         false => {
             let kind = match kind {
-                Kind::Log => "log",
+                Kind::Log => "replay log",
                 Kind::Page => "HTML or SVG file",
                 Kind::Table => "table of planted bugs",
                 Kind::JUnit => "JUnit report",
             };
             Err(Problem::new(format!(
-                "{shown}: exists and is no {kind}; name another file with {option}, or remove \
+                "{shown}: this file exists and is no {kind}; name another file with {option}, or remove \
                  this one"
             )))
         }

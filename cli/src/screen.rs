@@ -55,7 +55,7 @@ impl<'t> Screen<'t> {
         }
     }
 
-    /// Prints HTML or SVG. Backslashes in it would change its styles and its data.
+    /// Prints HTML, SVG or a script. Backslashes in it would change its meaning.
     pub(crate) fn page(&mut self, page: &str) {
         page.lines().for_each(|line| self.write(format!("{}\n", shown(line))));
     }

@@ -83,7 +83,7 @@ impl<'t> Session<'t> {
         match self.registry.find(own) {
             Ok(found) if found.name == name => Ok(scenario),
             _ => Err(Problem::new(format!(
-                "{name}: its logs have the name {own:?}, like those of another scenario of this \
+                "{name}: its replay logs have the name {own:?}, like those of another scenario of this \
                  program; return different names in Scenario::name"
             ))),
         }
@@ -161,7 +161,8 @@ impl<'t> Session<'t> {
 
     /// Checks that logs can be written to a folder. `option` is the option that named it.
     pub(crate) fn probe_logs(folder: &Path, option: &str) -> Result<(), Problem> {
-        let advice = format!("no log can be written there, name another folder with {option}");
+        let advice =
+            format!("no replay log can be written there, name another folder with {option}");
         Session::probe(folder, &advice)
     }
 

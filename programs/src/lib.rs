@@ -98,6 +98,14 @@ pub mod internal {
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};
     pub use crate::scenario::families_of;
     pub use crate::stop::signal_named;
+
+    /// The features of this computer, for `stormglass doctor`.
+    pub mod computer {
+        pub use stormglass_host::internal::{Interception, can_protect_visits, probe};
+        pub use stormglass_symbols::try_to_fix_addresses;
+
+        pub use super::cache_folder;
+    }
 }
 
 /// Private parts that the tests need. Unit tests would compile the library a second time.

@@ -9,35 +9,35 @@ use super::DEFAULT_OUT;
 use super::exchange::{Fraction, parse_lease};
 use super::values::{Seeds, parse_jobs, parse_runs, parse_time};
 
-const MACHINES: &str = "Many machines";
+const MACHINES: &str = "Many computers";
 const NIGHTS: &str = "Nightly campaigns";
 
-/// Run many seeds, shrink each failure, write its log, and report.
+/// Run many seeds with injected faults, and write a shrunk replay log of each failure.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  stormglass campaign SCENARIO
-  stormglass campaign SCENARIO --fail-fast
-  stormglass campaign stormglass.toml --seeds 100
-  stormglass campaign all --seeds 100000 -j 4
-  stormglass campaign SCENARIO --seeds 1000.. --fail-fast
-  stormglass campaign SCENARIO OTHER 'NAME-*'
-  stormglass campaign all --for 8h --out findings
-  stormglass campaign all --for 8h --out findings --resume
-  stormglass campaign all --junit report.xml
+  stormglass campaign stormglass.toml
+  stormglass campaign compose.yaml --seeds 100
+  stormglass campaign stormglass.toml --for 10min --junit report.xml
+  stormglass campaign stormglass.toml --seeds 1000.. --fail-fast
+  stormglass campaign stormglass.toml --for 8h --out findings --resume
+  stormglass campaign stormglass.toml --for 8h --ledger ledger
+  stormglass campaign stormglass.toml --twice
+  stormglass campaign stormglass.toml --json > old.json
+  stormglass campaign stormglass.toml --compare old.json
+  stormglass campaign stormglass.toml --seeds 100000 --part 3/20
+  stormglass campaign stormglass.toml --for 8h --exchange /shared/exchange
+  stormglass campaign SCENARIO OTHER 'NAME-*' -j 4
   stormglass campaign SCENARIO --planted BUG
-  stormglass campaign SCENARIO --twice
-  stormglass campaign SCENARIO --json > old.json
-  stormglass campaign SCENARIO --compare old.json
   stormglass campaign all --beyond
-  stormglass campaign all --seeds 100000 --part 3/20
-  stormglass campaign all --for 8h --exchange /shared/exchange
-  stormglass campaign all --for 8h --ledger ledger
 
-The log of a failure is on disk as soon as the failure is found. Ctrl-C ends a campaign with its \
+Each seed is one run with its own faults, such as partitions, packet loss and killed processes. A run \
+fails if a checker finds a violated property (an invariant).
+
+The replay log of a failure is on disk as soon as the failure is found. Ctrl-C ends a campaign with its \
 report. The report ends with the verdict, the stories of the first and the smallest \
-failure, and the logs of the others. Failures of executables are ranked by their damage, and \
-those of other scenarios by their frequency.
+failure, and the replay logs of the other failures. Failures of executables are ranked by their damage, and \
+failures of other scenarios by their frequency.
 
 A campaign of 1000 seeds or more also fails if a \"sometimes\" property was never seen, and one of \
 10000 or more if an expected counter was never raised. Fewer seeds may miss them by chance, which is \
@@ -54,7 +54,7 @@ With --ledger, the exit code is 1 only if a failure is new, back or overdue, if 
 is worse, if seeds are missing, or if the canary was not found. With --part it is 0 once the part \
 is written, since `merge` gives the verdict.")]
 pub(crate) struct Campaign {
-    /// Names of scenarios, patterns such as 'NAME-*', or all; or manifests and Compose files.
+    /// Manifests or Compose files; or names of scenarios, patterns such as 'NAME-*', or all.
     #[arg(required = true, value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
     /// Seeds to run: 20 for the first twenty, 10..30 without its end, or 10.. with no end [default:
@@ -72,7 +72,7 @@ pub(crate) struct Campaign {
     /// Start no further seed or scenario after the first failure.
     #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,
-    /// Number of threads [default: one per core].
+    /// Number of parallel runs [default: one per core].
     #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
     pub(crate) jobs: Option<NonZeroUsize>,
     /// Plant this bug; with all, run one campaign per bug.
@@ -81,7 +81,7 @@ pub(crate) struct Campaign {
     /// Count known defects as failures.
     #[arg(long)]
     pub(crate) strict: bool,
-    /// Run each seed in two processes and fail if the runs differ.
+    /// Check determinism: run each seed in two processes, and fail if the runs differ.
     #[arg(long)]
     pub(crate) twice: bool,
     /// Let faults destroy more than the scenario tolerates, with clock errors ten times as large,
@@ -117,7 +117,7 @@ pub(crate) struct Campaign {
 // The options that `campaign` and `merge` share.
 #[derive(Debug, Args)]
 pub(crate) struct Reporting {
-    /// Folder for the logs of failures.
+    /// Folder for the replay logs of failures.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
     pub(crate) out: PathBuf,
     /// Also write a JUnit report, with one test case per scenario.
@@ -129,13 +129,13 @@ pub(crate) struct Reporting {
     /// Compare with the --json output of an earlier campaign.
     #[arg(long, value_name = "OLD.json")]
     pub(crate) compare: Option<PathBuf>,
-    /// Number of runs that shrinking one failure may take. Its summary has the same limit.
-    #[arg(long, alias = "shrink-attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
+    /// Number of runs that shrinking one failure may take. Writing its summary may take as many again.
+    #[arg(long, visible_alias = "shrink-attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
     pub(crate) shrink_runs: u64,
     /// Time that shrinking one failure may take, with its summary and its page, such as 30s.
     #[arg(long, value_name = "TIME", value_parser = parse_time)]
     pub(crate) shrink_for: Option<Duration>,
-    /// Folder with the failures of earlier nights. Updates it, and reports the changes.
+    /// Folder with the failures of earlier nights. The campaign updates it, and reports the changes.
     #[arg(long, value_name = "DIR", conflicts_with = "compare", help_heading = NIGHTS)]
     pub(crate) ledger: Option<PathBuf>,
     /// Find the commit of each new failure. The shell command builds and starts this program, such

@@ -4,7 +4,7 @@ use clap::Args;
 
 use super::LogManifest;
 
-/// Start gdb on the run of a log, stopped at one of its steps.
+/// Start gdb on the run of a replay log, stopped at one of its steps.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -13,9 +13,9 @@ Examples:
   stormglass debug LOG -- -batch -ex 'info locals'
 
 For a state machine, gdb stops at the start of its step function. For a function or an executable, it \
-stops in the first thread that continues in the step. Virtual time stands still meanwhile. Needs Linux.")]
+stops in the first thread that continues in the step. Virtual time stands still meanwhile. The command needs Linux.")]
 pub(crate) struct Debugger {
-    /// Log of the run, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
     /// Number of the step in the story [default: the decisive one].
     #[arg(long, value_name = "N")]

@@ -25,7 +25,7 @@ pub(crate) struct Merge {
     /// Files that campaign --part has written, or folders with them.
     #[arg(required = true, value_name = "PART")]
     pub(crate) parts: Vec<PathBuf>,
-    /// Manifest with which the parts were run; repeat it for each.
+    /// Manifest with which the parts were run. The flag may be repeated.
     #[arg(long, value_name = "FILE.toml")]
     pub(crate) manifest: Vec<PathBuf>,
     #[command(flatten)]
@@ -47,7 +47,7 @@ pub(crate) struct Worker {
     /// Shared folder or NATS server of the campaigns.
     #[arg(long, value_name = "DIR|nats://HOST")]
     pub(crate) exchange: PathBuf,
-    /// Number of threads [default: one per core].
+    /// Number of parallel runs [default: one per core].
     #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
     pub(crate) jobs: Option<NonZeroUsize>,
     /// Exit after this time without work. It should be longer than the campaign's --lease.
@@ -56,7 +56,7 @@ pub(crate) struct Worker {
     /// Wait for further campaigns, without a time limit.
     #[arg(long, conflicts_with = "idle")]
     pub(crate) stay: bool,
-    /// Work for the campaigns of this manifest; repeat it for each. It must equal that of the campaign.
+    /// Work for the campaigns of this manifest, which must equal the campaign's. The flag may be repeated.
     #[arg(long, value_name = "FILE.toml")]
     pub(crate) manifest: Vec<PathBuf>,
 }

@@ -8,33 +8,33 @@ use clap::Args;
 // The options that choose the manifest of a log.
 #[derive(Debug, Default, Args)]
 pub(crate) struct LogManifest {
-    /// Manifest for a log of executables [default: the one that it names, in the current folder].
+    /// Manifest of the run [default: the file in the current folder that the replay log names].
     #[arg(long, value_name = "FILE.toml")]
     pub(crate) manifest: Option<PathBuf>,
-    /// Use the manifest that the log contains. Its commands run on this computer, without a sandbox.
+    /// Use the manifest that the replay log contains. Its commands run on this computer, without a sandbox.
     #[arg(long, conflicts_with = "manifest")]
     pub(crate) trust_log: bool,
-    /// Take all images by the digests in the log, or by their current names [default: digests for those of registries].
+    /// Take all images by their digests in the replay log, or by their current names [default: digests only for images from registries].
     #[arg(long, value_name = "WHICH", value_parser = ["log", "current"])]
     pub(crate) images: Option<String>,
 }
 
-/// Copy the files of a node out of the run of a log of executables.
+/// Copy the files of a node out of the run of a replay log.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass files LOG --node db-0 --into dump
   stormglass files LOG --node db-0 --step 120 --into dump
 
-Copies the files that the node has written or was given, as its processes see them. For a node that \
+The command copies the files that the node has written or was given, as its processes see them. For a node that \
 is down, these are the files with which it will start again. Files of this computer are left out.")]
 pub(crate) struct Files {
-    /// Log of the run, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
     /// Host name or number of the node.
     #[arg(long, value_name = "NAME")]
     pub(crate) node: String,
-    /// Number of the step of the story after which to copy [default: the end of the run].
+    /// Step of the story after which the command acts [default: the end of the run].
     #[arg(long, value_name = "N")]
     pub(crate) step: Option<usize>,
     /// Folder for the files, which must not exist yet.
@@ -44,7 +44,7 @@ pub(crate) struct Files {
     pub(crate) manifest: LogManifest,
 }
 
-/// Run a command or a shell inside a node, at a step of a log.
+/// Run a command or a shell inside a node, at a step of a replay log.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -59,18 +59,18 @@ standard output.
 The command has pipes, and no terminal. It may print 16 MiB at one moment; its input, and its output \
 with --json, end at 256 MiB. The exit code is 1 if its status is not 0.")]
 pub(crate) struct Exec {
-    /// Log of the run, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
     /// Host name or number of the node.
     #[arg(long, value_name = "NAME")]
     pub(crate) node: String,
-    /// Number of the step of the story after which it starts [default: the end of the run].
+    /// Step of the story after which the command acts [default: the end of the run].
     #[arg(long, value_name = "N")]
     pub(crate) step: Option<usize>,
     /// Pass standard input to the command. The shell always gets it.
     #[arg(short, long)]
     pub(crate) interactive: bool,
-    /// Virtual time within which it must end, or read your next line.
+    /// Virtual time within which the command must end, or read your next line.
     #[arg(long, value_name = "TIME", value_parser = super::parse_time, default_value = "1min")]
     pub(crate) within: Duration,
     #[command(flatten)]

@@ -5,7 +5,7 @@ use clap::Args;
 
 use super::values::{Seeds, parse_time};
 
-/// Replay recordings of real nodes, and turn a failure into a log.
+/// Replay recordings of real nodes, and turn a failure into a replay log.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -16,7 +16,7 @@ Examples:
 
 The nodes were started with Driver::start_recorded. Their steps are repeated exactly, and the \
 properties of the scenario are checked. If one is violated, similar runs are simulated until one \
-fails in the same way. Its log is shrunk and written.
+fails in the same way. Its replay log is shrunk and written.
 
 Without a violation, --seeds continues the simulated nodes from the end of the recordings, each \
 time with other faults.
@@ -43,11 +43,11 @@ pub(crate) struct Incident {
     /// 10.. with no end.
     #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse)]
     pub(crate) seeds: Option<Seeds>,
-    /// File for the log [default: incident.json].
+    /// File for the replay log [default: incident.json].
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
     /// Number of runs that the search may take; shrinking may take as many again.
-    #[arg(long, alias = "tries", value_name = "N", default_value_t = super::DEFAULT_TRIES)]
+    #[arg(long, visible_alias = "tries", value_name = "N", default_value_t = super::DEFAULT_TRIES)]
     pub(crate) runs: u64,
     /// Time that --seeds, or the search and shrinking, may take, such as 90s or 8h.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]

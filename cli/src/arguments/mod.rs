@@ -5,10 +5,12 @@ mod debug;
 mod exchange;
 mod executables;
 mod exhaust;
+pub(crate) mod help;
 mod history;
 pub(crate) mod images;
 mod incident;
 mod new;
+mod setup;
 mod values;
 
 use std::ffi::OsString;
@@ -29,60 +31,22 @@ pub(crate) use history::{EventOrder, History, Model};
 pub(crate) use images::Images;
 pub(crate) use incident::Incident;
 pub(crate) use new::New;
+pub(crate) use setup::{Completions, Doctor, Schema};
 pub(crate) use values::Seeds;
 use values::{parse_jobs, parse_range, parse_seed, parse_time};
 
 /// The name that stands for all scenarios, or all bugs.
 pub(crate) const ALL: &str = "all";
 
-/// Find, shrink and replay failures of distributed systems in simulation.
+/// Inject faults into a distributed system in a deterministic simulation, and replay its failures.
 #[derive(Debug, Parser)]
-#[command(name = "stormglass", version, after_help = format!("{EXIT_CODES}\n\n{FIRST_STEPS}"))]
+#[command(name = "stormglass", version, after_help = help::EXIT_CODES)]
 pub(crate) struct Arguments {
     #[command(subcommand)]
     pub(crate) command: Command,
     /// Print a single JSON object on standard output.
     #[arg(long, global = true)]
     pub(crate) json: bool,
-}
-
-pub(crate) const EXIT_CODES: &str = "\
-Exit codes:
-  0    passed; for replay: the log still fails in the same way
-  1    a property was violated, or something expected was never seen;
-       for replay: the failure no longer happens
-  2    bad usage or unreadable input; standard error says what to do
-  125  only with replay --bisect: this commit cannot be tested
-  130  ended by Ctrl-C before anything failed (SIGTERM: 143, SIGHUP: 129)";
-
-const FIRST_STEPS: &str = "\
-First steps:
-  stormglass list
-  stormglass campaign all --seeds 1000
-  stormglass new NAME
-  stormglass new NAME --executables
-  stormglass help COMMAND";
-
-/// The subcommands by task, in the order of the help.
-const GROUPS: [(&str, &[&str]); 6] = [
-    ("Start", &["new", "list", "images"]),
-    ("Search", &["campaign", "run", "exhaust", "prove"]),
-    ("Many machines", &["merge", "worker", "status"]),
-    (
-        "Logs",
-        &[
-            "replay", "story", "explain", "walk", "debug", "exec", "files", "shrink", "convert",
-            "corpus",
-        ],
-    ),
-    ("Real systems", &["history", "incident"]),
-    ("Test the tests", &["planted", "mutants"]),
-];
-
-/// The groups of the help, each with the subcommands that this build has.
-pub(crate) fn groups(all: &clap::Command) -> [(&str, Vec<&clap::Command>); GROUPS.len()] {
-    let find = |name: &&str| all.find_subcommand(name);
-    GROUPS.map(|(title, names)| (title, names.iter().filter_map(find).collect()))
 }
 
 impl Arguments {
@@ -92,16 +56,8 @@ impl Arguments {
         for command in all.get_subcommands_mut() {
             *command = std::mem::take(command).mut_args(pass_negative_numbers);
         }
-        // Clap has only one list of subcommands, without headings.
-        let mut help = "{about}\n\n{usage-heading} {usage}\n".to_owned();
-        for (title, commands) in groups(&all) {
-            help += &format!("\n{title}:\n");
-            for command in commands {
-                let about = command.get_about().unwrap_or_default();
-                help += &format!("  {:10}{about}\n", command.get_name());
-            }
-        }
-        let all = all.help_template(help + "\nOptions:\n{options}{after-help}");
+        let template = help::template(&all);
+        let all = all.help_template(template);
         Arguments::from_arg_matches(&all.try_get_matches_from(line)?)
     }
 }
@@ -119,6 +75,9 @@ pub(crate) enum Command {
     New(New),
     List(List),
     Images(Images),
+    Doctor(Doctor),
+    Completions(Completions),
+    Schema(Schema),
     Run(Run),
     Campaign(Box<Campaign>),
     Merge(Merge),
@@ -145,7 +104,7 @@ pub(crate) enum Command {
     Prove(Prove),
 }
 
-/// List scenarios, or the bugs that can be planted in them.
+/// List the scenarios of this program, or the bugs that can be planted in them.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -159,16 +118,16 @@ pub(crate) struct List {
     pub(crate) scenarios: Vec<String>,
 }
 
-/// Run one seed of a scenario.
+/// Run a single seed, and print its verdict.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
-  stormglass run SCENARIO --seed 7
-  stormglass run SCENARIO --seed 7 --story
-  stormglass run SCENARIO --seed 7 --planted BUG --json
-  stormglass run stormglass.toml --seed 7 --calls")]
+  stormglass run stormglass.toml --seed 7
+  stormglass run stormglass.toml --seed 7 --story
+  stormglass run stormglass.toml --seed 7 --calls
+  stormglass run SCENARIO --seed 7 --planted BUG --json")]
 pub(crate) struct Run {
-    /// Name of the scenario, or a manifest; `list` prints all names.
+    /// A manifest, a Compose file, or a scenario that `list` prints.
     pub(crate) scenario: String,
     /// Seed of the run.
     #[arg(long, value_name = "N", value_parser = parse_seed)]
@@ -205,17 +164,17 @@ seeds only crash nodes, to measure times; the others have all faults. A strategy
 first seeds is not run in the others.
 
 The exit code is 0 if both guarantees held, even if the strategy's numbers fail a check. It is 1 \
-if one was violated, with a shrunk log, or if no cluster can run with these numbers.")]
+if one was violated, with a shrunk replay log, or if no cluster can run with these numbers.")]
 pub(crate) struct Prove {
     /// Strategy in YAML.
     pub(crate) strategy: PathBuf,
     /// Seeds to run: 20 for the first twenty, or 10..30 without its end.
     #[arg(long, value_name = "SEEDS", value_parser = parse_range, default_value = "0..400")]
     pub(crate) seeds: Range<u64>,
-    /// Folder for the logs of failures.
+    /// Folder for the replay logs of failures.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
     pub(crate) out: PathBuf,
-    /// Replay this log of the strategy instead of running seeds.
+    /// Repeat the run of this replay log instead of running seeds.
     #[arg(long, value_name = "LOG", conflicts_with_all = ["seeds", "out"])]
     pub(crate) replay: Option<PathBuf>,
     /// Print the story of the replay.
@@ -257,7 +216,7 @@ pub(crate) struct Planted {
     /// Seeds to run: 20 for the first twenty, or 10..30 without its end.
     #[arg(long, value_name = "SEEDS", value_parser = parse_range, default_value = "0..2000")]
     pub(crate) seeds: Range<u64>,
-    /// Folder for the logs of failures.
+    /// Folder for the replay logs of failures.
     #[arg(long, value_name = "DIR", default_value = DEFAULT_OUT)]
     pub(crate) out: PathBuf,
     /// Only this bug.
@@ -267,12 +226,12 @@ pub(crate) struct Planted {
     /// other bugs.
     #[arg(long, value_name = "FILE.md")]
     pub(crate) write: Option<PathBuf>,
-    /// Also copy the log of each bug to this folder, as SCENARIO/BUG.json.
+    /// Also copy the replay log of each bug to this folder, as SCENARIO/BUG.json.
     #[arg(long, value_name = "DIR")]
     pub(crate) keep: Option<PathBuf>,
 }
 
-/// Replay a log and check that it still fails in the same way.
+/// Repeat the run of a replay log, and check that it still fails.
 #[derive(Debug, Default, Args)]
 #[command(after_help = "\
 Examples:
@@ -285,26 +244,26 @@ Examples:
     target/release/stormglass replay LOG --bisect'
 
 Verdicts: exact (the same run), drifted (the same violation, but the run has changed), absent (the \
-violation no longer happens; exit code 1). If the run passes without meeting a fault of the log, the text says inconclusive.
+violation no longer happens; exit code 1). If the run passes without meeting a fault of the replay log, the verdict is shown as inconclusive.
 
-A log identifies messages, timers and steps by name, so a change of the code can make it miss \
-them. --repair searches for a similar log that fails today in the same way: it varies numbers, \
-times, kinds, nodes and random numbers of one deviation, then of two. If it finds none, it runs fresh seeds. \
-If 1000 or more all pass, the bug is probably fixed. The exit code is 0 if a log fails today, 1 if none was found, 130 after Ctrl-C.
+A replay log identifies messages, timers and steps by name, so it can miss them after a change of the \
+code. --repair searches for a similar replay log that fails today in the same way: it varies the numbers, \
+times, kinds, nodes and random numbers of one fault, then of two. If it finds none, it runs fresh seeds. \
+If 1000 or more seeds all pass, the bug is probably fixed. The exit code is 0 if a replay log fails today, 1 if none was found, and 130 after Ctrl-C.
 
 --bisect uses the exit codes of git bisect run: 1 if the bug is there, 0 if not, 125 if that \
-cannot be decided. A log in the repository is read as of the commit at which the bisection began, \
+cannot be decided. A replay log in the repository is read as of the commit at which the bisection began, \
 because older commits may lack it.")]
 pub(crate) struct Replay {
-    /// Log to replay, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
     /// Use the exit codes of git bisect run.
     #[arg(long)]
     pub(crate) bisect: bool,
-    /// Do not plant the bug that the log names.
+    /// Do not plant the bug that the replay log names.
     #[arg(long)]
     pub(crate) healthy: bool,
-    /// Do not adapt the log to changed code. That saves up to minutes if the bug is gone.
+    /// Do not adapt the replay log to changed code, which can take minutes if the bug is gone.
     #[arg(long, conflicts_with_all = ["repair", "calls"])]
     pub(crate) as_written: bool,
     /// Print the story of today's run.
@@ -316,17 +275,17 @@ pub(crate) struct Replay {
     /// Print the system calls of executables, each with its time and node.
     #[arg(long, conflicts_with_all = ["story", "repair", "bisect"])]
     pub(crate) calls: bool,
-    /// Search for a similar log that fails today, and write it.
+    /// Search for a similar replay log that fails today, and write it.
     #[arg(long, conflicts_with = "bisect")]
     pub(crate) repair: bool,
-    /// File for the repaired log [default: NAME.repaired.json beside the log].
+    /// File for the repaired replay log [default: NAME.repaired.json beside LOG].
     #[arg(long, value_name = "FILE", requires = "repair")]
     pub(crate) out: Option<PathBuf>,
-    /// Number of similar logs that the search may try, and of fresh seeds after them.
-    #[arg(long, alias = "tries", value_name = "N", default_value_t = DEFAULT_TRIES)]
+    /// Number of similar replay logs that --repair may try, and of fresh seeds after them.
+    #[arg(long, visible_alias = "tries", value_name = "N", default_value_t = DEFAULT_TRIES)]
     #[arg(requires = "repair", value_parser = clap::value_parser!(u64).range(1..))]
     pub(crate) runs: u64,
-    /// Time that the search may take, such as 90s or 8h.
+    /// Time that --repair may take, such as 90s or 8h.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time, requires = "repair")]
     pub(crate) time_limit: Option<Duration>,
     #[command(flatten)]
@@ -335,7 +294,7 @@ pub(crate) struct Replay {
 
 const DEFAULT_TRIES: u64 = 10_000;
 
-/// Print the story of any log, or draw its run.
+/// Print the story (the trace) that a replay log contains, or draw its run.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -344,13 +303,13 @@ Examples:
   stormglass story LOG --svg diagram.svg
   stormglass replay LOG --story            the story of today's run
 
---html and --svg draw today's run; the exit code is then that of replay. If this program does not \
-have the scenario of the log, it still prints the story, and --html writes it to a page \
+--html and --svg draw today's run; the exit codes of replay then apply. If this program does not \
+have the scenario of the replay log, it still prints the story, and --html writes it to a page \
 without a diagram.")]
 pub(crate) struct Story {
-    /// Log with the story, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
-    /// Print long values in full; replays the log, since it contains only their beginnings.
+    /// Print long values in full. This repeats the run, since a replay log has only their beginnings.
     #[arg(long, conflicts_with_all = ["html", "svg"])]
     pub(crate) full: bool,
     /// Write a page with a space-time diagram and the details of each step; - is standard output.
@@ -363,13 +322,13 @@ pub(crate) struct Story {
     pub(crate) manifest: LogManifest,
 }
 
-/// Explain why the run of a log fails.
+/// Explain why the run of a replay log fails.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass explain LOG
 
-Prints, in this order:
+The command prints, in this order:
   the violation, the deviations that cause it, and the decisive steps
   how likely the failure is if the run continues by chance, from several moments on, and the step
     with which it became likely
@@ -377,34 +336,34 @@ Prints, in this order:
   the most similar run that passes
   what the same run violates next
 
-Ctrl-C ends the command with what is known by then.")]
+After Ctrl-C, the command prints its results so far.")]
 pub(crate) struct Explain {
-    /// Log to explain, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
-    /// Time after which it prints what is known by then, such as 90s.
+    /// Time after which the command prints its results so far, such as 90s.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
     #[command(flatten)]
     pub(crate) manifest: LogManifest,
 }
 
-/// Walk through the run of a log step by step, back and forth.
+/// Step through the run of a replay log, forwards and backwards.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass walk LOG
 
-Prints each step with its effects and the states of all nodes, and reads a command from standard \
+The command prints each step with its effects and the states of all nodes, and reads a command from standard \
 input: Enter for the next step, /WORD for the next one with a word, b state NAME for a breakpoint, \
 r to run to it, h for all commands.")]
 pub(crate) struct Walk {
-    /// Log of the run, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
     #[command(flatten)]
     pub(crate) manifest: LogManifest,
 }
 
-/// Shrink a log to fewer and simpler deviations that still fail.
+/// Shrink (minimize) a replay log to fewer and simpler faults that still fail.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -413,34 +372,34 @@ Examples:
   stormglass shrink LOG --prove --prove-runs 5000000
 
 --prove then tries all smaller lists of deviations. If one of them fails, it is shrunk and \
-written; if none does, the log is as small as possible. docs/reference/shrinking.md defines which lists are \
+written; if none does, the replay log is as small as possible. docs/reference/shrinking.md defines which lists are \
 tried.
 
-Ctrl-C ends the command with the smallest log so far. Without --out, the next call continues from \
+Ctrl-C ends the command with the smallest replay log so far. Without --out, the next call continues from \
 it.")]
 pub(crate) struct Shrink {
-    /// Log to shrink, .json or .bin.
+    /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,
-    /// File for the smaller log [default: NAME.shrunk.json beside the log].
+    /// File for the smaller replay log [default: NAME.shrunk.json beside LOG].
     #[arg(long, value_name = "FILE")]
     pub(crate) out: Option<PathBuf>,
     /// Number of runs that shrinking may take.
-    #[arg(long, alias = "attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
+    #[arg(long, visible_alias = "attempts", value_name = "N", default_value_t = SHRINK_ATTEMPTS)]
     pub(crate) runs: u64,
     /// Time that shrinking and --prove may take, such as 90s or 8h.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
-    /// Number of threads [default: one per core].
+    /// Number of parallel runs [default: one per core].
     #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
     pub(crate) jobs: Option<NonZeroUsize>,
-    /// Then try all smaller lists, from the smallest up.
+    /// After shrinking, try all smaller lists of faults, from the smallest up.
     #[arg(long)]
     pub(crate) prove: bool,
     /// Number of runs that --prove may take.
-    #[arg(long, alias = "budget", value_name = "N", default_value_t = DEFAULT_BUDGET)]
+    #[arg(long, visible_alias = "budget", value_name = "N", default_value_t = DEFAULT_BUDGET)]
     #[arg(requires = "prove")]
     pub(crate) prove_runs: u64,
-    /// Number of events after which --prove ends a run [default: twice those of the log, plus 100].
+    /// Number of events after which --prove ends a run [default: twice the events of LOG, plus 100].
     #[arg(long, value_name = "EVENTS", requires = "prove")]
     pub(crate) within: Option<u64>,
     #[command(flatten)]
@@ -455,7 +414,7 @@ pub(crate) struct Shrinking {
     pub(crate) arguments: Vec<OsString>,
 }
 
-/// Convert a log between JSON (.json) and the compact form (.bin).
+/// Convert a replay log between JSON (.json) and the compact form (.bin).
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
@@ -463,9 +422,9 @@ Examples:
   stormglass convert LOG.json LOG.bin
   stormglass convert LOG.json LOG.json    updates the story
 
-A log that still replays exactly gets the story of today's run.")]
+A replay log that still replays exactly gets the story of today's run.")]
 pub(crate) struct Convert {
-    /// Log to read.
+    /// Replay log to read.
     #[arg(value_name = "IN")]
     pub(crate) from: PathBuf,
     /// File to write; its extension selects the form.
@@ -475,17 +434,17 @@ pub(crate) struct Convert {
     pub(crate) manifest: LogManifest,
 }
 
-/// Replay all logs below a folder; each must be exact.
+/// Check that each replay log below a folder still fails exactly as recorded.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
   stormglass corpus
   stormglass corpus findings --json")]
 pub(crate) struct Corpus {
-    /// Folder with the logs.
+    /// Folder with the replay logs.
     #[arg(default_value = "corpus")]
     pub(crate) folder: PathBuf,
-    /// Manifest of the logs, if they are of executables.
+    /// Manifest of the replay logs, if their nodes are executables.
     #[arg(long, value_name = "FILE.toml")]
     pub(crate) manifest: Vec<PathBuf>,
 }

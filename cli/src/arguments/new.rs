@@ -2,19 +2,20 @@ use std::path::PathBuf;
 
 use clap::Args;
 
-/// Write a manifest for this repository, or create a project with a test.
+/// Write the manifest stormglass.toml for your application, or create a project.
 #[derive(Debug, Args)]
 #[command(after_help = "\
 Examples:
+  stormglass new
   stormglass new --with postgres,redis
+  stormglass new counter --executables
   stormglass new rumours
   stormglass new rumours --path ../stormglass
-  stormglass new counter --executables
 
-Without a name, it writes `stormglass.toml` for the application in the current folder. It takes the commands from a Procfile, from a \
+Without a name, the command writes `stormglass.toml` for the application in the current folder. It takes the commands from a Procfile, from a \
 project of Django, FastAPI, Flask or Celery, or from the scripts of `package.json`. Without --with, it also takes the services of a Compose file.
 
-The Cargo project has a machine, a test and a CI workflow. It runs its scenarios in two ways: by `cargo test`, and by a command of its own, `cargo \
+With a name, it creates a Cargo project with a state machine, a test and a CI workflow. It runs its scenarios in two ways: by `cargo test`, and by a command of its own, `cargo \
 run --example simulate`, which has the subcommands of this one.")]
 pub(crate) struct New {
     /// Name of a new package and of its folder, which must not exist yet.

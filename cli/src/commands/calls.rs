@@ -40,8 +40,8 @@ fn manifest<'t>(session: &Session<'t>) -> Result<&'t Manifest, Problem> {
     match session.manifests.and_then(|read| read.all.first()) {
         _ if session.json => Err(Problem::new("--calls: prints text; remove --json")),
         Some((_, manifest)) => Ok(manifest),
-        None => {
-            Err(Problem::new("--calls: only executables make calls; name a manifest or its log"))
-        }
+        None => Err(Problem::new(
+            "--calls: only executables make system calls; name a manifest, or one of its replay logs",
+        )),
     }
 }

@@ -42,13 +42,14 @@ pub(crate) fn corpus(session: &mut Session, arguments: &Corpus) -> Result<Exit, 
 fn logs(folder: &Path) -> Result<Vec<PathBuf>, Problem> {
     let (mut folders, mut logs) = (vec![folder.to_owned()], Vec::new());
     while let Some(folder) = folders.pop() {
-        collect(&folder, &mut folders, &mut logs)
-            .map_err(|error| Problem::file(&folder, &error, "name the folder with the logs"))?;
+        collect(&folder, &mut folders, &mut logs).map_err(|error| {
+            Problem::file(&folder, &error, "name the folder with the replay logs")
+        })?;
     }
     logs.sort();
     match logs.is_empty() {
         true => Err(Problem::new(format!(
-            "{}: contains no .json and no .bin file; name the folder with the logs",
+            "{}: the folder contains no .json and no .bin file; name the folder with the replay logs",
             folder.display()
         ))),
         false => Ok(logs),

@@ -18,7 +18,7 @@ pub(crate) fn files(session: &mut Session, arguments: &Files) -> Result<Exit, Pr
     let Some((_, manifest)) = manifests::of_log(&arguments.log, &arguments.manifest)?.pop() else {
         let path = arguments.log.display();
         return Err(Problem::new(format!(
-            "{path}: is not of a manifest; name a log of executables"
+            "{path}: the nodes of this run are no executables; name a replay log of a manifest"
         )));
     };
     let copied = manifest.copy_files(&log, &arguments.node, arguments.step, &arguments.into)?;

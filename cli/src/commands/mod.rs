@@ -5,6 +5,7 @@ mod campaign;
 mod convert;
 mod corpus;
 mod debug;
+pub(crate) mod doctor;
 mod exchange;
 mod exhaust;
 mod explain;
@@ -20,6 +21,7 @@ mod prove;
 mod repair;
 mod replay;
 mod run;
+mod setup;
 mod shrink;
 mod shrinking;
 mod story;
@@ -56,6 +58,9 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::New(arguments) => new::new(session, &arguments),
         Command::List(arguments) => list::list(session, &arguments),
         Command::Images(arguments) => crate::manifests::images(session, &arguments),
+        Command::Doctor(_) => Ok(doctor::doctor(session)),
+        Command::Completions(arguments) => Ok(setup::completions(session, &arguments)),
+        Command::Schema(_) => Ok(setup::schema(session)),
         Command::Run(arguments) if arguments.calls => calls::of_seed(session, &arguments),
         Command::Run(arguments) => run::run(session, &arguments),
         Command::Campaign(arguments) => campaign::campaign(session, &arguments),

@@ -91,7 +91,7 @@ pub(crate) fn story(session: &mut Session, arguments: &Story) -> Result<Exit, Pr
 fn stored_story(log: &RawLog) -> Result<StoredStory, Problem> {
     StoredStory::read(log).map_err(|error| match error {
         LogError::NeedsScenario { path } if is_of_manifest(log) => Problem::new(format!(
-            "{}: the requests of a compact log are read with its manifest; {NAME_MANIFEST}",
+            "{}: the requests of a compact replay log are read with its manifest; {NAME_MANIFEST}",
             path.display()
         )),
         error => error.into(),
@@ -103,14 +103,14 @@ fn not_in_full(session: &Session, log: &RawLog, source: &Source) -> Problem {
     let path = log.path().display();
     Problem::new(match source {
         Source::Scenario(_) => format!(
-            "{path}: --full repeats the run of the log, but the code has changed; for the story of \
+            "{path}: --full repeats the run of the replay log, but the code has changed; for the story of \
              today's run, try {} replay {} --story --full",
             session.program,
             quoted(log.path())
         ),
         Source::Log(_) => {
             let [reason, advice] = obstacle(session, log);
-            format!("{path}: --full replays the log, but {reason}; {advice}")
+            format!("{path}: --full repeats the run, but {reason}; {advice}")
         }
     })
 }
@@ -168,7 +168,7 @@ fn write_pages<'r>(
         let path = log.path().display();
         let [reason, advice] = obstacle(session, log);
         return Err(Problem::new(format!(
-            "{path}: --svg replays the log, but {reason}; --html writes its story to a page; {advice}"
+            "{path}: --svg repeats the run, but {reason}; --html writes its story to a page; {advice}"
         )));
     }
     for (path, option) in [(html, "--html"), (svg, "--svg")] {
@@ -183,7 +183,9 @@ fn write_pages<'r>(
         }
         if is_same(path, &arguments.log) {
             let path = path.display();
-            return Err(Problem::new(format!("{path}: is the log itself; name another file")));
+            return Err(Problem::new(format!(
+                "{path}: this file is the replay log itself; name another file"
+            )));
         }
         replaced::check(path, Kind::Page, option)?;
     }

@@ -64,7 +64,10 @@ pub(crate) fn walk(
     let replay = log.scenario.replay(&log.raw)?;
     let steps = replay.timeline.steps();
     if steps.is_empty() {
-        return Err(Problem::new(format!("{}: its run has no steps", arguments.log.display())));
+        return Err(Problem::new(format!(
+            "{}: the run of this replay log has no steps",
+            arguments.log.display()
+        )));
     }
     let signature = shown(replay.signature.as_deref().unwrap_or("nothing"));
     session.screen.text(format!("{}: violates {signature}\n{KEYS}", log.title()));

@@ -1,5 +1,6 @@
 //! Manifests on x86-64 Linux.
 
+mod doctor;
 mod exec;
 mod images;
 
@@ -7,13 +8,15 @@ use std::path::Path;
 
 use stormglass_campaign::Registry;
 pub(crate) use stormglass_manifest::Manifest;
-use stormglass_manifest::internal::Pinned;
+use stormglass_manifest::internal::{Pinned, computer};
 use stormglass_manifest::{Error, Source};
 use stormglass_replay::RawLog;
 
+pub(crate) use self::doctor::findings;
 pub(crate) use self::exec::exec;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
 use crate::arguments::LogManifest;
+use crate::platform::ON_ARM;
 use crate::problem::Problem;
 
 /// Keeps the lines of a node's output apart.
@@ -49,6 +52,10 @@ pub(super) fn of_log(log: &RawLog, choice: &LogManifest) -> Result<Option<Manife
 
 /// Prepares the scenarios, and counts their manifests to the build.
 pub(super) fn registry(all: &[(String, Manifest)]) -> Result<Registry, Problem> {
+    // Otherwise each run would fail at its start, as if the tested system had a bug.
+    if !stormglass_campaign::is_worker() {
+        computer::probe().map_err(|error| Problem::with_details(error.to_string(), ON_ARM))?;
+    }
     let (mut registry, mut fingerprints) = (Registry::new(), Vec::new());
     for (file, manifest) in all {
         let name = manifest.name();

@@ -2,12 +2,14 @@
 
 use std::path::{Path, PathBuf};
 
-use stormglass_campaign::Registry;
+use stormglass_campaign::{Registry, quoted};
 use stormglass_replay::RawLog;
 
 use crate::arguments::{Exec, Images, LogManifest};
+use crate::commands::doctor::{Finding, State};
 use crate::exit::Exit;
 use crate::manifests::TestedImage;
+use crate::platform::Platform;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -43,14 +45,14 @@ impl Manifest {
 }
 
 fn unsupported(subject: &Path) -> Problem {
-    let remedy = match cfg!(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")) {
-        true => "this program cannot run executables; use the installed command stormglass",
-        false => {
-            "executables run only on x86-64 Linux with glibc; here, `story LOG` and the page show a failure, \
-             and a guest of `qemu-system-x86_64 -accel tcg -cpu max,-smap,-la57` replays it (docs/guide/install.md)"
-        }
-    };
-    Problem::new(format!("{}: {remedy}", subject.display()))
+    let arguments = Vec::from_iter(std::env::args_os().skip(1).map(|it| quoted(it.as_ref())));
+    let (reason, remedy) = Platform::THIS.refusal(&arguments.join(" "));
+    Problem::with_details(format!("{}: {reason}", subject.display()), &remedy)
+}
+
+pub(crate) fn findings() -> Vec<Finding> {
+    let (reason, remedy) = Platform::THIS.refusal("campaign stormglass.toml");
+    vec![Finding::lacks(State::Failed, "executables", reason, remedy)]
 }
 
 pub(super) fn open(file: &Path) -> Result<Manifest, Problem> {

@@ -176,7 +176,10 @@ fn pages_are_written_only_to_suitable_files() {
     let page = folder.path().join("page.html");
     let same = folder.path().join(".").join(log.file_name().expect("it has a name"));
     for option in ["--html", "--svg"] {
-        refused(&["story", text(&log), option, text(&same)], &[text(&same), "is the log itself"]);
+        refused(
+            &["story", text(&log), option, text(&same)],
+            &[text(&same), "is the replay log itself"],
+        );
         let below = log.join("page");
         refused(&["story", text(&log), option, text(&below)], &["cannot be created there"]);
         refused(&["story", text(&log), option, text(folder.path())], &["not a regular file"]);

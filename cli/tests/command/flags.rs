@@ -11,7 +11,9 @@ use crate::{run, text};
 #[test]
 fn the_help_has_each_command_in_one_group_and_each_command_has_examples() {
     let all = run(&["--help"]);
-    assert!(all.code == 0 && all.out.contains("\nLogs:\n  replay "), "{all:?}");
+    assert!(all.code == 0 && all.out.contains("\nTest an application:\n  new "), "{all:?}");
+    let place = |text| all.out.find(text).expect(text);
+    assert!(place("campaign stormglass.toml") < place("\n  new "), "{all:?}");
     assert!(all.out.contains("Exit codes:"), "{all:?}");
     for command in Arguments::command().get_subcommands().filter(|it| !it.is_hide_set()) {
         let name = command.get_name();
@@ -20,6 +22,20 @@ fn the_help_has_each_command_in_one_group_and_each_command_has_examples() {
         assert_eq!((help.code, &*help.errors), (0, ""));
         assert!(help.out.contains(&format!("\n  stormglass {name} ")), "{}", help.out);
     }
+}
+
+#[test]
+fn each_shell_gets_completions_of_commands_and_flags() {
+    for shell in ["bash", "zsh", "fish", "elvish", "powershell"] {
+        let ran = run(&["completions", shell]);
+        assert!(
+            ran.code == 0 && ran.out.contains("doctor") && ran.out.contains("fail-fast"),
+            "{shell}"
+        );
+        let script = run(&["completions", shell, "--json"]).object()["script"].clone();
+        assert_eq!(script.as_str().map(str::trim_end), Some(ran.out.trim_end()), "{shell}");
+    }
+    run(&["completions", "csh"]).assert_refused(&["bash", "zsh"]);
 }
 
 #[test]
@@ -37,6 +53,11 @@ fn former_flags_and_short_forms_mean_the_same() {
         ("replay log --repair", "--tries 7", "--runs 7"),
         ("incident folder", "--tries 7", "--runs 7"),
         ("exhaust counter", "--budget 7", "--runs 7"),
+        (
+            "exhaust counter",
+            "--families partition,Kill,packet-loss",
+            "--families cut,crash,message",
+        ),
         ("campaign all", "--jobs 7", "-j7"),
         ("worker --exchange folder", "--jobs 7", "-j 7"),
         ("campaign all", "--seeds 0..20", "--seeds 20"),

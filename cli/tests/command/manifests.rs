@@ -78,7 +78,7 @@ fn wrong_manifests_and_arguments_are_refused() {
         ("campaign S.TOML", "S.TOML: No such file"),
         ("campaign s.conf", "a manifest is written in TOML"),
         ("campaign stormglass.toml all", "name only one kind"),
-        ("run raft-steady --seed 0 --calls", "only executables make calls"),
+        ("run raft-steady --seed 0 --calls", "only executables make system calls"),
         ("new My_Shop --executables", "write a name that begins with a letter"),
     ] {
         stormglass(folder.path(), line).assert_refused(&[problem]);

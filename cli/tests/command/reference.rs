@@ -6,44 +6,82 @@ use std::path::Path;
 
 use clap::{Arg, Command, CommandFactory};
 
-use crate::arguments::{Arguments, EXIT_CODES, groups};
+use crate::arguments::Arguments;
+use crate::arguments::help::{EXIT_CODES, SHIPPED, groups};
 
 const PAGE: &str = "../docs/reference/commands.md";
 
-#[cfg(feature = "scenarios")]
 #[test]
 fn golden_reference_of_commands() {
-    let all = Arguments::command();
-    let (mut index, mut sections) = ("| task | commands |\n|---|---|\n".to_owned(), String::new());
-    for (title, commands) in groups(&all) {
-        let links = commands.iter().map(|command| format!("[`{0}`](#{0})", command.get_name()));
-        index += &format!("| {title} | {} |\n", Vec::from_iter(links).join(", "));
+    let mut all = Arguments::command();
+    // Only a build with the shipped machines has `prove`.
+    if all.find_subcommand("prove").is_none() {
+        all = all.subcommand(
+            Command::new("prove")
+                .about("Run a strategy of the fabric as a cluster and check its guarantees"),
+        );
+    }
+    let groups = groups(&all);
+    let described = groups.iter().filter(|(title, _)| *title != SHIPPED).flat_map(|it| &it.1);
+    let rows = Vec::from_iter(described.flat_map(|it| it.get_arguments()).map(row));
+    let shared = BTreeSet::from_iter(
+        rows.iter().filter(|row| rows.iter().filter(|it| it == row).count() > 1).cloned(),
+    );
+    let forms = BTreeSet::from_iter(shared.iter().map(|(form, _)| form));
+    assert_eq!(forms.len(), shared.len(), "a shared flag has two meanings: {shared:#?}");
+    let mut sections = String::new();
+    for (title, commands) in groups {
         sections += &format!("\n## {title}\n");
-        sections.extend(commands.into_iter().map(section));
+        for command in commands {
+            sections += &format!("\n### {}\n\n{}\n", command.get_name(), summary(command));
+            sections.extend((title != SHIPPED).then(|| details(command, &shared)));
+        }
     }
     let (_, codes) = EXIT_CODES.split_once('\n').expect("they have a heading");
-    let page = format!("{index}\n## Exit codes\n\n{}{sections}", paragraph(codes));
+    let page = format!(
+        "## Exit codes\n\n```text\n{codes}\n```\n\n## Shared arguments\n{}{sections}",
+        list(shared)
+    );
     stormglass_generated::check_section(PAGE, "commands", &page);
 }
 
-fn section(command: &Command) -> String {
-    let (name, about) = (command.get_name(), command.get_about().expect("it has a summary"));
-    let mut rows = String::from_iter(command.get_arguments().map(row));
+/// The form of an argument, and its meaning.
+type Row = (String, String);
+
+fn summary(command: &Command) -> String {
+    format!("{}.", command.get_about().expect("it has a summary"))
+}
+
+/// The own arguments of a command, and the names of the shared ones.
+fn details(command: &Command, shared: &BTreeSet<Row>) -> String {
+    let (common, mut own): (Vec<_>, Vec<_>) =
+        command.get_arguments().map(row).partition(|it| shared.contains(it));
     for action in command.get_subcommands() {
         let name = action.get_name();
-        rows += &format!("| `{name}` | {}. |\n", action.get_about().expect("it has a summary"));
-        rows.extend(
-            action.get_arguments().map(|it| row(it).replacen('`', &format!("`{name} "), 1)),
+        own.push((name.to_owned(), summary(action)));
+        own.extend(
+            action
+                .get_arguments()
+                .map(row)
+                .map(|(form, meaning)| (format!("{name} {form}"), meaning)),
         );
     }
-    let mut text = format!("\n### {name}\n\n{about}.\n\n| argument | meaning |\n|---|---|\n{rows}");
-    for more in command.get_after_help().unwrap_or_default().to_string().split("\n\n") {
-        text += &format!("\n{}", paragraph(more.trim_start_matches("Examples:\n")));
+    let mut text = if own.is_empty() { String::new() } else { list(own) };
+    if !common.is_empty() {
+        let names = common
+            .iter()
+            .map(|(form, _)| format!("`{}`", form.split([' ', ',']).next().unwrap_or(form)));
+        text += &format!("\n[Shared](#shared-arguments): {}.\n", Vec::from_iter(names).join(", "));
     }
     text
 }
 
-fn row(argument: &Arg) -> String {
+fn list(rows: impl IntoIterator<Item = Row>) -> String {
+    let item = |(form, meaning): Row| format!("* `{form}`: {}\n", meaning.replace('*', "\\*"));
+    format!("\n{}", String::from_iter(rows.into_iter().map(item)))
+}
+
+fn row(argument: &Arg) -> Row {
     let mut form = Vec::from_iter(argument.get_short().map(|short| format!("-{short},")));
     form.extend(argument.get_long().map(|long| format!("--{long}")));
     let mut meaning = format!("{}.", argument.get_help().expect("it has a help text"));
@@ -58,18 +96,13 @@ fn row(argument: &Arg) -> String {
             meaning += &format!(" Default: {}.", default.display());
         }
     }
-    if argument.is_required_set() {
+    for alias in argument.get_visible_aliases().unwrap_or_default() {
+        meaning += &format!(" Alias: `--{alias}`.");
+    }
+    if argument.is_required_set() && !argument.is_positional() {
         meaning += " Required.";
     }
-    format!("| `{}` | {} |\n", form.join(" ").replace('|', "\\|"), meaning.replace('*', "\\*"))
-}
-
-/// A paragraph of the help as Markdown. One with several lines keeps its layout.
-fn paragraph(text: &str) -> String {
-    match text.contains('\n') || text.starts_with(' ') {
-        true => format!("```text\n{text}\n```\n"),
-        false => format!("{text}\n"),
-    }
+    (form.join(" "), meaning)
 }
 
 /// The names that begin with `STORMGLASS_` right after a quotation mark.

@@ -9,6 +9,7 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use crate::error::excerpt;
+use crate::store::OFFLINE;
 use crate::streams::document;
 
 /// Time between two looks at a program that runs.
@@ -51,6 +52,10 @@ impl Computer {
     /// `None` also if it is empty.
     pub(crate) fn variable(&self, name: &str) -> Option<&str> {
         self.variables.get(&OsString::from(name))?.to_str().filter(|value| !value.is_empty())
+    }
+
+    pub(crate) fn is_online(&self) -> bool {
+        matches!(self.variable(OFFLINE), None | Some("0" | "false"))
     }
 
     /// The command for a program on the `PATH`.

@@ -2,8 +2,9 @@
 
 use std::fmt;
 use std::fs::File;
-use std::io::ErrorKind;
+use std::io::{self, ErrorKind};
 use std::path::PathBuf;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -22,6 +23,8 @@ pub(crate) enum Engine {
 }
 
 impl Engine {
+    const ALL: [Engine; 2] = [Engine::Docker, Engine::Podman];
+
     fn program(self) -> &'static str {
         match self {
             Engine::Docker => "docker",
@@ -33,6 +36,21 @@ impl Engine {
 impl fmt::Display for Engine {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         formatter.write_str(self.program())
+    }
+}
+
+impl Computer {
+    /// Asks each installed engine for its version, for at most a second. `None` with `STORMGLASS_OFFLINE=1`.
+    #[doc(hidden)]
+    pub fn try_engines(&self) -> Option<Vec<(&'static str, io::Result<()>)>> {
+        let try_one = |engine: Engine| {
+            let mut command = self.command(engine.program())?;
+            let waits = |time| time < Duration::from_secs(1);
+            let answer =
+                tempfile::tempfile().and_then(|it| run(command.arg("version"), "", &it, waits));
+            Some((engine.program(), answer))
+        };
+        self.is_online().then(|| Engine::ALL.into_iter().filter_map(try_one).collect())
     }
 }
 
@@ -59,7 +77,7 @@ pub(crate) struct Answers {
 impl Answers {
     pub(crate) fn of(computer: &Computer, name: &Reference) -> Answers {
         let (mut answers, name) = (Answers::default(), name.to_string());
-        for engine in [Engine::Docker, Engine::Podman] {
+        for engine in Engine::ALL {
             let ask = |words: &[&str]| {
                 Some(ask(computer.command(engine.program())?.args(words).arg(&name), ""))
             };

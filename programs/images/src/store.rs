@@ -21,7 +21,7 @@ use crate::streams::{Budget, decompressed, is_compressed, metered};
 use crate::{Cached, Computer, Image, Progress, Stage, registry};
 
 /// The variable that keeps a store offline.
-const OFFLINE: &str = "STORMGLASS_OFFLINE";
+pub(crate) const OFFLINE: &str = "STORMGLASS_OFFLINE";
 
 /// A cache of images, and their sources.
 pub struct Store {
@@ -262,9 +262,7 @@ impl Store {
     }
 
     fn reachable(&self) -> Option<&Computer> {
-        self.computer
-            .as_ref()
-            .filter(|it| matches!(it.variable(OFFLINE), None | Some("0" | "false")))
+        self.computer.as_ref().filter(|it| it.is_online())
     }
 
     fn of_engines(&self) -> MutexGuard<'_, BTreeMap<String, Answers>> {

@@ -26,7 +26,7 @@ impl Manifest {
             .map_err(failed)?;
         if !replay.is_exact {
             console.note(
-                "today's run differs from that of the log; `replay LOG --story` shows its steps",
+                "today's run differs from the run in the replay log; `replay LOG --story` shows its steps",
             );
         }
         command

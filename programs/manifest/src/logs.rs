@@ -166,8 +166,8 @@ fn checksum(path: &Path) -> std::io::Result<String> {
 
 fn refusal(log: &RawLog, problem: &str) -> Error {
     let problem = format!(
-        "the log needs its manifest, but {problem}; name yours with --manifest FILE, or add --trust-log \
-         to run the commands that the log contains, which no sandbox confines"
+        "the replay log needs its manifest, but {problem}; name yours with --manifest FILE, or add --trust-log \
+         to run the commands that the replay log contains, which no sandbox confines"
     );
     Error::new(log.path(), None, problem)
 }

@@ -66,7 +66,7 @@ pub(crate) fn exec(session: &mut Session, arguments: &Exec) -> Result<Exit, Prob
     let log = RawLog::open(&arguments.log)?;
     let manifest = super::of_log(&log, &arguments.manifest)?.ok_or_else(|| {
         Problem::new(format!(
-            "{}: is not of a manifest; name a log of executables",
+            "{}: the nodes of this run are no executables; name a replay log of a manifest",
             arguments.log.display()
         ))
     })?;

@@ -86,8 +86,10 @@ pub(super) fn note_if_replaced(image: &Image) {
     if image.registry_digest().is_some()
         && image_store().get_local(name, ".".as_ref()).is_ok_and(|it| it.id() != image.id())
     {
-        let _ =
-            writeln!(stderr(), "{name}: using the image of the log; --images current uses today's");
+        let _ = writeln!(
+            stderr(),
+            "{name}: using the image of the replay log; --images current uses today's"
+        );
     }
 }
 

@@ -107,7 +107,7 @@ pub(super) fn complete(
     for (operator, (_, table)) in all.iter().zip(tables) {
         if let Some(key) = table.get("effect").filter(|_| has_load) {
             return Err(key.error(
-                "it may keep a server down while `clients.load` is judged; remove one of them",
+                "the effect may keep a server down while the checker of `clients.load` runs; remove one of them",
             ));
         }
         let may_be_absent = |node| spares.contains(node) || meets(Effect::Leave, node);
