@@ -5,6 +5,7 @@ mod campaign;
 mod convert;
 mod corpus;
 mod debug;
+pub(crate) mod doctor;
 mod exchange;
 mod exhaust;
 mod explain;
@@ -22,6 +23,7 @@ mod record;
 mod repair;
 mod replay;
 mod run;
+mod setup;
 mod shrink;
 mod shrinking;
 mod story;
@@ -60,6 +62,9 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Record(arguments) => record::record(session, &arguments),
         Command::List(arguments) => list::list(session, &arguments),
         Command::Images(arguments) => crate::manifests::images(session, &arguments),
+        Command::Doctor(_) => Ok(doctor::doctor(session)),
+        Command::Completions(arguments) => Ok(setup::completions(session, &arguments)),
+        Command::Schema(_) => Ok(setup::schema(session)),
         Command::Run(arguments) if arguments.calls => calls::of_seed(session, &arguments),
         Command::Run(arguments) => run::run(session, &arguments),
         Command::Campaign(arguments) => campaign::campaign(session, &arguments),
