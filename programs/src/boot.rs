@@ -24,6 +24,7 @@ pub(crate) struct Common {
     pub(crate) rules: Rules,
     pub(crate) crash_model: CrashModel,
     pub(crate) limits: NodeLimits,
+    pub(crate) idle_timeout: Option<Duration>,
     /// The folders whose files may be damaged, each with its node.
     pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,
@@ -106,6 +107,7 @@ impl Boot {
             .with_limits(self.common.limits)
             .with_classifiers(self.common.classifiers.clone())
             .with_faults(self.families)
+            .with_idle_timeout(self.common.idle_timeout)
             .with_crash_model(self.common.crash_model)
             .with_names(self.names.hosts.clone())
             .with_zone(self.names.zone.clone())

@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use stormglass_kernel::internal::{Class, Family, NamedFault};
+use stormglass_kernel::internal::{Class, DatedFile, Family, NamedFault};
 use stormglass_kernel::{Kernel, Packet, Segment};
 use stormglass_machine::{Machine, Time};
 use stormglass_simulator::internal::{
@@ -32,6 +32,8 @@ pub(crate) struct Inspection {
     unsynced: Arc<Mutex<Unsynced>>,
     /// If the observer leaves a list here, it gets the ends of all waits and timers.
     pub(crate) deadlines: Cell<Option<Vec<Time>>>,
+    /// The same for the zones and certificates that programs open.
+    pub(crate) dated_files: Cell<Option<Vec<DatedFile>>>,
 }
 
 impl Inspection {
@@ -40,6 +42,9 @@ impl Inspection {
     pub(crate) fn prepare(&mut self, running: &mut Running) {
         if self.notes_activity.get() {
             running.kernel().note_file_calls();
+        }
+        if self.dated_files.get_mut().is_some() {
+            running.kernel().note_dated_files();
         }
         match running {
             Running::Function(process) if let Some(pause) = self.pause.take() => {
@@ -67,6 +72,9 @@ impl Inspection {
         }
         if let Some(deadlines) = self.deadlines.get_mut() {
             deadlines.extend(running.kernel().deadlines());
+        }
+        if let Some(files) = self.dated_files.get_mut() {
+            files.extend(running.kernel().take_dated_files());
         }
     }
 
@@ -149,6 +157,7 @@ fn gravity(site: &str) -> Gravity {
     };
     match family {
         CONNECTION_RESET | CONNECTION_FORGOTTEN | GRACEFUL_STOP => Gravity::Outage,
+        IDLE_RESET | IDLE_DROP | KILLED_WORKER => Gravity::Outage,
         UNWRITTEN_PAGES | FLIPPED_BIT | CUT_FILE | EMPTY_DISK | NEW_CONTAINER => Gravity::Error,
         _ if family.row().class == Class::Error && family != RANDOM_CHOICE => Gravity::Error,
         _ => Gravity::Noise(family.row().name()),

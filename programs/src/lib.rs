@@ -27,6 +27,7 @@ mod agent;
 mod antithesis;
 mod boot;
 mod cache;
+mod calendar;
 mod checkers;
 mod clients;
 mod damage;
@@ -103,6 +104,7 @@ pub mod internal {
 /// Private parts that the tests need. Unit tests would compile the library a second time.
 #[doc(hidden)]
 pub mod tested {
+    pub use crate::calendar::zones::Zone;
     pub use crate::ends::rules::has_whole_parts;
     pub use crate::output::{describe, lines_of};
     pub use crate::preemption::names::parse;

@@ -63,6 +63,8 @@ pub(crate) struct Servers {
     pub(crate) planes: &'static [&'static str],
     /// The shortest warm-up.
     pub(crate) warm_up: Duration,
+    /// The time that passes between that and the faults.
+    pub(crate) age: Duration,
     pub(crate) start_date: Option<Time>,
     pub(crate) grace: Option<Duration>,
     pub(crate) aims: Vec<Aim>,

@@ -75,6 +75,11 @@ where
         files
     }
 
+    /// The time in which nodes get ready, also after a restart.
+    pub(crate) fn time_to_start(&self) -> Duration {
+        self.prepared().warm_up.max(self.servers.warm_up)
+    }
+
     /// The time for which a client waits for an answer.
     pub(crate) fn timeout(&self) -> Duration {
         self.servers.patience.unwrap_or(PATIENCE)
@@ -202,7 +207,7 @@ where
     }
 
     /// The position of the last switch that the test has set for a family.
-    fn switch_of<const N: usize>(&self, family: FaultFamily<N>) -> Option<bool> {
+    pub(crate) fn switch_of<const N: usize>(&self, family: FaultFamily<N>) -> Option<bool> {
         family.switched_by(&self.setup.switches)
     }
 
@@ -254,8 +259,7 @@ where
     stormglass_simulator::scenario_methods!();
 
     fn requests(&self, count: u32, rng: &mut Rng, asked: &mut Vec<Asked<Q>>) {
-        let (settings, first, warm_up) =
-            (&self.setup.settings, asked.len(), Scenario::warm_up(self));
+        let (settings, first, warm_up) = (&self.setup.settings, asked.len(), self.time_to_start());
         self.workload.requests(settings, count, rng, asked);
         for (request, nth) in asked[first..].iter_mut().zip(0..) {
             // A node that starts at the end of the fault phase needs its time again.
@@ -264,6 +268,7 @@ where
         if let Some(driver) = &self.driver {
             driver.requests(warm_up, rng, asked);
         }
+        asked[first..].iter_mut().for_each(|request| request.at += self.servers.age);
         if self.has_last() {
             self.plan_last(asked);
         }
@@ -324,7 +329,7 @@ where
         }
         checker.observe(cluster, event);
         if let Some(driver) = &self.driver {
-            driver.observe(checker, Scenario::warm_up(self), cluster, event);
+            driver.observe(checker, self.time_to_start(), cluster, event);
         }
     }
 
@@ -374,7 +379,7 @@ where
     }
 
     fn warm_up(&self) -> Duration {
-        self.prepared().warm_up.max(self.servers.warm_up)
+        self.time_to_start() + self.servers.age
     }
 
     fn seeds_per_start(&self) -> u32 {
@@ -457,9 +462,8 @@ where
 
     fn settings(&self) -> Settings {
         let mut settings = self.setup.settings.clone();
-        let warm_up = Scenario::warm_up(self);
-        settings.storm += warm_up;
-        settings.calm = settings.calm.max(self.servers.least_recovery) + warm_up;
+        settings.storm += Scenario::warm_up(self);
+        settings.calm = settings.calm.max(self.servers.least_recovery) + self.time_to_start();
         // Requests are made on the node that asks.
         settings.faults.client_link = false;
         settings

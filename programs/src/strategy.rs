@@ -16,6 +16,7 @@ use stormglass_simulator::{
     AIMED_FAULTS, Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World,
 };
 
+use crate::calendar::Dates;
 use crate::isolation::Mix;
 use crate::last::{CHANGES, EFFECTS, LastWorkload, successes};
 use crate::preemption::place_of;
@@ -102,6 +103,7 @@ where
                 .driver
                 .as_ref()
                 .map_or(self.setup.settings.calm / 4, |it| it.recovery() / 2),
+            age: self.servers.age,
             extends: wishes.extends,
             moves_requests: is_driven || self.has_movable_requests(),
             is_prompt,
@@ -125,7 +127,7 @@ where
 
     /// `calls` are those of the busiest node until it is ready.
     pub(crate) fn has_expensive_start(&self, calls: u64) -> bool {
-        calls >= EXPENSIVE.0 || self.servers.warm_up >= EXPENSIVE.1
+        calls >= EXPENSIVE.0 || self.servers.warm_up + self.servers.age >= EXPENSIVE.1
     }
 
     /// The number of seeds per start, unless the user sets it.
@@ -168,22 +170,25 @@ where
             elsewhere(self.mix(), |steps| {
                 // Never dropped, since programs may run long destructors.
                 let world = Box::leak(Box::new(World::new(self)));
-                let (seen, deadlines) = Default::default();
+                let (seen, deadlines, dates) = Default::default();
                 let workload = self.last.as_ref().map(|last| &*last.workload);
                 let unrefused = workload.filter(|it| !it.doubtful_refusals().is_empty());
                 let limit = self.step_limit() / 2;
-                let mut learner = Learner { seen, deadlines, unrefused, steps, limit };
+                let mut learner = Learner { seen, deadlines, dates, unrefused, steps, limit };
                 let paused = world.run_quiet(&mut learner);
                 let mut profile = std::mem::take(&mut learner.seen).finish(world);
                 let successes = learner.unrefused.map(|it| successes(it, world.history()));
                 let of_driver = self.driver.as_ref().map(|it| it.bounds(world));
                 profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
+                profile.occasions = self.occasions(&learner.dates);
                 let baseline = is_whole.then(|| {
                     world
                         .finish_quiet(paused, &mut learner, |plan| serde_json::to_string(plan).ok())
                 });
                 stormglass_host::end_all();
-                Ok((profile, baseline.flatten()))
+                let mut baseline = baseline.flatten();
+                baseline.iter_mut().for_each(|it| self.note_times(it, &profile, &learner.dates));
+                Ok((profile, baseline))
             })
         };
         match run().or_else(|first| run().map_err(|second| (first == second, second))) {
@@ -205,8 +210,8 @@ fn kind_of(site: &str) -> Option<SiteKind> {
         return place_of(site).map(SiteKind::Preemption);
     };
     match fault.family {
-        Family::GRACEFUL_STOP => Some(SiteKind::Stop),
-        Family::CONNECTION_RESET => Some(SiteKind::Reset),
+        Family::GRACEFUL_STOP | Family::KILLED_WORKER => Some(SiteKind::Stop),
+        Family::CONNECTION_RESET | Family::IDLE_RESET => Some(SiteKind::Reset),
         Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
         Family::RANDOM_CHOICE => Some(SiteKind::Choice),
         family => (!matches!(family.row().class, Class::Error)).then_some(SiteKind::Noise),
@@ -217,6 +222,8 @@ fn theme_of(family: Family, switches: &[FaultSwitch]) -> Theme {
     use Family::*;
     match family {
         CONNECTION_RESET => Theme::Reset,
+        KILLED_WORKER => Theme::Added,
+        IDLE_RESET | IDLE_DROP => Theme::Constant,
         // Any client without a timeout hangs.
         CONNECTION_FORGOTTEN if family.row().switched_by(switches).is_none() => Theme::Masking,
         _ => match family.row().class {
@@ -232,6 +239,7 @@ struct Learner<'l, 's, Q, A> {
     seen: Observations,
     /// The deadlines of each node after its previous step.
     deadlines: BTreeMap<NodeId, Vec<Time>>,
+    dates: Dates,
     /// The workload, until a request of it is declined.
     unrefused: Option<&'l dyn LastWorkload<Q, A>>,
     steps: &'l mut Steps<'s>,
@@ -250,11 +258,13 @@ where
             Event::Input { node, .. } => {
                 self.steps.begin(node.to_string(), self.limit);
                 cluster.machine(node).inspection.deadlines.set(Some(Vec::new()));
+                cluster.machine(node).inspection.dated_files.set(Some(Vec::new()));
             }
             Event::Effect { effect: Effect::Respond { response, .. }, .. } => {
                 self.unrefused.take_if(|workload| workload.is_declined(response));
             }
             Event::Stepped { node, .. } => {
+                self.dates.collect(cluster.machine(node));
                 let Some(all) = cluster.machine(node).inspection.deadlines.take() else { return };
                 let known = self.deadlines.entry(node).or_default();
                 for deadline in all.iter().filter(|it| !known.contains(it)) {

@@ -25,7 +25,7 @@ pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> R
     if let Some(report) = failure_of(campaign, baseline, watch) {
         return report;
     }
-    for warning in baseline.warnings.iter().filter(|_| options.progress) {
+    for warning in baseline.warnings.iter().chain(&baseline.hints).filter(|_| options.progress) {
         note(&format!("{}: without faults, {warning}", scenario.name()));
     }
     // A known failure may be their cause.
@@ -52,6 +52,7 @@ fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) ->
     };
     print(format!("{}: {FAILS_WITHOUT_FAULT}: {}", scenario.name(), scenario.heading(&signature)));
     hit.detail.lines().for_each(|line| print(format!("  {line}")));
+    baseline.hints.iter().for_each(|hint| print(format!("  Note that {hint}.")));
     if journal.found_recorded((&signature, &hit), ended, &print).is_none()
         && !campaign.limit.is_reached()
     {

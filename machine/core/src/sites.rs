@@ -44,6 +44,8 @@ pub struct Sites {
     focus: focus::Focus,
     /// The highest probabilities of some families in this run.
     ceilings: Vec<(FaultSwitch, u32)>,
+    /// The families that have probabilities of their own in this run, whatever its focus.
+    added: Vec<(FaultSwitch, u32)>,
     /// The families that never fire on a node.
     spared: Vec<(NodeId, &'static str)>,
     /// Called at each firing, in the middle of the step.
@@ -128,6 +130,8 @@ struct Site {
     calls: Vec<u32>,
     /// Probability to fire in a million, for [`Rule::Drawn`].
     odds: u32,
+    /// That probability also holds for [`Rule::Choices`].
+    is_added: bool,
     rng: Rng,
     /// The calls that fire and their parameters, for [`Rule::Listed`].
     listed: BTreeMap<(NodeId, u32), Values>,
@@ -200,6 +204,7 @@ impl Sites {
         self.rule = rule;
         self.focus.clear();
         self.ceilings.clear();
+        self.added.clear();
         self.run = self.run.wrapping_add(1);
         self.fired.clear();
         self.passes.clear();
@@ -295,8 +300,8 @@ impl Sites {
                 (nth < MOST_CHOICES).then(|| point.draw(&mut site.rng))?
             }
             Rule::Drawn(_) | Rule::Choices(_) if point.is_aimed => point.draw(&mut site.rng),
-            Rule::Choices(_) => return None,
-            Rule::Drawn(_) => {
+            Rule::Choices(_) if !site.is_added => return None,
+            Rule::Drawn(_) | Rule::Choices(_) => {
                 let fires = site.odds > 0 && site.rng.per_million(site.odds);
                 fires.then(|| point.draw(&mut site.rng))?
             }
@@ -336,7 +341,9 @@ impl Sites {
     #[cold]
     fn start(&mut self, index: usize, point: &Point) {
         let (focused, ceiling) = (self.focused_odds(point), self.ceiling(point));
+        let added = self.added.iter().find(|(it, _)| it.family == point.family).map(|it| it.1);
         let site = &mut self.sites[index];
+        site.is_added = added.is_some();
         site.run = self.run;
         site.runs.reached += 1;
         site.calls.fill(0);
@@ -348,7 +355,7 @@ impl Sites {
                     true => point.odds >> site.rng.below(6),
                     false => 0,
                 };
-                site.odds = focused.unwrap_or(odds).min(ceiling);
+                site.odds = added.unwrap_or(focused.unwrap_or(odds).min(ceiling));
             }
             Rule::Listed(all) => site.list(all),
         }
@@ -366,6 +373,7 @@ impl Site {
             run,
             calls: Vec::new(),
             odds: 0,
+            is_added: false,
             rng: Rng::new(0, "", 0),
             listed: BTreeMap::new(),
         }

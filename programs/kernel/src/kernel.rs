@@ -11,6 +11,7 @@ use crate::disk::errors::DiskErrors;
 use crate::disk::syncs::Syncs;
 use crate::disk::write_back::WriteBack;
 use crate::faults::subjects::Subject;
+use crate::files::dated::DatedFile;
 use crate::files::{Change, Files};
 use crate::internal::{Families, Reason};
 use crate::limits::{Excess, NodeLimits};
@@ -79,6 +80,8 @@ pub struct Kernel {
     pub(crate) printed: Vec<u8>,
     pub(crate) forbidden: Forbidden,
     pub(crate) lines: Lines,
+    /// The zones and certificates that programs have opened, if the simulation wants them.
+    pub(crate) dated_files: Option<Vec<DatedFile>>,
     /// The calls on files since the simulation has last taken them, if it wants them.
     #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
     pub(crate) file_calls: Option<Vec<crate::calls::FileCall>>,
@@ -156,6 +159,7 @@ impl Kernel {
             printed: Vec::new(),
             forbidden: Forbidden::default(),
             lines: Lines::default(),
+            dated_files: None,
             #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
             file_calls: None,
         }

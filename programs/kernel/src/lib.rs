@@ -62,6 +62,7 @@ pub mod internal {
     pub use crate::faults::row::{Asked, Class, Families, Label, Row, Setting};
     pub use crate::faults::subjects::NamedFault;
     pub use crate::faults::table::Family;
+    pub use crate::files::dated::{CERTIFICATE, Dated, DatedFile};
     pub use crate::files::installed::Installed;
     pub use crate::files::mounts::{Mounting, Origin};
     pub use crate::files::pool::PagePool;

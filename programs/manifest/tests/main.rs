@@ -35,10 +35,12 @@ mod sdks;
 mod spellings;
 mod starts;
 mod summaries;
+mod time;
 mod uptime;
 mod users;
 mod volumes;
 mod work;
+mod workers;
 mod workloads;
 
 use std::fs;

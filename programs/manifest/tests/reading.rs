@@ -63,8 +63,8 @@ const WRONG: &[(&str, &str)] = &[
         "7: clients.load: a load consists of your own `requests`",
     ),
     ("[faults]\nfaulty = -1", "5: faults.faulty: is out of range"),
-    ("[faults]\nlasts = 30", "5: faults.lasts: is an integer; write a time from \"1ms\" to \"1h\""),
-    ("[faults]\nlasts = \"2h\"", "5: faults.lasts: write a time from"),
+    ("[faults]\nlasts = 30", "5: faults.lasts: is an integer; write a time from \"1ms\" to"),
+    ("[faults]\nlasts = \"101days\"", "5: faults.lasts: write a time from"),
     (
         "[faults]\noff = [\"clok-step\"]",
         "5: faults.off: `clok-step` is unknown; did you mean `clock step`",

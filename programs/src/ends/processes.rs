@@ -22,6 +22,7 @@ const CRASH_LOOP: (usize, Duration) = (5, Duration::from_secs(10));
 const OF_CHILD: &str = "of child processes";
 const OF_THREAD: &str = "of threads";
 const IN_STOP: &str = "in a graceful stop";
+const AFTER_KILL: &str = "that follow from a killed worker";
 const FINAL: &str = "after which the node stays down";
 const IN_LOOP: &str = "that make a crash loop";
 
@@ -191,6 +192,9 @@ impl Ends {
         let is_deliberate = crash.map_or(matches!(case.end, End::Exited(_)), |it| it == SIGABRT);
         if is_deliberate && self.is_excused(is_for_disk, kernel) {
             return Ok(DISK_ERROR);
+        }
+        if crash.is_none() && kernel.has_lost_worker() {
+            return Ok(AFTER_KILL);
         }
         let mut names = case.name.into_iter().chain([program]);
         let hint = match (crash, case.permit) {

@@ -143,7 +143,7 @@ where
 
     /// The time at which a node is ready that starts at the end of the fault phase.
     fn healed(&self) -> Time {
-        Time::ZERO + self.setup.settings.storm + 2 * Scenario::warm_up(self)
+        Time::ZERO + self.setup.settings.storm + Scenario::warm_up(self) + self.time_to_start()
     }
 
     fn client_nodes(&self) -> Range<u32> {

@@ -131,11 +131,12 @@ impl Places {
         &mut self,
         from: NodeId,
         packet: &Packet,
+        kernel: &Kernel,
         env: &mut Env<'_, M>,
     ) {
         let link = (from, env.node());
         if let Some(sites) = env.sites().filter(|_| self.is_active) {
-            self.at_arrival = self.fault_of_arrival(link, packet, sites);
+            self.at_arrival = self.fault_of_arrival(link, packet, kernel, sites);
         }
     }
 
@@ -143,6 +144,7 @@ impl Places {
         &mut self,
         (from, node): (NodeId, NodeId),
         packet: &Packet,
+        kernel: &Kernel,
         sites: &mut Sites,
     ) -> Option<Family> {
         let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
@@ -150,7 +152,7 @@ impl Places {
         self.cause = pass.place;
         let is_stream = matches!(packet.segment, Segment::Data { .. });
         if self.is_swept {
-            return self.sweep_arrival((node, pass), is_stream, sites);
+            return self.sweep_arrival((node, pass), is_stream, kernel, sites);
         }
         let chosen = self.choose(aims, [pass].into_iter());
         if chosen.is_none() && aims.list.is_none() {
@@ -172,7 +174,9 @@ impl Places {
     ) -> Option<[u64; 4]> {
         match self.at_arrival {
             Some(family) if family.row().point.shares_family(point) => {
-                self.fire(self.cause, point, env)
+                // The first worker is the one that gets the packet.
+                let is_kill = family == Family::KILLED_WORKER;
+                self.fire(self.cause, &if is_kill { point.aimed_with(0) } else { *point }, env)
             }
             _ => env.fires(point),
         }

@@ -16,35 +16,42 @@ use super::faults::{Act, Fault};
 const SYNC_HOLD: u64 = 100;
 
 impl Places {
-    /// Counts a step that is no action. Returns true if it gets the first of these faults.
+    /// Counts a step that is no action. Returns its fault, if it gets one.
     fn sweep_step(
         &self,
         (node, pass): (NodeId, Pass),
         ways: &[Option<Way>],
         sites: &mut Sites,
-    ) -> bool {
-        let Some(aims) = sites.aims() else { return false };
+    ) -> Option<Way> {
+        let aims = sites.aims()?;
         match aims.sweep.as_mut().map(|tracker| tracker.visit(self.now, pass)) {
-            Some(Visit::Break(fault)) => return ways[0] == Some(fault.way),
+            Some(Visit::Break(fault)) => {
+                return Some(fault.way).filter(|way| ways.contains(&Some(*way)));
+            }
             Some(Visit::List) => {
                 aims.list_step((node, self.now), pass, ways.iter().flatten().copied().collect());
             }
             Some(Visit::Skip) | None => {}
         }
-        false
+        None
     }
 
     /// The fault of arriving data. The reset of a request comes before its effect, and that of an answer after it.
+    /// A crash is that of the worker that has read the data.
     pub(super) fn sweep_arrival(
         &self,
         (node, pass): (NodeId, Pass),
         is_stream: bool,
+        kernel: &Kernel,
         sites: &mut Sites,
     ) -> Option<Family> {
-        let reset = Family::CONNECTION_RESET;
+        let (reset, kill) = (Family::CONNECTION_RESET, Family::KILLED_WORKER);
         let error = (is_stream && self.allows(node, reset, sites)).then_some(Way::Error);
         let stop = self.allows(node, Family::GRACEFUL_STOP, sites).then_some(Way::Stop);
-        self.sweep_step((node, pass), &[error, stop], sites).then_some(reset)
+        let crash = (is_stream && kernel.has_workers() && self.allows(node, kill, sites))
+            .then_some(Way::Crash);
+        let way = self.sweep_step((node, pass), &[error, stop, crash], sites)?;
+        Some(if way == Way::Crash { kill } else { reset })
     }
 
     /// The fault of a call, if it gets this one. Other faults of timing are left to seeds, which combine many of them.
@@ -62,7 +69,7 @@ impl Places {
             }
             _ => return None,
         };
-        (sites.allows_on(step.0, point) && self.sweep_step(step, &[Some(way)], sites))
+        (sites.allows_on(step.0, point) && self.sweep_step(step, &[Some(way)], sites).is_some())
             .then_some(fault)
     }
 
@@ -120,7 +127,8 @@ fn swept_faults(
     let receiver =
         |action: &Action| if let Action::Send { to, .. } = action { Some(*to) } else { None };
     let is_first_to = |to| actions[..position].iter().all(|it| receiver(it) != Some(to));
-    let is_last_message = actions[position + 1..].iter().all(|it| receiver(it).is_none());
+    // A sync that has nothing to write is no action, so its position may be the end.
+    let is_last_message = actions.iter().skip(position + 1).all(|it| receiver(it).is_none());
     let way_of = |fault: Fault| match (fault, act) {
         // It holds all messages of the step to that node.
         (Fault::Before(Harm::Delay(to)), _) => is_first_to(to).then_some(Way::Delay(to)),

@@ -316,6 +316,7 @@ fn state_of(actor: &mut Actor) -> String {
         text.insert_str(0, &format!("\nIt {end}, and stays down."));
     }
     text += &actor.hidden_paths();
+    text += &crate::calendar::invalid_certificates(actor);
     text.extend(actor.running.as_mut().map(|running| missing_features(running.kernel())));
     if actor.is_alive() && !actor.kernel().live_threads().is_empty() {
         text += "\nIts threads:";

@@ -54,6 +54,7 @@ impl Rehearsal {
     ) -> Self {
         let volumes = SharedVolumes::default();
         nodes.values().for_each(|actor| actor.join(|| volumes.clone()));
+        nodes.values().for_each(|actor| actor.inspection.dated_files.set(Some(Vec::new())));
         let starts =
             nodes.keys().zip(0..).map(|(node, nth)| ((Time::ZERO, nth), (*node, Input::Start)));
         let (queue, added) = (starts.collect(), nodes.len() as u64);

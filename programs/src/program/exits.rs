@@ -20,12 +20,13 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// True if the node stays down after this end of its first process.
-    pub(super) fn is_final(&self, end: &End) -> bool {
+    pub(super) fn is_final(&mut self, end: &End) -> bool {
         end.status().is_some_and(|status| self.boot.common.rules.allowed_exits.contains(&status))
             && !matches!(self.stop, Stop::Signalled(_))
             && !self.boot.startup.runs_once
             && !self.operated.may_exit()
             && self.ends.borrow().is_voluntary()
+            && !self.kernel().has_lost_worker()
     }
 
     pub(super) fn end_for_good(&mut self, end: End) {

@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{NEW_CONTAINER, THREAD_ORDER};
 use stormglass_kernel::files::Change;
-use stormglass_kernel::internal::earlier;
-use stormglass_kernel::{Action, Packet};
+use stormglass_kernel::internal::{Family, earlier};
+use stormglass_kernel::{Action, Packet, Segment};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{CaughtPanic, Effect, Env, Input, Kind, Machine, Time};
 use stormglass_simulator::{Cluster, LoggedRequest};
 
-use super::{Program, Wake};
+use super::{Code, Program, Wake};
 use crate::damage::damage;
 use crate::running::Running;
 use crate::startup::Progress;
@@ -51,6 +51,12 @@ where
         if self.stop.advance(env.now()) {
             self.send_stop_signal();
         }
+    }
+
+    /// Kills the worker that a fault has chosen, once that has handled the input of the step. False if the run fails.
+    #[inline]
+    fn kill_worker(&mut self, env: &mut Env<'_, Self>) -> bool {
+        !self.is_alive() || !self.kernel().kill_worker() || self.run(env)
     }
 
     /// Turns the actions of a step into effects.
@@ -162,10 +168,14 @@ where
                 Ok(())
             }
             Input::Message { from, message } => {
-                self.places.arrives(from, &message, env);
+                let is_data = matches!(message.segment, Segment::Data { .. });
+                self.places.arrives(from, &message, kernel, env);
                 let (kind, fires) =
                     (message.kind, &mut |point: &Point| self.places.decide_arrival(point, env));
                 kernel.deliver_with_faults(from, message, fires);
+                if is_data {
+                    kernel.decide_kill(kind, fires);
+                }
                 kernel.decide_wake(kind, fires);
                 Ok(())
             }
@@ -195,7 +205,10 @@ where
             Progress::Ready => !self.is_alive() || self.run(env),
             _ => self.run_until_ready(is_first, env),
         };
-        if continues && (!self.operated.has_orders() || self.follow_orders(env)) {
+        if continues
+            && self.kill_worker(env)
+            && (!self.operated.has_orders() || self.follow_orders(env))
+        {
             if has_jobs {
                 self.collect_jobs(env.now());
             }
@@ -229,12 +242,20 @@ where
     }
 
     fn idle_interval(&self) -> Option<Duration> {
-        self.boot.stops.map(|_| INTERVAL)
+        let may_have_workers =
+            matches!(self.code, Code::File) && self.boot.families.has(Family::KILLED_WORKER);
+        (self.boot.stops.is_some() || may_have_workers).then_some(INTERVAL)
     }
 
     fn idles(&mut self, env: &mut Env<'_, Self>) -> Option<Wake> {
-        let grace = self.grace_at(self.elapsed_at(env.now())).filter(|_| self.operated.serves)?;
-        self.stop.ask_idle(grace, env).then_some(Wake)
+        let grace = self.grace_at(self.elapsed_at(env.now())).filter(|_| self.operated.serves);
+        let stops = grace.is_some_and(|grace| self.stop.ask_idle(grace, env));
+        let kills = self.is_alive()
+            && self
+                .running
+                .as_mut()
+                .is_some_and(|it| it.kernel().decide_kill("timer", &mut |point| env.fires(point)));
+        (stops || kills).then_some(Wake)
     }
 
     fn refusal(packet: &Packet) -> Option<Packet> {

@@ -37,7 +37,8 @@ pub struct Tuned {
     pub value: u64,
 }
 
-/// The knob that no scenario declares and no seed turns: the start date, in nanoseconds since the Unix epoch.
+/// The knob that no scenario declares: the start date, in nanoseconds since the Unix epoch. A seed adds the reason for
+/// its date to this name.
 const START_DATE: &str = "start date of the run";
 
 impl Tuned {
@@ -47,10 +48,15 @@ impl Tuned {
         Tuned { name: START_DATE.to_owned(), value: date.as_nanos() }
     }
 
+    /// The same for a date that a seed has chosen for an occasion.
+    pub(crate) fn starting_before(date: Time, occasion: &str) -> Tuned {
+        Tuned { name: format!("{START_DATE}, before {occasion}"), value: date.as_nanos() }
+    }
+
     /// The date of [`starting_on`](Tuned::starting_on).
     #[doc(hidden)]
     pub fn start_date(&self) -> Option<Time> {
-        (self.name == START_DATE).then_some(Time::from_nanos(self.value))
+        self.name.starts_with(START_DATE).then_some(Time::from_nanos(self.value))
     }
 }
 
@@ -73,9 +79,10 @@ impl Fault for Tuned {
 
     fn words(&self, names: &Names) -> Words {
         let begins = match (self.start_date(), self.name.as_str(), self.value) {
-            (Some(date), ..) => {
+            (Some(date), name, _) => {
                 let date = UNIX_EPOCH + Duration::from_nanos(date.as_nanos());
-                format!("the run starts on {}", humantime::format_rfc3339(date))
+                let reason = &name[START_DATE.len()..];
+                format!("the run starts on {}{reason}", humantime::format_rfc3339(date))
             }
             (None, FAULTY_NODE, node) => format!("{} is faulty", names.node(NodeId(node as u32))),
             (None, LOAD, rate) => format!("clients send {rate} requests per second"),

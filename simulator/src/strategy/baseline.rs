@@ -20,6 +20,8 @@ pub struct Baseline {
     pub failing_plan: Option<String>,
     /// The [gaps](CounterKind::Warning) that it shows.
     pub warnings: Vec<String>,
+    /// Facts that may explain its failure, each with its remedy.
+    pub hints: Vec<String>,
     /// Number of requests with an unknown outcome.
     pub unanswered: u64,
 }
@@ -79,6 +81,7 @@ impl<S: Scenario> World<'_, S> {
             failing_plan: outcome.failure.is_some().then(json).flatten(),
             outcome,
             warnings: warnings.map(str::to_owned).collect(),
+            hints: Vec::new(),
             unanswered: unanswered.count() as u64,
         })
     }

@@ -95,6 +95,7 @@ impl Episodes<'_> {
             kept.unwrap_or(Duration::from_secs(needed.as_millis().div_ceil(1_000) as u64));
         times_of_requests(self.plan).filter(|at| **at > usual).for_each(|at| *at += extension);
         self.plan.extend(Tuned::of_search(extension, Some(guide.profile)));
+        self.start_date(&guide.profile.occasions);
         if strategy.moves_requests {
             let phase = warm_up..usual + extension;
             gather_requests(self.plan, &phase, self.settings.latency, &mut self.rng);

@@ -5,7 +5,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_machine::{FaultSwitch, Machine, NodeId, Sites, Time};
+use stormglass_machine::{FaultSwitch, Machine, NodeId, Sites};
 
 use super::Strategy;
 use crate::any::AnyScenario;
@@ -242,8 +242,7 @@ impl<M: Machine> Cluster<M> {
 
     /// Counts an outage for the bounds. A crash lasts until the node has had its time to get ready.
     pub(crate) fn note_outage(&mut self, node: NodeId, outage: Outage, lasts: Duration) {
-        let start =
-            if outage == Outage::Pause { Duration::ZERO } else { self.warm.since(Time::ZERO) };
+        let start = if outage == Outage::Pause { Duration::ZERO } else { self.time_to_start };
         let until = self.now + lasts + start;
         // A node that is struck again before it is ready has not recovered from the earlier outage.
         self.outages.retain(|it| it.2 >= self.now);

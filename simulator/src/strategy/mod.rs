@@ -9,12 +9,14 @@
 //! | `seed_plan` | maps a seed to its [`SeedPlan`]; begin here |
 //! | `guide` | completes the faults of a seed by the profile |
 //! | `few` | draws the faults of a seed that has one or two |
+//! | `added` | the dates and the faults that a seed has on top of those of its kind |
 //! | [`places`] | chooses the places of programs that get a fault |
 //! | `times`, `timing` | the times of outages and requests; the lengths of the phases |
 //! | `profile`, `limits` | the facts of the fault-free run; the faults that single nodes may have |
 //! | `baseline` | makes the fault-free run, and returns its result to the campaign |
 //! | [`effort`] | the counters that show how hard a campaign has tried |
 
+mod added;
 mod baseline;
 pub mod effort;
 mod few;
@@ -31,6 +33,7 @@ use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, Rng};
 
+pub use self::added::Occasion;
 pub use self::baseline::{Baseline, QuietRun};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
@@ -56,6 +59,8 @@ pub struct Strategy {
     pub families: Vec<(FaultSwitch, Theme)>,
     /// The part of the recovery phase that back-offs and retransmissions may use up.
     pub slack: Duration,
+    /// The part of the warm-up in which nodes only get older. A node that restarts does not need it.
+    pub age: Duration,
     /// A seed may lengthen its fault phase.
     pub extends: bool,
     /// Requests of the fault phase may move towards the faults.
@@ -77,7 +82,7 @@ pub struct Strategy {
 /// The faults of the nodes' operating system that a campaign tells from all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SiteKind {
-    /// A node is stopped gracefully.
+    /// A node is stopped gracefully, or one of its workers is killed.
     Stop,
     /// A connection is reset.
     Reset,
@@ -115,6 +120,10 @@ pub enum Theme {
     Single,
     /// So many programs fail by it that it would hide their other failures. The first seeds do without it.
     Masking,
+    /// Some of the seeds that may crash nodes have it on top of their other faults, a few times.
+    Added,
+    /// It stands for a part of the network, which half of all seeds have. In those, it occurs at each call.
+    Constant,
 }
 
 impl Strategy {
@@ -145,7 +154,7 @@ impl Strategy {
                 Theme::Masking if !allows_masking => return Some((family, 0)),
                 Theme::Masking | Theme::Single => times,
                 Theme::Reset => times * 8,
-                Theme::Order | Theme::Crash => return None,
+                Theme::Order | Theme::Crash | Theme::Added | Theme::Constant => return None,
             };
             Some((family, (times * 1_000_000).checked_div(*calls)?.max(1) as u32))
         })

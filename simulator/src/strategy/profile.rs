@@ -25,13 +25,15 @@ pub struct Profile {
     /// The timeouts that nodes set.
     timeouts: Vec<(NodeId, Duration)>,
     /// Number of calls of each of the strategy's families.
-    pub(crate) calls: Vec<u64>,
+    pub calls: Vec<u64>,
     /// Number of events.
     pub(crate) events: u64,
     pub(crate) trials: Trials,
     /// Lower bounds for a working system, such as the time for which a server keeps running. Each seed lists them, so
     /// that the checks of a replay have them, too.
     pub bounds: Vec<crate::Tuned>,
+    /// The moments of the calendar before which seeds start.
+    pub occasions: Vec<super::Occasion>,
 }
 
 impl Profile {

@@ -148,6 +148,11 @@ impl<M: Machine> Cluster<M> {
         self.timing.extension
     }
 
+    /// The end of the [warm-up](Scenario::warm_up).
+    pub fn end_of_warm_up(&self) -> Time {
+        self.warm
+    }
+
     /// See [`Strategy::is_prompt`].
     pub fn is_prompt(&self) -> bool {
         self.timing.is_prompt

@@ -27,6 +27,8 @@ pub struct Cluster<M: Machine> {
     pub(crate) heal: Time,
     /// The end of the [warm-up](crate::Scenario::warm_up).
     pub(crate) warm: Time,
+    /// The time that a node has for its start.
+    pub(crate) time_to_start: Duration,
     pub(crate) timing: Timing,
     pub(crate) paced: Paced,
     /// The latest outages with their ends, if the scenario has a strategy.
@@ -68,6 +70,7 @@ impl<M: Machine> Cluster<M> {
         Cluster {
             now: Time::ZERO,
             warm: Time::ZERO,
+            time_to_start: Duration::ZERO,
             heal: Time::MAX,
             timing: Timing::default(),
             paced: Paced::default(),

@@ -188,6 +188,8 @@ impl<'s, S: Scenario> World<'s, S> {
         let warm_up = scenario.warm_up();
         assert!(warm_up <= world.settings.storm, "the warm-up is a part of the fault phase");
         world.cluster.warm = Time::ZERO + warm_up;
+        world.cluster.time_to_start =
+            scenario.strategy().map_or(warm_up, |it| it.time_to_start(warm_up));
         let mut names = std::collections::BTreeSet::new();
         for property in scenario.properties() {
             let name = property.name;

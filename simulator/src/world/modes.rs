@@ -308,6 +308,7 @@ impl<'s, S: Scenario> World<'s, S> {
             }
             if let Some((strategy, profile)) = learned {
                 sites.limit(strategy.ceilings(seed, profile));
+                sites.add_families(strategy.added(seed, profile));
             }
         }
         let has_places = search.sites.as_mut().is_some_and(|it| self.begin_aims(seed, kind, it));

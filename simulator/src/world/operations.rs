@@ -113,7 +113,7 @@ impl<S: Scenario> World<'_, S> {
     /// If the scenario has no load, or if the recovery phase is not longer than both times together.
     pub fn serves_load(&self, within: Duration, latency: Duration) -> Verdict {
         assert!(self.scenario.load().is_some(), "there is no load to judge: add a `steady_load`");
-        let warm_up = self.warm.since(Time::ZERO);
+        let warm_up = self.time_to_start;
         let recovery = self.settings.calm.saturating_sub(warm_up);
         assert!(
             within + latency < recovery,

@@ -22,6 +22,12 @@ impl Sites {
         self.ceilings.extend(ceilings);
     }
 
+    /// Sets the probabilities of families, in a million, for the run that has just started. All other families fire as
+    /// they would without them.
+    pub fn add_families(&mut self, odds: impl Iterator<Item = (FaultSwitch, u32)>) {
+        self.added.extend(odds);
+    }
+
     /// Keeps a family from a node in all runs.
     pub fn spare(&mut self, node: NodeId, family: FaultSwitch) {
         self.spared.push((node, family.family));

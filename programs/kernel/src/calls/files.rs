@@ -52,6 +52,7 @@ pub(super) fn openat(
         call.kernel.network.is_stale = matches!(answer, Answer::Chosen(_));
     }
     let descriptor = call.kernel.open_file(path.at(), flags, mode)?;
+    call.kernel.note_if_dated(descriptor);
     let id = call.kernel.descriptors.find(descriptor)?;
     if flags & libc::O_NONBLOCK == 0 && lacks_partner(call, id) {
         // Only the call keeps it open, so that a signal or the end of the thread closes it.

@@ -25,6 +25,14 @@ row::families! {
     Error CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgotten", []),
         port(), label(Network);
 
+    /// A balancer resets a connection when it is used again after `idle_timeout`.
+    Error IDLE_RESET: FaultFamily = FaultFamily::new("the idle connection is reset", []),
+        port(), spares_clients(), label(Network);
+
+    /// A NAT has forgotten a connection when it is used again after `idle_timeout`. Neither side learns it.
+    Error IDLE_DROP: FaultFamily = FaultFamily::new("the idle connection is dropped in silence", []),
+        port(), spares_clients(), label(Network);
+
     /// The data of a segment arrives in two parts.
     Timing SPLIT_SEGMENT: FaultFamily = FaultFamily::new("arrives in two parts", []);
 
@@ -86,6 +94,11 @@ row::families! {
         FaultFamily::new("the node gets SIGTERM {} ms later", [0..=250]).at_most_one_in(8),
         with_switch_or(Crash), spares_clients(), label(Stops);
 
+    /// One worker of a server gets `SIGKILL`, as when memory is short. The other processes of its node go on.
+    Error KILLED_WORKER: FaultFamily<1> =
+        FaultFamily::new("a worker gets SIGKILL (number {})", [0..=63]).at_most_one_in(16),
+        with_switch_or(Crash), spares_clients(), label(Stops);
+
     /// No thread of a node runs for up to 200 ms. Its kernel goes on, so the program then finds several events at
     /// once.
     Timing LATE_WAKE: FaultFamily<1> = FaultFamily::new("the program wakes {} ms late", [1..=200]).at_most_one_in(8),
@@ -109,6 +122,16 @@ row::families! {
     /// may have a lock that it shares with the test.
     Timing HOLD_IN_CODE: FaultFamily<1> = FaultFamily::new("a thread is held for {} ms in its code", [1..=1000]),
         with_switch_or(Pause), label(Pauses);
+
+    // Dates. They hold for a whole run, so no node asks for them.
+
+    /// A run starts just before a change of summer time, a midnight, a leap day, or the end of a month or year.
+    /// Without its switch, only if a program reads a time zone other than UTC.
+    Timing CALENDAR: FaultFamily = FaultFamily::new("the run starts before a special date", []);
+
+    /// A run starts just before a certificate expires that a program reads.
+    Timing CERTIFICATE_EXPIRY: FaultFamily =
+        FaultFamily::new("the run starts before a certificate expires", []).off_by_default();
 
     // Errors and delays of the disk.
 

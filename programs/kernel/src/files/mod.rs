@@ -26,6 +26,7 @@ mod bytes;
 mod change;
 mod content;
 mod data;
+pub(crate) mod dated;
 mod encoding;
 mod extents;
 mod folders;

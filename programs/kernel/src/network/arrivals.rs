@@ -35,6 +35,9 @@ impl Kernel {
             let size = small.map(|[divisor, ..]| TCP_BUFFER / divisor as u32);
             return self.asked_to_connect(self.route_of(from, &packet), connection, size);
         }
+        if self.drop_idle(from, &packet, fires) {
+            return;
+        }
         let Segment::Data { .. } = packet.segment else { return self.deliver(from, packet) };
         // Each is asked each time, so that their numbers do not depend on each other.
         let subject = self.subject(packet.kind);

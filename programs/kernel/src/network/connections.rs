@@ -269,8 +269,9 @@ impl Kernel {
 
     #[inline(always)]
     fn send_on(&mut self, id: ObjectId, content: Content, kind: &'static str) {
-        let stream = self.stream(id);
+        let (now, stream) = (self.network.now, self.stream(id));
         if !stream.is_forgotten {
+            stream.timers.sent = now;
             let (route, plane) = (stream.route(), stream.names.plane);
             self.send(route, content, kind, plane);
         }

@@ -7,6 +7,7 @@ pub(crate) mod datagrams;
 pub(crate) mod dialed;
 mod dns;
 pub(crate) mod hosts;
+mod idle;
 pub(crate) mod kinds;
 pub(crate) mod listeners;
 pub(crate) mod listing;
@@ -26,6 +27,7 @@ mod wire;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
@@ -54,6 +56,8 @@ pub(crate) struct Network {
     /// The addresses of connections in `TIME_WAIT`, each with the end of that state.
     time_wait: BTreeMap<SocketAddr, (Time, Claim)>,
     rest: Option<Rest>,
+    /// The time without packets after which the network may drop a connection.
+    idle_timeout: Option<Duration>,
 }
 
 impl Network {
@@ -70,6 +74,7 @@ impl Network {
             next_port: FIRST_FREE,
             time_wait: BTreeMap::new(),
             rest: None,
+            idle_timeout: None,
         }
     }
 
@@ -80,6 +85,7 @@ impl Network {
             zone: self.zone.clone(),
             moves: self.moves.clone(),
             time_wait: self.time_wait.clone(),
+            idle_timeout: self.idle_timeout,
             ..Network::new()
         }
     }

@@ -98,6 +98,8 @@ pub(super) struct Timers {
     writes: u32,
     /// The arrival of that packet.
     heard: Time,
+    /// The time of the last packet of this side.
+    pub(super) sent: Time,
     /// Number of keepalive probes since then, and the time of the last one.
     probes: u32,
     probed: Time,
@@ -113,6 +115,11 @@ impl Timers {
         let timeout = self.limits.user_timeout.map_or(total, |timeout| timeout.min(total));
         let backoff = Backoff::new(now, FIRST_CONNECT.min(timeout), timeout);
         self.backoff = Some(Backoff { has_tried: true, ..backoff });
+    }
+
+    /// The time of the last packet in either direction.
+    pub(super) fn last_packet(&self) -> Time {
+        self.heard.max(self.sent)
     }
 
     fn next_keepalive(&self) -> Option<Time> {

@@ -16,13 +16,14 @@ pub(crate) mod threads;
 pub(crate) mod timers;
 mod tracers;
 pub(crate) mod usage;
+mod workers;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Index, IndexMut, Range};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_machine::NodeId;
+use stormglass_machine::{NodeId, Time};
 
 use self::endings::{Ending, Origins};
 use self::signals::Signals;
@@ -148,6 +149,10 @@ pub(crate) struct Processes {
     reports: reports::Reports,
     /// The service manager has [sent](Kernel::signal_node) `SIGTERM`.
     is_stopping: bool,
+    /// The worker that a fault kills in this step.
+    victim: Option<ProcessId>,
+    /// The time of the latest such kill.
+    lost_worker: Option<Time>,
     /// The launch of the first process, before any `exec`.
     pub(crate) first_launch: Arc<Launch>,
 }
@@ -172,6 +177,8 @@ impl Processes {
             endings: None,
             reports: reports::Reports::default(),
             is_stopping: false,
+            victim: None,
+            lost_worker: None,
             first_launch: launch,
         }
     }

@@ -81,10 +81,10 @@ impl Progress {
         event: Event<'_, Node>,
     ) {
         self.healed = Healed::of(manifest, warm_up, cluster);
-        self.uptime.observe(manifest, warm_up, self.healed, cluster, event);
+        self.uptime.observe(manifest, self.healed, cluster, event);
         match event {
             _ if manifest.operators.is_empty() => {}
-            Event::Input { node, input } => self.order(manifest, warm_up, cluster, node, input),
+            Event::Input { node, input } => self.order(manifest, cluster, node, input),
             Event::Effect { node, effect: Respond { id, response }, .. } => {
                 let pause = warm_up + manifest.phases.recovery;
                 self.note_answer(cluster, pause, node, *id, response)
@@ -103,7 +103,6 @@ impl Progress {
     fn order(
         &mut self,
         manifest: &Manifest,
-        warm_up: Duration,
         cluster: &Cluster<Node>,
         node: NodeId,
         input: &Input<Node>,
@@ -111,7 +110,7 @@ impl Progress {
         if let Input::Request { id, request } = input {
             let now = cluster.now();
             match request {
-                Request::Operator(Text(name)) if now >= Time::ZERO + warm_up => {
+                Request::Operator(Text(name)) if now >= cluster.end_of_warm_up() => {
                     self.start(manifest, node, *id, name)
                 }
                 Request::Compare => self.compare(manifest, node, *id, now),

@@ -127,7 +127,6 @@ impl Uptime {
     pub(super) fn observe(
         &mut self,
         manifest: &Manifest,
-        warm_up: Duration,
         healed: Option<Healed>,
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
@@ -163,7 +162,7 @@ impl Uptime {
         } else if let Some(port) = program.opened_port() {
             server.shut = None;
             server.is_successor |= server.port.replace(port).is_none()
-                && now > Time::ZERO + warm_up
+                && now > cluster.end_of_warm_up()
                 && !manifest.operators.spares.contains(&node);
             if server.closed.take().is_some()
                 && self.window.is_some()

@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use stormglass_process::Aim;
 
-use super::TIMES;
 use super::values::{Table, Value};
+use super::{LONG_TIMES, TIMES};
 use crate::Error;
 use crate::change::Change;
 use crate::scenario::Simulated;
@@ -44,7 +44,7 @@ fn aim(value: &Value, groups: &[(&str, &str)]) -> Result<Aim, Error> {
         aim = aim.after(after.duration(Duration::ZERO..=*TIMES.end())?);
     }
     if let Some(lasts) = table.get("lasts") {
-        aim = aim.lasts(lasts.duration(TIMES)?);
+        aim = aim.lasts(lasts.duration(LONG_TIMES)?);
     }
     Ok(aim)
 }

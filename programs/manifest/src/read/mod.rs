@@ -95,6 +95,9 @@ const FINALLY: &str = "finally";
 const MOST_NODES: u32 = 100;
 const LONGEST_NAME: usize = 40;
 const TIMES: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
+/// The times that a run may spend in waiting.
+const LONG_TIMES: RangeInclusive<Duration> =
+    Duration::from_millis(1)..=Duration::from_hours(24 * 100);
 const LATENCIES: RangeInclusive<Duration> = Duration::from_micros(1)..=Duration::from_secs(1);
 
 /// A group whose nodes have not been read yet.
@@ -336,7 +339,7 @@ fn phases(
     };
     Ok(Phases {
         latency: time(faults, "latency", LATENCIES, 10)?,
-        faults: time(faults, "lasts", TIMES, 10_000)?,
+        faults: time(faults, "lasts", LONG_TIMES, 10_000)?,
         recovery: time(faults, "recovery", TIMES, 5_000)?,
         patience: time(clients, "patience", TIMES, 3_000)?,
         check: time(checks, "within", TIMES, 30_000)?,

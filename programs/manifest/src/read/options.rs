@@ -9,11 +9,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Url;
 use stormglass_process::{CrashModel, Executable};
-use stormglass_simulator::{AIMED_FAULTS, Settings};
+use stormglass_simulator::{AIMED_FAULTS, LONGEST_SPAN, Settings};
 
 use super::node::Reader;
 use super::values::{Table, Value};
-use super::{LATENCIES, MOST_NODES, TIMES, containers, limits};
+use super::{LATENCIES, LONG_TIMES, MOST_NODES, TIMES, containers, limits};
 use crate::Error;
 use crate::change::{Argument, Change};
 use crate::scenario::{FOLDER, Simulated};
@@ -30,7 +30,11 @@ pub(super) const TOP: &[ClusterKey<Simulated>] = &[
     ("seeds_per_start", |it, _| set(it.number(1..=1_000_000)?, Simulated::seeds_per_start)),
     ("snapshots", |it, _| set(it.boolean()?, Simulated::snapshots)),
     ("start_date", |it, _| set(date(it)?, Simulated::start_date)),
-    ("warm_up", |it, _| set(it.duration(TIMES)?, Simulated::warm_up)),
+    ("warm_up", |it, _| {
+        // No start takes so long, so a restart does not get this time again.
+        let time = it.duration(LONG_TIMES)?;
+        set(time, if TIMES.contains(&time) { Simulated::warm_up } else { Simulated::age })
+    }),
 ];
 
 /// The keys of `[faults]`.
@@ -45,6 +49,7 @@ pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
         set(it.one_of(&models)?, Simulated::crash_model)
     }),
     ("grace_period", |it, _| set(it.duration(TIMES)?, Simulated::grace_period)),
+    ("idle_timeout", |it, _| set(it.duration(LONG_TIMES)?, Simulated::idle_timeout)),
     ("ports", |it, _| set(ports(it)?, |programs: Simulated, ports| programs.ports(&ports))),
     ("places", |it, _| set(it.boolean()?, Simulated::places)),
     ("domains", domains),
@@ -55,6 +60,12 @@ pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
 pub(super) const SETTINGS: &[ClusterKey<Settings>] = &[
     ("sync_latency", |it, _| {
         set(it.duration(LATENCIES)?, |rest, flush| Settings { flush, ..rest })
+    }),
+    ("clock_step", |it, _| {
+        set(it.duration(*TIMES.start()..=LONGEST_SPAN)?, |mut settings: Settings, most| {
+            settings.faults.clock_step = most * u32::from(!settings.faults.clock_step.is_zero());
+            settings
+        })
     }),
     ("max_events", |it, _| {
         set(u64::from(it.number(1..=u32::MAX)?), |rest, max_events| Settings { max_events, ..rest })

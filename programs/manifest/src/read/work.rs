@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde_json::json;
 
 use super::values::{Table, Value};
-use super::{TIMES, fill_with, http};
+use super::{LONG_TIMES, fill_with, http};
 use crate::Error;
 use crate::http::placeholders::fill;
 use crate::json::plain;
@@ -69,7 +69,7 @@ pub(super) fn work(
         conditions,
         needs_only_existence: exists.map_or(Ok(false), |it| it.boolean())?,
         is_exactly_once: table.read("exactly_once", Value::boolean)?.unwrap_or(false),
-        within: table.read("within", |time| time.duration(TIMES))?.unwrap_or(WITHIN),
+        within: table.read("within", |time| time.duration(LONG_TIMES))?.unwrap_or(WITHIN),
     })
 }
 

@@ -306,7 +306,9 @@ impl<'s> Bounds<'s> {
     /// A run whose fault phase is as long as its requests and faults need.
     fn run(&self, request: Option<u32>, fault: Option<Break>, sequel: Sequel) -> SweptRun {
         let end_of = |fault: Break| match fault.way {
-            Way::Stop | Way::Crash => fault.at + fault.lasts + self.warm_up + RECOVERY,
+            Way::Stop | Way::Crash => {
+                fault.at + fault.lasts + self.strategy.time_to_start(self.warm_up) + RECOVERY
+            }
             _ => fault.at + self.strategy.span_of_outage(fault.lasts),
         };
         let end = match (fault, sequel) {
