@@ -38,11 +38,13 @@ mod sdks;
 mod spellings;
 mod starts;
 mod summaries;
+mod time;
 mod uptime;
 mod users;
 mod volumes;
 mod watch;
 mod work;
+mod workers;
 mod workloads;
 
 use std::fs;

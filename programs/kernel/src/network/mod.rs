@@ -7,6 +7,7 @@ pub(crate) mod datagrams;
 pub(crate) mod dialed;
 mod dns;
 pub(crate) mod hosts;
+mod idle;
 pub(crate) mod kinds;
 pub(crate) mod listeners;
 pub(crate) mod listing;
@@ -27,6 +28,7 @@ mod wire;
 use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
@@ -59,6 +61,8 @@ pub(crate) struct Network {
     abandoned: Option<Vec<ObjectId>>,
     /// The connection on which data of the outside world has just reached an open socket.
     answered: Option<u32>,
+    /// The time without packets after which the network may drop a connection.
+    idle_timeout: Option<Duration>,
 }
 
 impl Network {
@@ -77,6 +81,7 @@ impl Network {
             rest: None,
             abandoned: None,
             answered: None,
+            idle_timeout: None,
         }
     }
 
@@ -87,6 +92,7 @@ impl Network {
             zone: self.zone.clone(),
             moves: self.moves.clone(),
             time_wait: self.time_wait.clone(),
+            idle_timeout: self.idle_timeout,
             ..Network::new()
         }
     }
