@@ -112,6 +112,11 @@ where
         None
     }
 
+    /// The requests that begin its deploys and failovers, each with its client and its node.
+    fn procedures(&self) -> Vec<(u32, NodeId, Q)> {
+        Vec::new()
+    }
+
     /// Adds to the counters at the end of a run.
     fn count(&self, ghost: &C, counters: &mut Counters);
 

@@ -57,6 +57,13 @@ impl Executable {
         self
     }
 
+    /// Changes its mounts, each of which is a path in the node with a real one.
+    #[doc(hidden)]
+    pub fn map_mounts(mut self, map: impl Fn(PathBuf, PathBuf) -> Vec<(PathBuf, PathBuf)>) -> Self {
+        self.mounts = self.mounts.into_iter().flat_map(|(path, real)| map(path, real)).collect();
+        self
+    }
+
     /// Sets the installations of its project.
     #[doc(hidden)]
     pub fn with_installations(mut self, installations: Arc<Installations>) -> Self {

@@ -96,6 +96,7 @@ pub mod internal {
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};
+    pub use crate::program::replacement::{Disk, Replacement};
     pub use crate::scenario::families_of;
     pub use crate::stop::signal_named;
 }

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
 use stormglass_machine::{Effect, FaultSwitch, Kind, NodeId, Time};
+use stormglass_simulator::internal::Names;
 use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{
     Baseline, Damage, Limits, NodeFaults, Observations, Profile, SiteKind, Strategy, Theme,
@@ -88,8 +89,10 @@ where
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();
+        let has_procedures = self.driver.as_ref().is_some_and(|it| !it.procedures().is_empty());
+        let first_operator = self.driver.as_ref().and_then(|it| it.first_operator());
         let is_swept = is_prompt
-            && self.tries_places()
+            && (self.tries_places() || has_procedures && !self.servers.spares_places)
             && self.driver.as_ref().is_some_and(|it| it.is_swept());
         Strategy {
             learns,
@@ -111,6 +114,7 @@ where
             }),
             damages: self.damages(),
             lists_defects: self.driver.as_ref().is_some_and(|it| it.lists_defects()),
+            platform: first_operator.map_or(0..0, |it| Names::platform(it, *self.nodes().end())),
             read_site: Some(kind_of),
         }
     }

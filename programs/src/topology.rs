@@ -14,6 +14,7 @@ use crate::{Executable, Node};
 pub(crate) struct Topology {
     pub(crate) aliases: Vec<String>,
     unlisted: Vec<String>,
+    is_withdrawn: bool,
     networks: BTreeSet<String>,
     address: Option<Ipv4Addr>,
     extra_hosts: Vec<(String, IpAddr)>,
@@ -30,6 +31,13 @@ impl Executable {
     #[doc(hidden)]
     pub fn unlisted_alias(mut self, name: String) -> Self {
         self.topology.unlisted.push(name);
+        self
+    }
+
+    /// Lets the names that it shares lead only to the other nodes, until a driver changes that.
+    #[doc(hidden)]
+    pub fn withdrawn(mut self) -> Self {
+        self.topology.is_withdrawn = true;
         self
     }
 
@@ -67,6 +75,7 @@ impl Topology {
             zone.addresses.push((node.id, address));
         }
         zone.unlisted.extend(self.unlisted.iter().map(|name| (name.clone(), node.id)));
+        zone.withdrawn.extend(self.is_withdrawn.then_some(node.id));
         if !self.networks.is_empty() {
             zone.networks.insert(node.id, self.networks.clone());
         }

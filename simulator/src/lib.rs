@@ -159,7 +159,7 @@ pub mod internal {
     pub use crate::scenario::{MEASUREMENTS, USUAL_STEP_LIMIT};
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
-    pub use crate::world::pacing::{Admission, Pacing};
+    pub use crate::world::pacing::{Admission, Pacing, Sequel};
     pub use crate::world::{shared_start::SharedStart, underway::Underway};
 
     pub mod cancel {

@@ -91,7 +91,8 @@ impl Manifest {
     /// The images of its nodes, in the order of their names.
     #[doc(hidden)]
     pub fn images(&self) -> impl Iterator<Item = &Image> {
-        let all = self.nodes().flat_map(|(_, node)| &node.image);
+        let all = self.nodes().flat_map(|(_, node)| node.old.as_deref().into_iter().chain([node]));
+        let all = all.flat_map(|node| &node.image);
         BTreeMap::from_iter(all.map(|image| (image.name(), image))).into_values()
     }
 

@@ -36,6 +36,7 @@ mod logs;
 mod manifest;
 mod operators;
 mod outside;
+mod platform;
 mod protocol;
 mod read;
 mod requests;

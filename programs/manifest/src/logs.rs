@@ -115,7 +115,9 @@ impl Manifest {
             let name = path.strip_prefix(&self.folder).ok().filter(|_| path.is_file())?;
             Some((format!("./{}", name.display()), checksum(&path).ok()?))
         };
-        paths.into_iter().filter_map(named).chain(self.image_ids()).collect()
+        let commit = self.operators.platform.deploy.as_ref().and_then(|it| it.commit.clone());
+        let commit = commit.map(|it| (crate::read::deploy::COMMIT.to_owned(), it));
+        paths.into_iter().filter_map(named).chain(self.image_ids()).chain(commit).collect()
     }
 }
 

@@ -101,6 +101,8 @@ pub(crate) struct Node {
     pub(crate) rules: Rules,
     /// The commands that operators and comparisons run inside it.
     pub(crate) inner: Vec<Command>,
+    /// The node as it is until a deploy replaces it, if that differs.
+    pub(crate) old: Option<Box<Node>>,
     /// It belongs to a service of Compose, and does not see the folder of the manifest.
     pub(crate) is_service: bool,
 }

@@ -94,6 +94,9 @@ pub(crate) fn body(request: &Request) -> Option<Value> {
         | Request::Operator(_)
         | Request::Compare
         | Request::Health
+        | Request::Deploy(_)
+        | Request::Failover(_)
+        | Request::Step(_)
         | Request::Command(_) => return None,
     })
 }

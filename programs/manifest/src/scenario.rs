@@ -22,7 +22,7 @@ use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
 use crate::work::judge::Judge;
 use crate::workload::numbered;
-use crate::{Error, Manifest, work};
+use crate::{Error, Manifest, platform, work};
 
 /// The working folder of each node, which shows the folder of the manifest.
 pub(crate) const FOLDER: &str = "/project";
@@ -36,7 +36,7 @@ const LIST_HINT: &str = "\nNote that each item of this list is a command; write 
 const VARIABLE_HINT: &str =
     "\nNote that no shell expands the variables of this command; write sh -c 'exec …'";
 
-/// The name of the version whose groups run their `upgrade` commands.
+/// The name of the version whose groups run their `upgrade` commands, or the new side of a deploy.
 const UPGRADE: &str = "upgrade";
 
 /// The variable that only a faulty node has.
@@ -104,7 +104,11 @@ impl Manifest {
             programs =
                 programs.beside(leaked(&group.name), count(group), self.describe(group, false));
         }
-        for group in self.groups.iter().filter(|group| group.nodes[0].upgrade.is_some()) {
+        for group in self
+            .groups
+            .iter()
+            .filter(|it| it.nodes[0].upgrade.is_some() || it.nodes[0].old.is_some())
+        {
             programs = programs.upgrade_group(&group.name, UPGRADE, self.describe(group, true));
         }
         let has_clients = self.clients.is_some();
@@ -122,7 +126,7 @@ impl Manifest {
             .tuned(Vec::from_iter(
                 self.varied.iter().flat_map(|it| &it.others).map(|(knob, _)| knob.clone()),
             ));
-        programs = self.with_set_up(self.with_operators(programs));
+        programs = self.with_set_up(self.with_operators(self.with_platform(programs)));
         if let Some(checker) = self.clients.as_ref().and_then(|it| it.workload.checker.clone()) {
             programs =
                 programs.finally(checker.property(), move |it| checker.verdict(&it.judged()));
@@ -172,6 +176,7 @@ impl Manifest {
         is_upgraded: bool,
     ) -> impl Fn(stormglass_process::Node) -> Executable + Send + Sync + use<> {
         let executables = Vec::from_iter(group.nodes.iter().map(|node| {
+            let node = node.old.as_deref().filter(|_| !is_upgraded).unwrap_or(node);
             let upgrade = node.upgrade.as_ref().filter(|_| is_upgraded);
             let executable = self.executable(node, upgrade.unwrap_or(&node.run));
             if group.role == Role::Server { executable } else { executable.driven() }
@@ -312,6 +317,8 @@ impl Driver<Request, Answer, Judges> for Manifest {
             (FINISH, Damage::Stuck),
             (work::READABLE, Damage::Stuck),
             (PROTOCOL, Damage::Error),
+            (platform::FINISH, Damage::Stuck),
+            (platform::NO_DROPS, Damage::Error),
         ]
     }
 
@@ -353,6 +360,10 @@ impl Driver<Request, Answer, Judges> for Manifest {
 
     fn first_operator(&self) -> Option<u32> {
         (!self.operators.is_empty() || self.set_up.is_some()).then(|| self.concurrent_clients().end)
+    }
+
+    fn procedures(&self) -> Vec<(u32, NodeId, Request)> {
+        self.starts_of_procedures()
     }
 
     fn count(&self, judges: &Judges, counters: &mut Counters) {

@@ -188,5 +188,6 @@ impl Manifest {
         }
         self.draw_operators(warm_up, rng, asked);
         self.draw_commands(warm_up, rng, asked);
+        self.draw_procedures(warm_up, rng, asked);
     }
 }

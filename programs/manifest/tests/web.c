@@ -40,6 +40,7 @@ static int handle(char *body) {
     int a, b, c, keeps = !HAS("ignores");
     if (IS("GET /health")) return SAY("warming up"), time(0) < start + 3 || HAS("ill") ? 503 : 200;
     if (sscanf(in, "POST /status/%d", &a)) return a;
+    if (IS("POST /slow")) return usleep(900000), 201;
     if (IS("POST /locked")) return is_locked ? 409 : 201;
     if (IS("POST /stock")) return ++count > (sscanf(in, "POST /stock/%d", &a) == 1 ? a : 2) ? 409 : 201;
     if (IS("POST /echo")) return SAY("%s", in + 5), 200;

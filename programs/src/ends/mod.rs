@@ -27,7 +27,7 @@ const LAST_LINES: [usize; 2] = [3, 8];
 /// The judge of the ends of a node's threads and processes.
 #[derive(Default)]
 pub(crate) struct Ends {
-    rules: Rules,
+    pub(crate) rules: Rules,
     /// The name of the executable, unless the program is a function.
     executable: Option<String>,
     /// It is a client or a check. Faults let its commands fail all the time.

@@ -166,7 +166,11 @@ where
     /// The types of requests that a sweep can send.
     pub(crate) fn swept_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
-        Workload::new(examples.map(|(name, _)| name).collect(), self.client_nodes().len())
+        let mut workload =
+            Workload::new(examples.map(|(name, _)| name).collect(), self.client_nodes().len());
+        let procedures = self.driver.iter().flat_map(|it| it.procedures());
+        workload.procedures = procedures.map(|(.., request)| format!("{request:?}")).collect();
+        workload
     }
 
     pub(crate) fn plan_last(&self, asked: &mut Vec<Asked<Q>>) {
@@ -230,6 +234,11 @@ where
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
         let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
         Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
+    }
+
+    fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<Q>> {
+        let mut all = self.driver.as_ref()?.procedures().into_iter();
+        all.nth(nth as usize).map(|(client, node, request)| Asked { client, at, node, request })
     }
 
     fn delays(&self, ghost: &C, now: Time, next: Option<&Q>) -> bool {

@@ -3,6 +3,7 @@ pub(crate) mod exec;
 mod exits;
 pub(crate) mod jobs;
 pub(crate) mod orders;
+pub(crate) mod replacement;
 mod restarts;
 mod sharing;
 mod starts;
@@ -245,6 +246,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             Code::File => Duration::from_nanos(rng.below(LATEST_START.as_nanos() as u64)),
             _ => Duration::ZERO,
         };
+        let delay = delay + self.operated.replacement.map_or(Duration::ZERO, |it| it.delay);
         self.stop = Stop::None(now + delay);
         self.spawn(kernel, now, delay);
     }

@@ -3,15 +3,16 @@
 //! A crash loses all state of a [`Program`], but a half-replaced disk must still be replaced. So the driver keeps the
 //! [`Orders`] in its ghost state, and shows them before each input. The node works towards them, and answers.
 
-use std::cell::Cell;
+use std::cell::{Cell, RefCell};
 use std::ffi::OsString;
 use std::time::Duration;
 
 use stormglass_kernel::ProcessId;
 use stormglass_kernel::files::Change;
-use stormglass_machine::{Env, Machine, RequestId, Time};
+use stormglass_machine::{Env, Machine, NodeId, RequestId, Time};
 
 use super::Program;
+use super::replacement::{Disk, Replacement};
 use crate::Executable;
 use crate::output::with_output;
 use crate::running::{End, Running};
@@ -30,6 +31,8 @@ pub struct Orders {
     pub server: Server,
     /// The node repeats it in that state, for as long as it is ordered.
     pub task: Option<Task>,
+    /// The request of the task has no timeout, so the node answers it even after an exit for good.
+    pub is_awaited: bool,
 }
 
 /// The wanted state of the first process.
@@ -42,8 +45,17 @@ pub enum Server {
     MayExit,
     /// It gets `SIGTERM`, is killed after this time, and stays down.
     Stops(Duration),
-    /// It is killed, and stays down. The files return to their prepared state.
+    /// It is killed, and stays down. The files return to their prepared state, or become a [given disk](Program::give_disk).
     LosesDisk,
+    /// It is stopped for good, so that a replacement can start. The task waits.
+    Drains {
+        /// Time until its stop signal.
+        signal: Duration,
+        /// Time until the kill.
+        kill: Duration,
+    },
+    /// It starts as in the warm-up. The task succeeds when the node is ready.
+    Replaces(Replacement),
 }
 
 /// A command for a request.
@@ -85,12 +97,29 @@ pub(super) struct Operated<A> {
     pub(super) deadline: Option<Time>,
     pause: Duration,
     output: Vec<u8>,
+    /// The order with which the node has started, if it replaces another.
+    pub(super) replacement: Option<Replacement>,
+    pub(super) given_disk: Cell<Option<Disk>>,
+    pub(super) withdrawn: RefCell<Option<Vec<NodeId>>>,
 }
 
 impl<A> Operated<A> {
     pub(super) fn new(serves: bool) -> Self {
         let (orders, task, command, deadline, pause, output) = Default::default();
-        Operated { orders, serves, task, new_disk: None, command, deadline, pause, output }
+        let (new_disk, replacement, given_disk, withdrawn) = Default::default();
+        Operated {
+            orders,
+            serves,
+            task,
+            new_disk,
+            command,
+            deadline,
+            pause,
+            output,
+            replacement,
+            given_disk,
+            withdrawn,
+        }
     }
 
     #[inline]
@@ -126,25 +155,29 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         &self.operated.output
     }
 
-    fn answer(&self, request: RequestId, result: TaskResult<'_>) {
+    pub(super) fn answer(&self, request: RequestId, result: TaskResult<'_>) {
         let answer = self.operated.orders.get().map(|(_, answer)| (request, answer(result)));
         self.desk.answers.borrow_mut().extend(answer);
     }
 
     /// Answers a request, unless it has become the task.
     pub(super) fn skip_unless_ordered(&mut self, request: RequestId) {
-        let task = self.operated.orders().task;
-        if self.end.is_some() || task.is_none_or(|task| task.request != request) {
+        let Orders { task, is_awaited, .. } = self.operated.orders();
+        if self.end.is_some() && !is_awaited || task.is_none_or(|task| task.request != request) {
             self.answer(request, TaskResult::Skipped);
         }
     }
 
     /// Prepares the start of the node.
     pub(super) fn boot_as_ordered<M: Machine<Record = Change>>(&mut self, env: &mut Env<'_, M>) {
-        let Some((Orders { server, task }, _)) = self.operated.orders.get() else { return };
-        self.operated.serves = matches!(server, Server::Runs | Server::MayExit);
+        let Some((Orders { server, task, .. }, _)) = self.operated.orders.get() else { return };
+        self.operated.serves = !matches!(server, Server::Stops(_) | Server::LosesDisk);
+        if let Server::Replaces(replacement) = server {
+            self.begin_replacement(replacement);
+        }
         if server == Server::LosesDisk {
-            env.checkpoint(self.files.insert(self.boot.layout.files()).checkpoint());
+            let files = self.files_of_new_disk();
+            env.checkpoint(self.files.insert(files).checkpoint());
             env.flush();
             self.operated.new_disk = task;
         }
@@ -153,10 +186,13 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     /// Works towards the orders, at the end of a step. False if the run fails.
     #[cold]
     pub(super) fn follow_orders<M: Machine>(&mut self, env: &mut Env<'_, M>) -> bool {
-        let (now, Orders { server, task }) = (env.now(), self.operated.orders());
+        let (now, Orders { server, task, is_awaited }) = (env.now(), self.operated.orders());
         let is_new = std::mem::replace(&mut self.operated.task, task) != task;
         let is_due = self.operated.deadline.take_if(|time| is_new || *time <= now).is_some();
         if !self.is_alive() {
+            if let Some(task) = task.filter(|_| is_awaited && self.end.is_some()) {
+                self.answer_after_exit(server, task);
+            }
             return true;
         }
         if is_new {
@@ -173,12 +209,17 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             }
             has_acted = true;
         }
-        if let (Some(task), None, Stop::None(_)) = (task, self.operated.deadline, self.stop) {
+        if let (Some(task), None, Stop::None(_)) = (task, self.operated.deadline, self.stop)
+            && !matches!(server, Server::Drains { .. } | Server::Replaces(_))
+        {
             has_acted |= self.begin_task(task, now);
         }
         let continues = !has_acted || !self.is_alive() || self.run(env);
         if let Some(task) = task.filter(|_| continues) {
-            self.collect_task(task, now);
+            match server {
+                Server::Replaces(replacement) => self.report_readiness(replacement, task, now),
+                _ => self.collect_task(task, now),
+            }
         }
         continues
     }
@@ -190,7 +231,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             (Server::Stops(grace), true, Stop::None(_)) if has_begun => {
                 self.stop = Stop::Planned(now, now + grace)
             }
-            (Server::Stops(_), true, Stop::None(_)) => self.stop = Stop::Done,
+            (Server::Drains { signal, kill }, true, Stop::None(_)) if has_begun => {
+                self.stop = Stop::Planned(now + signal, now + kill)
+            }
+            (Server::Drains { .. }, _, Stop::None(_)) | (Server::Stops(_), true, Stop::None(_)) => {
+                self.stop = Stop::Done
+            }
             (Server::LosesDisk, ..) if self.operated.new_disk != self.operated.task => {
                 self.stop = Stop::Done
             }

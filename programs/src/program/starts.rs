@@ -14,13 +14,13 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     /// True for a command that runs once, until it has succeeded.
     #[doc(hidden)]
     pub fn is_setting_up(&self) -> bool {
-        self.startup().runs_once
+        self.startup().runs_once && self.operated.replacement.is_none()
     }
 
     /// True until its first start has met the conditions of readiness.
     #[doc(hidden)]
     pub fn is_getting_ready(&self) -> bool {
-        self.startup().has_conditions() && self.is_alive()
+        self.startup().has_conditions() && self.is_alive() && self.operated.replacement.is_none()
     }
 
     /// See [`Startup::missing`].
@@ -36,7 +36,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         env: &mut Env<'_, M>,
     ) -> bool {
         // Only the warm-up has an order, and no node crashes in it.
-        if is_first && !self.elapsed.get().is_zero() {
+        if is_first && !self.elapsed.get().is_zero() && self.operated.replacement.is_none() {
             let status = self.earlier_exit.get().or(self.startup().runs_once.then_some(0));
             self.end = status.map(End::Exited);
             self.boot.startup.finish();

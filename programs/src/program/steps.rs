@@ -130,13 +130,18 @@ where
         if !self.boot.names.moving.is_empty() {
             kernel.set_moves(self.moves.get_mut());
         }
+        if let Some(nodes) = self.operated.withdrawn.get_mut() {
+            kernel.set_withdrawn(nodes);
+        }
         if env.fault(&THREAD_ORDER).is_some() {
             kernel.swap_threads();
         }
         let taken = match input {
             Input::Start => {
+                if self.operated.replacement.is_some_and(|it| it.is_recreated) {
+                    kernel.recreate_container(&self.boot.layout);
                 // A run without faults has no restart, so the search would hardly try this by itself.
-                if self.boot.is_recreated
+                } else if self.boot.is_recreated
                     && !self.elapsed.get().is_zero()
                     && let point = NEW_CONTAINER.point().aimed_if(env.rng().below(2) == 0)
                     && env.fires(&point).is_some()

@@ -113,6 +113,11 @@ impl Startup {
         }
     }
 
+    /// Lets the node start without waiting for others.
+    pub(crate) fn skip_dependencies(&self) {
+        self.progress.set(self.progress().max(Progress::Started));
+    }
+
     /// Number of the probes that have yet to succeed.
     pub(crate) fn probes(&self) -> usize {
         self.probes.len()

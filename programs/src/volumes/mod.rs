@@ -112,6 +112,8 @@ pub(crate) struct Options {
     volumes: Vec<(PathBuf, Volume)>,
     is_read_only: bool,
     is_recreated: Option<bool>,
+    /// See [`Executable::twin`].
+    is_twin: bool,
 }
 
 impl Options {
@@ -160,6 +162,13 @@ impl Executable {
     /// is the default if it can write to a volume or a bound folder.
     pub fn recreate(mut self, is_recreated: bool) -> Self {
         self.disks.is_recreated = Some(is_recreated);
+        self
+    }
+
+    /// Gives it copies of the volumes of the node before it, so that it can take over that node's disk.
+    #[doc(hidden)]
+    pub fn twin(mut self) -> Self {
+        self.disks.is_twin = true;
         self
     }
 }

@@ -87,7 +87,8 @@ fn canonical(path: &Path) -> PathBuf {
 /// The mounts of each node.
 pub(crate) fn plan(nodes: &[(Node, Vec<Executable>)]) -> Result<Vec<Vec<Mounting>>, Unprepared> {
     let mut all = Vec::new();
-    for (node, programs) in nodes {
+    let is_twin = |(_, programs): &&(Node, Vec<Executable>)| programs[0].disks.is_twin;
+    for (node, programs) in nodes.iter().filter(|it| !is_twin(it)) {
         for (at, volume) in &programs[0].disks.volumes {
             if volume.source != Source::Tmpfs || at != Path::new("/dev/shm") {
                 let wanted = Wanted::new(*node, at, volume).map_err(Unprepared::from);
@@ -120,6 +121,16 @@ pub(crate) fn plan(nodes: &[(Node, Vec<Executable>)]) -> Result<Vec<Vec<Mounting
             origin: wanted.origin(key),
             is_read_only: wanted.volume.is_read_only,
         });
+    }
+    for twin in nodes.iter().filter(is_twin).map(|(node, _)| node.id.index()) {
+        planned[twin] = planned[twin - 1].clone();
+        if let Some(shared) = planned[twin].iter().find(|it| it.is_shared) {
+            let problem = format!(
+                "shares {} with another node, so no standby can take over its disk; remove that mount, or `failover`",
+                shared.at.display()
+            );
+            return Err(Unprepared::of(nodes[twin - 1].0.name(), problem));
+        }
     }
     Ok(planned)
 }

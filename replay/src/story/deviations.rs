@@ -17,6 +17,7 @@ pub fn in_words(deviation: &Deviation, world: &dyn AnyWorld) -> String {
             let request = abridged(&unwrapped(&world.debug_request(request)), LONGEST_REQUEST);
             let (name, host, at) = (names.client(*client), names.node(*node), span_in_words(*at));
             match names.node_of(*client) == Some(*node) {
+                _ if names.is_platform(*client) => format!("{request} begins at {at}"),
                 true if names.is_command(*client) => format!("{name} runs at {at}"),
                 true => format!("{name} asks at {at}: {request}"),
                 false if names.is_of_test(*node) => {

@@ -4,6 +4,7 @@ use std::fmt;
 use std::iter::repeat;
 
 use serde::{Deserialize, Serialize};
+use stormglass_simulator::Deviation;
 
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
@@ -199,8 +200,11 @@ impl dyn AnyWorld + '_ {
         };
         let trace = &traced.trace;
         // These runs tell the most, so they come before a time limit can end the others.
-        let without_faults =
-            trace.of_programs.then(|| judge.baseline(|it| !is_fault(&plan[it]))).flatten();
+        let is_kept = |position: usize| match &plan[position] {
+            Deviation::Request { client, .. } => !trace.names.is_platform(*client),
+            other => !is_fault(other),
+        };
+        let without_faults = trace.of_programs.then(|| judge.baseline(is_kept)).flatten();
         let later = without_faults.as_ref().and_then(|_| judge.with_more_time());
         let needs = match trace.is_crowded() {
             true => needs::by_gravity(self, plan, (trace, &traced.replayed.matched)),

@@ -222,6 +222,9 @@ fn in_words(names: &Names, client: u32, event: &ClientEvent<'_, Untyped<'_>>) ->
     let is_command = names.is_command(client);
     match *event {
         ClientEvent::Invoked { .. } if is_command => ("begins".into(), String::new()),
+        ClientEvent::Invoked { request } if names.is_platform(client) => {
+            (format!("begins {}", in_full(request)), String::new())
+        }
         ClientEvent::Invoked { request } => {
             // The label has the user's value up to its first field.
             let value = in_full(request);

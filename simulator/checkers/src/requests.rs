@@ -66,6 +66,12 @@ pub enum Request {
     Health,
     /// Runs the command `TEMPLATE/FILE` of a set-up for Antithesis.
     Command(Text),
+    /// Begins a rolling deploy. Meanwhile clients send this type of request, or else all types in turn.
+    Deploy(Option<Text>),
+    /// Begins a failover of the group of this name.
+    Failover(Text),
+    /// A step of a deploy or a failover, in words. No log has it.
+    Step(Text),
 }
 
 /// The result of a [`Request`].

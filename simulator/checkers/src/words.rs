@@ -33,6 +33,12 @@ impl Debug for Request {
             Request::Operator(Text(name)) | Request::Command(Text(name)) => {
                 write!(out, "run `{name}`")
             }
+            Request::Deploy(None) => out.write_str("a rolling deploy"),
+            Request::Deploy(Some(Text(kind))) => {
+                write!(out, "a rolling deploy under `{kind}` requests")
+            }
+            Request::Failover(Text(group)) => write!(out, "a failover of {group}"),
+            Request::Step(Text(words)) => out.write_str(words),
             Request::Health => out.write_str("run the health check"),
             Request::Compare => out.write_str("run `equal`"),
             Request::Check => out.write_str("check"),

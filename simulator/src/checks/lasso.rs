@@ -169,6 +169,7 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::Wake { position, attempt } => (position, attempt).hash(chain),
             QueuedEvent::Load { nth } => nth.hash(chain),
             QueuedEvent::FollowUp(client) => client.hash(chain),
+            QueuedEvent::Sequel => {}
             QueuedEvent::Moved
             | QueuedEvent::Idle { .. }
             | QueuedEvent::Heal
@@ -200,6 +201,7 @@ impl<M: Machine> Cluster<M> {
                 None => self.plan[*position].begins().unwrap_or_default(),
             },
             QueuedEvent::FollowUp(_) => "a last request".to_owned(),
+            QueuedEvent::Sequel => "a request that follows from the run".to_owned(),
             QueuedEvent::Moved | QueuedEvent::Idle { .. } => "nothing".to_owned(),
             QueuedEvent::Load { .. } => "a request of the load".to_owned(),
             QueuedEvent::Flushed { node, .. } => format!("a flush of node {node}"),

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use stormglass_history::CallId;
-use stormglass_machine::Time;
+use stormglass_machine::{NodeId, Time};
 
 use super::Run;
-use crate::faults::FIRST_LOAD_CLIENT;
+use crate::faults::{FIRST_LOAD_CLIENT, RequestOf};
 use crate::internal::{Demand, FollowUp};
 use crate::world::operations::Operation;
 use crate::world::queued::QueuedEvent;
@@ -15,8 +15,8 @@ use crate::{Scenario, Violation};
 /// Interval at which a delayed request, or the delayed end of the run, is considered again.
 const POLL: Duration = Duration::from_millis(100);
 
-/// The operations that repeat a request have numbers from this one on. No plan is as long.
-const FIRST_REPETITION: u32 = 1 << 31;
+/// The operations that no plan lists have numbers from this one on. No plan is as long.
+const FIRST_UNPLANNED: u32 = 1 << 31;
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// The planned time of a request, if it is a last one.
@@ -91,9 +91,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         let Some(index) = cluster.clients.last.demand_of(client) else { return false };
         match rules.follow_up(cluster, &cluster.clients.last.demands[index]) {
             FollowUp::Ask(_, node, request) if has_paused => {
-                let nth = FIRST_REPETITION + cluster.history().calls().len() as u32;
-                let made = cluster.made.add(Operation { client, nth, node, request });
-                self.invoke(made);
+                self.invoke_unplanned(client, node, request);
                 return true;
             }
             FollowUp::Ask(pause, ..) => {
@@ -113,6 +111,14 @@ impl<S: Scenario> Run<'_, '_, S> {
             cluster.clients.last.until = cluster.now + quiet;
         }
         false
+    }
+
+    /// Begins the call for a request that the plan lacks.
+    pub(super) fn invoke_unplanned(&mut self, client: u32, node: NodeId, request: RequestOf<S>) {
+        let cluster = &mut self.world.cluster;
+        let nth = FIRST_UNPLANNED + cluster.history().calls().len() as u32;
+        let made = cluster.made.add(Operation { client, nth, node, request });
+        self.invoke(made);
     }
 
     /// Ends the pause of a client, or that of a delayed request.

@@ -238,6 +238,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             QueuedEvent::Answer { slot } => return self.answer_arrives(slot),
             QueuedEvent::Wake { position, attempt } => return self.wake_client(position, attempt),
             QueuedEvent::FollowUp(client) => return self.follow_up(client),
+            QueuedEvent::Sequel => return self.ask_sequels(),
             QueuedEvent::Idle { node, boot } => match self.ask_idle(node, boot) {
                 Some(input) => (node, input),
                 None => return,
@@ -282,7 +283,10 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let (scenario, knobs) = (world.scenario, &world.cluster.knobs);
         let mut machine = match scenario.versions() {
             [] => scenario.tuned_machine(node, count, knobs),
-            _ => scenario.versioned_machine(slot.version.into(), node, count, knobs),
+            _ => {
+                let paced = scenario.pacing().and_then(|it| it.version(&world.ghost, node));
+                scenario.versioned_machine(paced.unwrap_or(slot.version).into(), node, count, knobs)
+            }
         };
         if slot.disk.is_sound() {
             for record in slot.disk.durable() {

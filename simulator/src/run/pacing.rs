@@ -4,10 +4,10 @@ use std::mem::{replace, take};
 
 use super::Run;
 use crate::decisions::Decisions;
-use crate::internal::Admission;
+use crate::internal::{Admission, Sequel};
 use crate::world::operations::Operation;
 use crate::world::queued::QueuedEvent;
-use crate::{Cluster, Scenario};
+use crate::{Cluster, Scenario, World};
 
 impl<S: Scenario> Run<'_, '_, S> {
     pub(super) fn is_paced(&self, position: usize) -> bool {
@@ -21,7 +21,27 @@ impl<S: Scenario> Run<'_, '_, S> {
             let mut waiting = take(&mut self.world.cluster.paced.waiting);
             waiting.retain(|position| self.admit(*position) == Admission::Later);
             self.world.cluster.paced.waiting = waiting;
+            self.ask_sequels();
             self.pause_or_resume();
+        }
+    }
+
+    /// Begins the requests that follow from the course of the run.
+    #[inline(never)]
+    pub(super) fn ask_sequels(&mut self) {
+        let Some(rules) = self.world.scenario.pacing() else { return };
+        loop {
+            let World { ghost, cluster, .. } = &mut *self.world;
+            match rules.sequel(ghost, cluster) {
+                Some(Sequel::Ask(client, node, request)) => {
+                    self.invoke_unplanned(client, node, request)
+                }
+                Some(Sequel::Wait(time)) if cluster.paced.awaited != Some(time) => {
+                    cluster.paced.awaited = Some(time);
+                    return cluster.queue.push(time, QueuedEvent::Sequel);
+                }
+                _ => return,
+            }
         }
     }
 

@@ -7,6 +7,9 @@ use stormglass_machine::NodeId;
 
 use crate::faults::FIRST_LOAD_CLIENT;
 
+/// The shell that carries out deploys and failovers. Those of commands have lower numbers.
+const PLATFORM: u32 = 1_000;
+
 /// Names nodes and clients. By default they have only their numbers: `node 3`, `client 0`.
 ///
 /// The clients of programs run on nodes of their own, which follow those of the servers. Such a pair has one name:
@@ -67,6 +70,7 @@ impl Names {
     /// `client 0`, `finally-0`, `shell 2 of db-0` or `the operator of db-0`.
     pub fn client(&self, client: u32) -> String {
         match self.node_of(client) {
+            _ if self.is_platform(client) => "the platform".to_owned(),
             Some(node) if self.is_of_test(node) => self.node(node),
             Some(node) if let Some((shell @ 1.., _)) = self.shell_of(client) => {
                 format!("shell {shell} of {}", self.node(node))
@@ -83,9 +87,19 @@ impl Names {
         (node.index() < self.hosts.len()).then_some(node)
     }
 
-    /// True if a client runs the operators of a node, and its checks of health and equality.
+    /// True if a client runs the operators of a node, its checks of health and equality, or its deploys.
     pub(crate) fn is_operator(&self, client: u32) -> bool {
-        matches!(self.shell_of(client), Some((0, _)))
+        matches!(self.shell_of(client), Some((0 | PLATFORM, _)))
+    }
+
+    /// The clients that carry out deploys and failovers, one for each of so many nodes.
+    pub fn platform(first_operator: u32, nodes: u32) -> Range<u32> {
+        first_operator + PLATFORM * nodes..first_operator + (PLATFORM + 1) * nodes
+    }
+
+    /// True for one of those clients. Its planned requests are faults.
+    pub fn is_platform(&self, client: u32) -> bool {
+        matches!(self.shell_of(client), Some((PLATFORM, _)))
     }
 
     /// The shell and the node of a client that runs commands. Shell 0 is the operator.

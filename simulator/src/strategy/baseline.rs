@@ -37,6 +37,10 @@ impl<S: Scenario> World<'_, S> {
         let mut search = self.draw_as(0, None, None);
         search.sites.iter_mut().for_each(|sites| self.list_places(sites));
         self.cluster.requests.keep_all(&mut self.cluster.plan);
+        let platform = self.scenario.strategy().map_or(0..0, |it| it.platform.clone());
+        self.cluster.plan.retain(
+            |it| !matches!(it, Deviation::Request { client, .. } if platform.contains(client)),
+        );
         let (mut decisions, mut is_over) = (Recorder::new(search), false);
         self.guard(|world| {
             let mut run = Run::new(world, Decider::Other(&mut decisions), Some(watch));

@@ -27,6 +27,7 @@ pub mod sweep;
 pub(crate) mod times;
 pub(crate) mod timing;
 
+use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, Rng};
@@ -70,6 +71,8 @@ pub struct Strategy {
     pub damages: Vec<(&'static str, Damage)>,
     /// The test lists known defects, and its seeds continue after them.
     pub lists_defects: bool,
+    /// The clients whose requests are faults, such as deploys.
+    pub platform: Range<u32>,
     /// Reads the text that a log has for a fault of the nodes' operating system.
     pub read_site: Option<fn(&str) -> Option<SiteKind>>,
 }
@@ -127,8 +130,11 @@ impl Strategy {
     /// False for the workload and the configuration of a run.
     pub fn is_fault(&self, deviation: &Deviation) -> bool {
         use Deviation::{Knob, KnownFailure, Nodes, Request};
-        !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_))
-            && self.site_kind(deviation) != Some(SiteKind::Choice)
+        match deviation {
+            Request { client, .. } => self.platform.contains(client),
+            Nodes { .. } | Knob(_) | KnownFailure(_) => false,
+            _ => self.site_kind(deviation) != Some(SiteKind::Choice),
+        }
     }
 
     /// The highest probabilities of families in a seed, in a million. A storm in which servers only restart, or lose

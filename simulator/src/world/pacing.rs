@@ -23,6 +23,20 @@ pub trait Pacing<M: Machine, G> {
 
     /// True if no fault may occur now.
     fn pauses_faults(&self, ghost: &G, now: Time) -> bool;
+
+    /// The next request that follows from the course of the run, such as a step of a deploy. No plan lists it.
+    fn sequel(&self, ghost: &mut G, cluster: &Cluster<M>) -> Option<Sequel<M::Request>>;
+
+    /// The version with which a node starts, unless the plan decides that.
+    fn version(&self, ghost: &G, node: NodeId) -> Option<u16>;
+}
+
+/// The result of [`Pacing::sequel`].
+pub enum Sequel<Q> {
+    /// A client that is [free](Cluster::is_free) sends a request to a node now.
+    Ask(u32, NodeId, Q),
+    /// The run asks again at this time, even if no node makes a step.
+    Wait(Time),
 }
 
 /// The decision on a request that is due.
@@ -46,4 +60,20 @@ pub(crate) struct Paced {
     pub(crate) waiting: Vec<usize>,
     /// The faults of links that were due in the pause.
     pub(crate) postponed: Vec<usize>,
+    /// The latest time for which a [`Sequel::Wait`] has queued an event.
+    pub(crate) awaited: Option<Time>,
+}
+
+#[doc(hidden)]
+impl<M: Machine> Cluster<M> {
+    /// True if a client can begin an operation now.
+    pub fn is_free(&self, client: u32) -> bool {
+        self.clients.open(client).is_none() && self.clients.last.demand_of(client).is_none()
+    }
+
+    /// True unless the deviation of an [`Event::Struck`](crate::Event::Struck) only configures the run.
+    pub fn is_fault_at(&self, position: usize) -> bool {
+        use crate::Deviation::{Knob, KnownFailure, Nodes, Request};
+        !matches!(self.plan[position], Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_))
+    }
 }

@@ -55,6 +55,8 @@ pub(crate) enum QueuedEvent<M: Machine> {
     },
     /// The former place of a request that a seed has moved to an earlier time.
     Moved,
+    /// A [sequel](crate::internal::Pacing::sequel) may be due.
+    Sequel,
     Heal,
     End,
     /// A client repeats a request that must succeed. Without a client, a delayed last request may begin.
@@ -103,6 +105,7 @@ impl<M: Machine> Clone for QueuedEvent<M> {
             QueuedEvent::FollowUp(client) => QueuedEvent::FollowUp(client),
             QueuedEvent::Idle { node, boot } => QueuedEvent::Idle { node, boot },
             QueuedEvent::Moved => QueuedEvent::Moved,
+            QueuedEvent::Sequel => QueuedEvent::Sequel,
             QueuedEvent::Heal => QueuedEvent::Heal,
             QueuedEvent::End => QueuedEvent::End,
         }

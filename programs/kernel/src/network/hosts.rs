@@ -17,6 +17,10 @@ pub struct Zone {
     pub members: Vec<(String, NodeId)>,
     /// Further names that only lookups find, and that `/etc/hosts` lacks.
     pub unlisted: Vec<(String, NodeId)>,
+    /// The nodes to which the names that they share with others do not lead, such as a standby.
+    pub withdrawn: Vec<NodeId>,
+    /// Number of changes of those nodes.
+    pub changes: usize,
     /// The names of services, each with a node that offers it and the port.
     pub services: Vec<(String, NodeId, u16)>,
     /// The nodes with fixed addresses.
@@ -38,6 +42,34 @@ impl Kernel {
     pub fn with_zone(mut self, zone: Arc<Zone>) -> Self {
         self.network.zone = zone;
         self
+    }
+
+    /// Sets the nodes that are [withdrawn](Zone::withdrawn). Their connections stay open.
+    #[doc(hidden)]
+    pub fn set_withdrawn(&mut self, nodes: &[NodeId]) {
+        if self.network.zone.withdrawn != nodes {
+            let zone = Arc::make_mut(&mut self.network.zone);
+            (zone.withdrawn, zone.changes) = (nodes.to_vec(), zone.changes + 1);
+        }
+    }
+
+    /// True if this is the host name of a withdrawn node.
+    #[doc(hidden)]
+    pub fn is_withdrawn(&self, host: &str) -> bool {
+        let withdrawn = &self.network.zone.withdrawn;
+        self.network.names.iter().any(|(name, node)| withdrawn.contains(node) && name == host)
+    }
+
+    /// False for the entry of a withdrawn node, if another node of the list serves its name.
+    fn serves(&self, (name, node): &(String, NodeId), all: &[(String, NodeId)]) -> bool {
+        let withdrawn = &self.network.zone.withdrawn;
+        !withdrawn.contains(node) || all.iter().all(|it| it.0 != *name || withdrawn.contains(&it.1))
+    }
+
+    /// The content of `/etc/hosts`. Each change adds an empty line, since Go reads a file of the same size only once.
+    pub(crate) fn hosts_file(&self) -> String {
+        let lines = self.hosts().into_iter().map(|(name, ip)| format!("{ip} {name}\n"));
+        String::from_iter(lines) + &"\n".repeat(self.network.zone.changes)
     }
 
     /// Gives nodes further names. Each resolves to the IPv4 address of its node.
@@ -71,7 +103,7 @@ impl Kernel {
         };
         let numbered = (0..self.nodes).map(|node| (format!("node-{node}"), NodeId(node)));
         let numbered = numbered.filter(move |(name, _)| !has(own, name) && !has(members, name));
-        let members = members.iter().filter(move |(group, _)| !has(own, group));
+        let members = members.iter().filter(move |it| !has(own, &it.0) && self.serves(it, members));
         own.iter().cloned().chain(numbered).chain(members.cloned()).filter(|it| self.reaches(it.1))
     }
 
@@ -87,6 +119,7 @@ impl Kernel {
                 names
                     .iter()
                     .filter(|it| it.0.eq_ignore_ascii_case(name) && self.reaches(it.1))
+                    .filter(|it| self.serves(it, names))
                     .map(|it| it.1),
             )
         };

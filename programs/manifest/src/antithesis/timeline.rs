@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Job, JobEnd, Wanted};
-use stormglass_simulator::internal::{Admission, Pacing, UNJUDGED};
+use stormglass_simulator::internal::{Admission, Pacing, Sequel, UNJUDGED};
 use stormglass_simulator::{Attempt, ClientEvent, Cluster, Counters, Event, Violation};
 
 use super::{Kind, SetUp};
@@ -250,7 +250,21 @@ impl Timeline {
 
 impl Pacing<Node, Judges> for Manifest {
     fn paces(&self, request: &Request) -> bool {
-        matches!(request, Request::Command(_))
+        matches!(request, Request::Command(_) | Request::Step(_))
+    }
+
+    fn sequel(&self, judges: &mut Judges, cluster: &Cluster<Node>) -> Option<Sequel<Request>> {
+        let is_operated = judges.operators.is_at_work();
+        judges.operators.rollout.sequel(self, cluster, is_operated)
+    }
+
+    fn version(&self, judges: &Judges, node: NodeId) -> Option<u16> {
+        judges
+            .operators
+            .rollout
+            .has_replaced(node)
+            .then_some(1)
+            .filter(|_| self.node(node).1.old.is_some())
     }
 
     fn admission(
@@ -279,7 +293,7 @@ impl Pacing<Node, Judges> for Manifest {
 
     fn pauses_faults(&self, judges: &Judges, now: Time) -> bool {
         let Judges { timeline, assertions, setting_up, .. } = judges;
-        if !setting_up.is_empty() {
+        if !setting_up.is_empty() || judges.operators.rollout.is_migrating() {
             return true;
         }
         self.set_up.as_ref().is_some_and(|set_up| {

@@ -107,7 +107,7 @@ impl Tree {
         self.origin.with(Data::Boolean(flag))
     }
 
-    pub(super) fn new_number(&self, number: impl Into<i64>) -> Tree {
+    pub(crate) fn new_number(&self, number: impl Into<i64>) -> Tree {
         let number = number.into();
         self.origin.with(Data::Integer(number.to_string(), Some(number)))
     }
@@ -144,12 +144,12 @@ impl Tree {
         if let Data::Table(entries) = &mut self.data { entries } else { &mut [] }
     }
 
-    pub(super) fn get_mut(&mut self, key: &str) -> Option<&mut Tree> {
+    pub(crate) fn get_mut(&mut self, key: &str) -> Option<&mut Tree> {
         self.entries_mut().iter_mut().find(|(name, _)| name == key).map(|(_, value)| value)
     }
 
     /// Sets a key. Any other value becomes a table first.
-    pub(super) fn set(&mut self, key: &str, value: Tree) {
+    pub(crate) fn set(&mut self, key: &str, value: Tree) {
         if let Some(earlier) = self.get_mut(key) {
             *earlier = value;
         } else if let Data::Table(entries) = &mut self.data {
@@ -159,7 +159,7 @@ impl Tree {
         }
     }
 
-    pub(super) fn take(&mut self, key: &str) -> Option<Tree> {
+    pub(crate) fn take(&mut self, key: &str) -> Option<Tree> {
         let Data::Table(entries) = &mut self.data else { return None };
         let position = entries.iter().position(|(name, _)| name == key)?;
         Some(entries.remove(position).1).filter(|value| !value.is_null())

@@ -174,7 +174,7 @@ fn extension(owner: &mut Tree) -> Result<Tree, Error> {
 }
 
 /// Lays keys of a manifest over others. Tables merge, except for those of single mounts and files.
-fn lay_over(earlier: &mut Tree, later: Tree) -> Result<(), Error> {
+pub(crate) fn lay_over(earlier: &mut Tree, later: Tree) -> Result<(), Error> {
     for (key, value) in later.entries()? {
         match earlier.get_mut(key) {
             Some(table) if table.is_table() && value.is_table() && !key.starts_with('/') => {

@@ -56,7 +56,8 @@ impl Agent<Request, Answer> for Client {
         let Some(fields) = body(&request) else { return false };
         let kind = plain(&fields["type"]);
         let filled = self.endpoints.get(&kind).map(|it| it.request(self.index, &fields));
-        let Some(Ok(filled)) = filled else { return false };
+        let Some(Ok(mut filled)) = filled else { return false };
+        self.endpoints[&kind].balance(&mut filled, kernel);
         let retries = (filled.clone(), self.endpoints[&kind].retries);
         let exchange = Exchange::new(filled, kernel.now() + self.patience);
         self.open.push(Open {
@@ -78,7 +79,11 @@ impl Agent<Request, Answer> for Client {
     ) -> Result<(), String> {
         let (now, mut result) = (kernel.now(), Ok(()));
         self.open.retain_mut(|open| {
-            open.waits_until.take_if(|until| *until <= now);
+            if open.waits_until.take_if(|until| *until <= now).is_some() {
+                let mut request = open.retries.0.clone();
+                self.endpoints[&open.kind].balance(&mut request, kernel);
+                open.exchange = Exchange::new(request, open.exchange.deadline());
+            }
             if open.waits_until.is_some() {
                 return true;
             }
@@ -115,12 +120,11 @@ impl Agent<Request, Answer> for Client {
 impl Open {
     /// Plans another attempt, if one is left and begins within the client's patience.
     fn retry(&mut self, now: Time) -> bool {
-        let ((request, left), deadline) = (&mut self.retries, self.exchange.deadline());
+        let (left, deadline) = (&mut self.retries.1, self.exchange.deadline());
         if *left == 0 || now + RETRY_AFTER >= deadline {
             return false;
         }
         *left -= 1;
-        self.exchange = Exchange::new(request.clone(), deadline);
         self.waits_until = Some(now + RETRY_AFTER);
         true
     }

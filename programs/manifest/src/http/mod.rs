@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
+use stormglass_kernel::Kernel;
 use stormglass_process::internal::{HttpRequest, Url};
 
 use self::placeholders::{fill, fill_json};
@@ -96,6 +97,15 @@ impl Endpoint {
             target: fill(&self.url.target, fields, |value| encoded(&plain(value)))?,
         };
         Ok(HttpRequest { method: self.method.clone(), url, headers, body })
+    }
+
+    /// Sends a request to the next host of the group, while a deploy or a failover has withdrawn its own.
+    pub(crate) fn balance(&self, request: &mut HttpRequest, kernel: &Kernel) {
+        let own = self.hosts.iter().position(|it| *it == request.url.host).unwrap_or(0);
+        let mut hosts = self.hosts[own..].iter().chain(&self.hosts[..own]);
+        if let Some(host) = hosts.find(|it| !kernel.is_withdrawn(it)) {
+            request.url.host.clone_from(host);
+        }
     }
 
     pub(crate) fn meaning(&self, status: u16) -> Meaning {

@@ -15,6 +15,7 @@ pub(crate) use self::health::{HEALTHY, HealthCheck};
 pub(crate) use self::progress::{EQUAL, FINISH, Progress};
 pub(crate) use self::uptime::UP;
 use crate::Manifest;
+use crate::platform::Platform;
 use crate::requests::{Request, Text};
 use crate::workload::time_within;
 
@@ -33,6 +34,7 @@ pub(crate) struct Operators {
     pub(crate) healthy: BTreeMap<NodeId, HealthCheck>,
     /// The servers that must stay up after the faults.
     pub(crate) recovering: BTreeSet<NodeId>,
+    pub(crate) platform: Platform,
 }
 
 #[derive(Clone, Debug)]
@@ -99,7 +101,10 @@ impl Operators {
     }
 
     pub(crate) fn is_empty(&self) -> bool {
-        self.all.is_empty() && self.compared.is_empty() && self.healthy.is_empty()
+        self.all.is_empty()
+            && self.compared.is_empty()
+            && self.healthy.is_empty()
+            && self.platform.is_empty()
     }
 }
 

@@ -20,6 +20,7 @@ use crate::Manifest;
 use crate::error::{excerpt, without_middle};
 use crate::judges::{Healed, Node};
 use crate::manifest::Role;
+use crate::platform::Rollout;
 use crate::requests::{Answer, Request, Text};
 use crate::scenario::Simulated;
 
@@ -45,6 +46,7 @@ struct Started {
 /// The ghost state of the operators of a run.
 #[derive(Default)]
 pub(crate) struct Progress {
+    pub(crate) rollout: Rollout,
     members: Members,
     started: BTreeMap<NodeId, Started>,
     /// The time that the server which has left gets to stop.
@@ -72,6 +74,11 @@ fn answer(result: TaskResult<'_>) -> Answer {
     }
 }
 
+/// Like [`answer`], for the step in which a server gets the request for a deploy or a failover.
+fn accept(result: TaskResult<'_>) -> Answer {
+    if matches!(result, TaskResult::Skipped) { Answer::Done } else { answer(result) }
+}
+
 impl Progress {
     pub(crate) fn observe(
         &mut self,
@@ -82,6 +89,11 @@ impl Progress {
     ) {
         self.healed = Healed::of(manifest, warm_up, cluster);
         self.uptime.observe(manifest, warm_up, self.healed, cluster, event);
+        if !manifest.operators.platform.is_empty() {
+            self.rollout.observe(manifest, warm_up, cluster, event);
+            self.members.changed.extend(self.rollout.members.drain(..));
+            self.uptime.postpone(self.rollout.quiet);
+        }
         match event {
             _ if manifest.operators.is_empty() => {}
             Event::Input { node, input } => self.order(manifest, warm_up, cluster, node, input),
@@ -117,12 +129,16 @@ impl Progress {
                 Request::Compare => self.compare(manifest, node, *id, now),
                 Request::Health => self.check_health(manifest, node, *id, now),
                 Request::Operator(_) | Request::Command(_) => {}
+                Request::Deploy(_) | Request::Failover(_) | Request::Step(_) => {}
                 // Without orders, a server refuses the requests of clients.
                 _ => return cluster.machine(node).order(None, answer),
             }
         }
         if manifest.node(node).0 == Role::Server {
-            cluster.machine(node).order(Some(self.orders(manifest, node)), answer);
+            let orders = self.rollout.orders(manifest, cluster, node);
+            let orders = orders.unwrap_or_else(|| self.orders(manifest, node));
+            let answer = if self.rollout.has_accepted(input) { accept } else { answer };
+            cluster.machine(node).order(Some(orders), answer);
         }
     }
 
@@ -166,6 +182,7 @@ impl Progress {
             // A node of its own runs the command at any time.
             && (self.healed.is_none() || manifest.node(node).0 == Role::Operator)
             && !self.started.iter().any(collides)
+            && !self.rollout.is_at_work()
             && self.members.allow(operators, effect, node)
         {
             self.members.apply(effect, node);
@@ -226,7 +243,7 @@ impl Progress {
                     Some(Effect::NewDisk) => Server::LosesDisk,
                     Some(Effect::Leave) => Server::MayExit,
                 };
-                Orders { server, task: Some(task) }
+                Orders { server, task: Some(task), is_awaited: false }
             }
             None if self.members.has(&manifest.operators, node) => Orders {
                 server: Server::Runs,
@@ -234,13 +251,14 @@ impl Progress {
                     .unhealthy
                     .task_of(node)
                     .or_else(|| self.comparisons.values().find_map(|it| it.task_of(node))),
+                is_awaited: false,
             },
-            None => Orders { server: Server::Stops(self.grace), task: None },
+            None => Orders { server: Server::Stops(self.grace), ..Orders::default() },
         }
     }
 
     pub(crate) fn is_at_work(&self) -> bool {
-        !self.started.is_empty()
+        !self.started.is_empty() || self.rollout.is_at_work()
     }
 
     /// True if an operator has had all its time.
@@ -252,7 +270,8 @@ impl Progress {
     pub(crate) fn delays(&self, now: Time, next: Option<&Request>) -> bool {
         let is_early = matches!(next, Some(Request::Compare | Request::Health))
             && self.healed.is_some_and(|it| now < it.ready);
-        now < self.quiet
+        now < self.quiet.max(self.rollout.quiet)
+            || self.rollout.is_at_work()
             || is_early
             || next.is_none() && self.awaits_servers(now)
             || next != Some(&Request::Health) && self.unhealthy.have_time(now)

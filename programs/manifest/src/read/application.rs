@@ -104,7 +104,11 @@ fn hosts(manifest: &Manifest, servers: &[(&str, Table)]) -> Hosts {
         all.insert(group.name.to_lowercase(), hosts);
     }
     // A client keeps to its server, so that must be a member in each seed.
-    let absent = Vec::from_iter(manifest.operators.maybe_absent().map(|node| manifest.host(node)));
+    let mut absent = Vec::from_iter(manifest.operators.maybe_absent());
+    absent.retain(|node| {
+        !manifest.operators.platform.failovers.iter().any(|it| it.nodes.contains(node))
+    });
+    let absent = Vec::from_iter(absent.into_iter().map(|node| manifest.host(node)));
     all.values_mut().for_each(|hosts| hosts.retain(|host| !absent.contains(host)));
     all
 }

@@ -6,7 +6,9 @@ mod application;
 mod clients;
 mod commands;
 mod containers;
+pub(crate) mod deploy;
 pub(crate) mod env_file;
+mod failover;
 mod fault_names;
 mod faults;
 mod group_faults;
@@ -40,6 +42,7 @@ use self::placeholders::{Cluster, Member, Members};
 use self::values::{Table, Value};
 use crate::images::Images;
 use crate::manifest::{Checks, Group, Manifest, Phases, Role, hosts_of};
+use crate::tree::Tree;
 use crate::{Error, compose};
 
 // The keys that need more than a row in `options.rs`.
@@ -51,6 +54,7 @@ const KEYS: &[&str] = &[
     "clients",
     "checks",
     "operators",
+    "deploy",
     "settings",
     "faults",
     "known",
@@ -59,8 +63,18 @@ const KEYS: &[&str] = &[
     "profiles",
     "antithesis",
 ];
-const SERVER_KEYS: &[&str] =
-    &["count", "run", "prepare", "upgrade", "spare", "equal", "health", "must_recover", "labels"];
+const SERVER_KEYS: &[&str] = &[
+    "count",
+    "run",
+    "prepare",
+    "upgrade",
+    "spare",
+    "equal",
+    "health",
+    "must_recover",
+    "labels",
+    "failover",
+];
 const CLIENT_KEYS: &[&str] = &[
     "count",
     "run",
@@ -133,7 +147,23 @@ pub(crate) fn manifest(
 ) -> Result<Manifest, Error> {
     let (mut tables, compose) = compose::tables(file, file_name, text, &folder)?;
     compose.iter().try_for_each(|it| it.consult_images(&mut tables, &folder, images))?;
-    let top = Value::root(&tables).table(&[KEYS, &names(options::TOP)].concat())?;
+    failover::add_standbys(&mut tables)?;
+    let read = |tables: &Tree| {
+        of_tables((file, file_name, text), tables, compose.clone(), folder.clone(), images)
+    };
+    let mut manifest = read(&tables)?;
+    deploy::add_old_side(&mut manifest, &tables, images, read)?;
+    Ok(manifest)
+}
+
+fn of_tables(
+    (file, file_name, text): (&Path, &str, &str),
+    tables: &Tree,
+    compose: Option<compose::Compose>,
+    folder: PathBuf,
+    images: Images,
+) -> Result<Manifest, Error> {
+    let top = Value::root(tables).table(&[KEYS, &names(options::TOP)].concat())?;
     if let Some(key) = top.get("compose").or(top.get("profiles")) {
         return Err(key.error(
             "this key belongs in a stormglass.toml that names its Compose files with `compose`",
@@ -189,8 +219,10 @@ pub(crate) fn manifest(
         settings: options::read(faults, options::SETTINGS, hosts)?,
     };
     operators::complete(&mut manifest, cluster, &servers, &operators)?;
+    failover::complete(&mut manifest, cluster, &servers)?;
     health::complete(&mut manifest, cluster, &servers, faults)?;
     application::complete(&mut manifest, &servers, clients, checks)?;
+    deploy::complete(&mut manifest, &top, &servers)?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }

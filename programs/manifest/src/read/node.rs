@@ -57,6 +57,7 @@ impl Reader<'_> {
             options: options::read(Some(table), &[options::NODE, options::SERVER].concat(), &self)?,
             rules: super::rules::rules(table)?,
             inner: Vec::new(),
+            old: None,
             is_service: table.whole.is_literal(),
         };
         match run.last_key() {

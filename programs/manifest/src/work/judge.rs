@@ -119,23 +119,24 @@ impl Round {
         kernel: &mut Kernel,
         now: Time,
     ) -> Result<bool, String> {
-        let ask = |endpoint: &Endpoint, id: Option<&String>| {
-            let request = endpoint.request(0, &json!({ "id": id }));
-            request.map(|request| State::Asks(Exchange::new(request, now + TIMEOUT).into()))
+        let ask = |endpoint: &Endpoint, id: Option<&String>, kernel: &Kernel| {
+            let mut request = endpoint.request(0, &json!({ "id": id }))?;
+            endpoint.balance(&mut request, kernel);
+            Ok::<_, String>(State::Asks(Exchange::new(request, now + TIMEOUT).into()))
         };
         let is_late = now >= self.limit(work);
         loop {
             match (&mut self.state, &work.source) {
                 (State::Waits, _) if now < self.begins => return Ok(false),
                 (State::Waits, Source::Command) => self.state = State::Runs,
-                (State::Waits, Source::List(endpoint)) => self.state = ask(endpoint, None)?,
+                (State::Waits, Source::List(endpoint)) => self.state = ask(endpoint, None, kernel)?,
                 (State::Waits, Source::Each(endpoint)) => {
                     self.ids = jobs.ids();
                     self.ids.sort_by_key(|id| (Some(id) == self.awaited.as_ref()) != self.is_final);
                     if self.ids.is_empty() {
                         return Ok(true);
                     }
-                    self.state = ask(endpoint, self.ids.last())?;
+                    self.state = ask(endpoint, self.ids.last(), kernel)?;
                 }
                 (State::Asks(exchange), Source::List(endpoint) | Source::Each(endpoint)) => {
                     let Some(result) = exchange.advance(kernel, now) else { return Ok(false) };
@@ -159,7 +160,7 @@ impl Round {
                         self.effects = self.singles.effects();
                         return Ok(true);
                     }
-                    self.state = ask(endpoint, self.ids.last())?;
+                    self.state = ask(endpoint, self.ids.last(), kernel)?;
                 }
                 (State::Ran(Ok(output)), _) => {
                     let ids = work.listed(output).map_err(|problem| {

@@ -35,12 +35,14 @@ pub struct Workload {
     pub requests: Vec<String>,
     /// Two requests can be in flight.
     pub has_second_client: bool,
+    /// The names of the faults that hit no single step, such as a deploy. Each gets a run of its own.
+    pub procedures: Vec<String>,
 }
 
 impl Workload {
     /// The workload of so many clients.
     pub fn new(requests: Vec<String>, clients: usize) -> Workload {
-        Workload { requests, has_second_client: clients > 1 }
+        Workload { requests, has_second_client: clients > 1, procedures: Vec::new() }
     }
 }
 
@@ -53,6 +55,9 @@ pub struct SweptRun {
     /// Without a fault, the run only lists its steps.
     fault: Option<Break>,
     sequel: Sequel,
+    /// The [procedure](Workload::procedures) that follows its requests.
+    #[serde(default)]
+    procedure: Option<u32>,
     /// The time by which its fault phase is longer.
     extension: Duration,
 }

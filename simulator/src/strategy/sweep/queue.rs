@@ -176,6 +176,7 @@ impl Sweep {
         match target {
             _ if has_failed => {}
             None => self.listed[turn.position as usize] = swept,
+            Some(_) if run.procedure.is_some() => {}
             // A second fault could double the back-off from so long an outage.
             Some(_) if run.fault.is_some_and(|it| it.way == Way::Silence) => {}
             Some(target) => self.note_recovery(turn, self.targets[target].key, swept.steps),
@@ -205,7 +206,18 @@ impl Sweep {
         self.targets.len() - 1
     }
 
+    /// Plans a run for each procedure. One request of each type comes first, so that pools have their connections.
+    fn plan_procedures(&mut self, bounds: &Bounds<'_>) {
+        let last = (bounds.workload.requests.len() as u32).checked_sub(1);
+        for (name, procedure) in bounds.workload.procedures.iter().zip((0..).map(Some)) {
+            self.targets.push(Target { name: name.clone(), key: 0, left: 0 });
+            let run = SweptRun { procedure, ..bounds.run(last, None, Sequel::Nothing) };
+            self.push(run, Some(self.targets.len() - 1));
+        }
+    }
+
     fn plan_first_faults(&mut self, bounds: &Bounds<'_>) {
+        self.plan_procedures(bounds);
         let listed = std::mem::take(&mut self.listed);
         let keys = |swept: &Swept| BTreeSet::from_iter(swept.steps.iter().map(|step| step.key));
         let background = keys(&listed[0]);
@@ -322,7 +334,7 @@ impl<'s> Bounds<'s> {
         let end = end.max(usual + INTERVAL * request.unwrap_or(0));
         let seconds = (end - usual).as_millis().div_ceil(1_000) as u64;
         let extension = Duration::from_secs(seconds).min(self.latest - usual);
-        SweptRun { request, fault, sequel, extension }
+        SweptRun { request, fault, sequel, procedure: None, extension }
     }
 
     /// The longest delay of a message of a step.

@@ -29,10 +29,13 @@ impl SweptRun {
     ) {
         asked.retain(|it| it.at > settings.storm);
         asked.iter_mut().for_each(|it| it.at += self.extension);
-        let (Some(own), Some(last)) = (self.request, scenario.last_requests()) else { return };
+        let Some(last) = scenario.last_requests() else { return };
+        let phase = settings.storm - scenario.warm_up();
+        let after_requests = scenario.warm_up() + whole_millis(phase / LEAD + phase / SHARE);
+        asked.extend(self.procedure.and_then(|nth| last.procedure(nth, after_requests)));
+        let Some(own) = self.request else { return };
         let workload = scenario.strategy().and_then(|it| it.swept.as_ref());
         let types = workload.map_or(1, |it| it.requests.len() as u32);
-        let phase = settings.storm - scenario.warm_up();
         let (first, interval) = (whole_millis(phase / LEAD), whole_millis(phase / SHARE / types));
         let mut ask = |client, kind, at| asked.extend(last.example(kind, client, at));
         (0..=own).for_each(|kind| {

@@ -35,6 +35,9 @@ pub trait LastRequests<M: Machine, G> {
         at: Duration,
     ) -> Option<Asked<M::Request>>;
 
+    /// The request that begins one of the [procedures](crate::internal::strategy::sweep::Workload::procedures).
+    fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<M::Request>>;
+
     /// True if this last request must still wait. `None` stands for the end of the run.
     fn delays(&self, ghost: &G, now: Time, next: Option<&M::Request>) -> bool;
 }

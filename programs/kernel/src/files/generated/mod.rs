@@ -142,10 +142,6 @@ impl Kernel {
             _ => return None,
         })
     }
-
-    fn hosts_file(&self) -> String {
-        self.hosts().into_iter().map(|(name, ip)| format!("{ip} {name}\n")).collect()
-    }
 }
 
 /// The time zone UTC in the format of RFC 8536.
