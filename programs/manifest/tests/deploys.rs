@@ -6,7 +6,8 @@ use std::process::Command;
 use stormglass_campaign::Runnable as _;
 
 use crate::Project;
-use crate::http::{assert_refused, web};
+use crate::compose::running::services;
+use crate::http::{assert_refused, clients, web};
 
 const DROPS: &str = "a deploy drops no request";
 const STUCK: &str = "deploys and failovers finish";
@@ -62,6 +63,8 @@ fn a_server_must_outlast_its_removal_from_the_balancer() {
 fn a_request_in_flight_must_be_finished() {
     let slow = "http.slow = 'POST /slow'";
     rolling("", slow, "pre_stop = '100ms'\nremoval_delay = '100ms'").assert_fails(1, DROPS, "slow");
+    // Only a request from just before the removal is still in flight at this signal.
+    rolling("", slow, "pre_stop = '1800ms'").assert_fails(1, DROPS, "the replacement of web-0");
     rolling("", slow, "pre_stop = '4s'").assert_passes(1);
 }
 
@@ -202,4 +205,35 @@ fn a_wrong_deploy_names_its_remedy() {
     ] {
         assert_refused(&edited(rolling("", ECHO, ""), "count = 2,", keys), remedy);
     }
+}
+
+#[test]
+fn the_requests_during_a_deploy_fit_the_checkers() {
+    let deploy = "[nodes.idle]\nrun = 'sleep 1000'\n[deploy]\ngroups = 'idle'\nold.env.A = 1\ndrops_nothing = true";
+    for keys in [
+        "checker = 'identifiers'\nhttp.generate = 'POST /add/1'",
+        "checker = 'transactions'\nhttp.txn = { request = 'POST /txn', json = '{txn}' }",
+        "checker = 'bank'\nhttp = { transfer = 'POST /transfer/{from}/{to}/{amount}', read = 'GET /accounts' }",
+        "checker = 'stream'\nhttp = { publish = 'POST /items/{value}', watch = 'GET /events/{from}' }",
+        "http.job = { request = 'POST /jobs', json = { id = '{number}' } }\n[checks.work]\nrequest = 'job'\n\
+         id = '{number}'\nexactly_once = true\nwithin = '5s'\ndone = { request = 'GET /items', value = '*.id' }",
+    ] {
+        clients("", &format!("{keys}\n{deploy}")).assert_passes(1);
+    }
+}
+
+#[test]
+fn a_service_begins_with_its_old_image() {
+    let with = |old: &str| {
+        let service =
+            "web: { @, command: [sh, -c, '[ $$SG_OF_IMAGE ] || exit 7; exec tool serve'] }";
+        services("", service).with(
+            "stormglass.toml",
+            format!("compose = 'compose.yaml'\n[deploy]\ngroups = 'web'\nold.{old}"),
+        )
+    };
+    let project = with("image = './server'");
+    assert_eq!(project.open().expect("it is valid").images().count(), 2);
+    project.assert_fails(1, "", "status 7");
+    assert_refused(&with("folder = '.'"), "name the old one in `deploy.old.image`");
 }

@@ -69,6 +69,7 @@ pub(crate) struct Prepared {
 }
 
 /// The files of a node before its first start.
+#[derive(Clone)]
 struct Base {
     layout: Layout,
     /// The order of the files that any node mounts.
@@ -106,7 +107,8 @@ impl Prepared {
             .into());
         }
         let all = nodes_of(groups).map(|(group, node)| (node, group.programs(node, stage.knobs)));
-        let (all, mut names, mut bases) = (Vec::from_iter(all), Names::default(), BTreeMap::new());
+        let (all, mut names, mut bases) =
+            (Vec::from_iter(all), Names::default(), BTreeMap::<usize, Base>::new());
         all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;
         crate::topology::make_room(Arc::make_mut(&mut names.zone), stage.nodes);
         let dependencies = dependencies(&all)?;
@@ -117,9 +119,14 @@ impl Prepared {
         // The first node of a shared volume fills it, and Compose creates containers in this order.
         while let Some(next) = (0..all.len()).find(|next| {
             !bases.contains_key(next)
+                && (!all[*next].1[0].disks.is_twin || bases.contains_key(&(next - 1)))
                 && dependencies[*next].iter().all(|(it, _)| bases.contains_key(&it.index()))
         }) {
             let (node, programs) = &all[next];
+            if programs[0].disks.is_twin {
+                bases.insert(next, bases[&(next - 1)].clone());
+                continue;
+            }
             let earlier = Vec::from_iter(bases.values().map(|base: &Base| &base.layout));
             let base = volumes::mount(&programs[0], &mountings[next], &earlier)
                 .map_err(Unprepared::from)

@@ -113,7 +113,7 @@ pub(crate) struct Options {
     is_read_only: bool,
     is_recreated: Option<bool>,
     /// See [`Executable::twin`].
-    is_twin: bool,
+    pub(crate) is_twin: bool,
 }
 
 impl Options {
@@ -165,7 +165,7 @@ impl Executable {
         self
     }
 
-    /// Gives it copies of the volumes of the node before it, so that it can take over that node's disk.
+    /// Gives it copies of the prepared files and the volumes of the node before it, so that it can take over that node's disk.
     #[doc(hidden)]
     pub fn twin(mut self) -> Self {
         self.disks.is_twin = true;

@@ -123,8 +123,7 @@ pub(crate) fn plan(nodes: &[(Node, Vec<Executable>)]) -> Result<Vec<Vec<Mounting
         });
     }
     for twin in nodes.iter().filter(is_twin).map(|(node, _)| node.id.index()) {
-        planned[twin] = planned[twin - 1].clone();
-        if let Some(shared) = planned[twin].iter().find(|it| it.is_shared) {
+        if let Some(shared) = planned[twin - 1].iter().find(|it| it.is_shared) {
             let problem = format!(
                 "shares {} with another node, so no standby can take over its disk; remove that mount, or `failover`",
                 shared.at.display()

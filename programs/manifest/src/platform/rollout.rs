@@ -74,7 +74,7 @@ struct Active {
 /// The times of a replacement.
 #[derive(Clone, Copy)]
 pub(super) struct Schedule {
-    /// A request that is sent now is in flight at the signal.
+    /// The last moment at which a request reaches the node before both the signal and the removal.
     pub(super) cue: Time,
     pub(super) signal: Time,
     pub(super) removal: Time,
@@ -97,7 +97,10 @@ impl Active {
         let begins = self.since + manifest.phases.latency * LEAD;
         let (signal, removal, kill) =
             (begins + pre_stop, begins + removal_delay, begins + grace_period);
-        Some((node, Schedule { cue: self.since + pre_stop, signal, removal, kill }))
+        Some((
+            node,
+            Schedule { cue: self.since + pre_stop.min(removal_delay), signal, removal, kill },
+        ))
     }
 
     fn within(&self, manifest: &Manifest) -> Duration {
@@ -298,6 +301,10 @@ impl Rollout {
             Some(step) if active.request.is_none() => {
                 let node = step.node()?;
                 let client = manifest.platform_client(node);
+                // Otherwise a slow request could keep its client from sending at the cue.
+                if !self.is_disturbed && !self.traffic.has_paused(manifest, cluster) {
+                    return None;
+                }
                 if cluster.is_up(node) && cluster.is_free(client) {
                     return Some(Sequel::Ask(
                         client,

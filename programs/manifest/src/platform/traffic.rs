@@ -4,6 +4,7 @@
 
 use std::time::Duration;
 
+use stormglass_history::Outcome;
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::LastWorkload as _;
 use stormglass_simulator::Cluster;
@@ -31,6 +32,8 @@ pub(super) struct Traffic {
     senders: Vec<Sender>,
     /// Number of the rounds that have begun.
     rounds: u64,
+    /// The duration of the slowest request that has succeeded.
+    slowest: Duration,
 }
 
 /// A client. In each round it sends one request of each type, and they share their `{number}`.
@@ -57,6 +60,20 @@ impl Traffic {
         INTERVAL * types.len().max(TAIL) as u32
     }
 
+    /// True if no client has a request in flight. Then it notes how long requests take.
+    pub(super) fn has_paused(&mut self, manifest: &Manifest, cluster: &Cluster<Node>) -> bool {
+        if !(0..self.senders.len() as u32).all(|client| cluster.is_free(client)) {
+            return false;
+        }
+        let calls = cluster.history().calls().iter().filter(|it| manifest.is_client(it.client.0));
+        let durations = calls.filter_map(|call| match call.outcome {
+            Outcome::Completed { at, .. } => Some(at.nanoseconds - call.invoked.nanoseconds),
+            _ => None,
+        });
+        self.slowest = Duration::from_nanos(durations.max().unwrap_or(0));
+        true
+    }
+
     /// The next request, or its time. Each client also sends at the beginning of the present `step`, and at the `cue`.
     pub(super) fn next(
         &mut self,
@@ -65,14 +82,15 @@ impl Traffic {
         step: Time,
         cue: Option<Time>,
     ) -> Option<Sequel<Request>> {
+        let slowest = self.slowest;
         let due = |sender: &Sender| {
-            let Some(sent) = sender.sent.filter(|it| *it >= step) else { return step };
-            let usual = sent + INTERVAL.max(sent.since(step) / SLOWDOWN);
-            match cue.filter(|cue| *cue > sent) {
-                // A request just before the cue could keep the client from sending then.
-                Some(cue) if cue < usual + INTERVAL / 2 => cue,
-                _ => usual,
-            }
+            let sent = sender.sent.filter(|it| *it >= step);
+            let usual = sent.map_or(step, |it| it + INTERVAL.max(it.since(step) / SLOWDOWN));
+            // No request may still be in flight at the cue.
+            let is_next = |cue: &Time| {
+                sent.is_none_or(|it| it < *cue) && *cue <= usual.max(cluster.now()) + 2 * slowest
+            };
+            cue.filter(is_next).unwrap_or(usual)
         };
         let free = (0..).zip(&mut self.senders).filter(|(client, _)| cluster.is_free(*client));
         let (client, sender) = free.min_by_key(|(_, sender)| due(sender))?;
