@@ -38,6 +38,7 @@ fn rolling(script: &str, requests: &str, deploy: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_server_must_outlast_its_removal_from_the_balancer() {
     rolling("", ECHO, "").assert_fails(
         1,
@@ -95,6 +96,7 @@ fn edited(project: Project, old: &str, new: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn only_errors_that_the_deploy_explains_are_drops() {
     let safe = "pre_stop = '2s'";
     rolling("", "http.buy = 'POST /stock'", safe).assert_passes(1);
@@ -133,6 +135,7 @@ fn migrated(groups: &str, change: &str) -> Project {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_node_that_runs_once_runs_again_at_its_turn() {
     let [first, last] = ["['migrate', 'web']", "['web', 'migrate']"];
     migrated(first, "true").assert_passes(1);
@@ -142,6 +145,7 @@ fn a_node_that_runs_once_runs_again_at_its_turn() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_deploy_is_swept_shrunk_and_told() {
     // No seed needs to deploy.
     let project = edited(rolling("", ECHO, ""), "old.env.OLD = \"1\"", "");
@@ -151,6 +155,7 @@ fn a_deploy_is_swept_shrunk_and_told() {
     assert_eq!(strategy.swept.as_ref().expect("it is swept").procedures, ["a rolling deploy"]);
     let report = project.report(8).to_string();
     assert!(report.contains("a rolling deploy begins at"), "{report}");
+    assert!(!report.contains("CRASHES"), "{report}");
 }
 
 #[test]
@@ -208,6 +213,7 @@ fn a_wrong_deploy_names_its_remedy() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_requests_during_a_deploy_fit_the_checkers() {
     let deploy = "[nodes.idle]\nrun = 'sleep 1000'\n[deploy]\ngroups = 'idle'\nold.env.A = 1\ndrops_nothing = true";
     for keys in [

@@ -120,7 +120,8 @@ fn swept_faults(
     let receiver =
         |action: &Action| if let Action::Send { to, .. } = action { Some(*to) } else { None };
     let is_first_to = |to| actions[..position].iter().all(|it| receiver(it) != Some(to));
-    let is_last_message = actions[position + 1..].iter().all(|it| receiver(it).is_none());
+    // The sync of a clean file has no action, so its position may follow the last one.
+    let is_last_message = actions.iter().skip(position + 1).all(|it| receiver(it).is_none());
     let way_of = |fault: Fault| match (fault, act) {
         // It holds all messages of the step to that node.
         (Fault::Before(Harm::Delay(to)), _) => is_first_to(to).then_some(Way::Delay(to)),

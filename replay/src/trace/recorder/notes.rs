@@ -160,7 +160,12 @@ impl Recorder {
     pub(super) fn crashed(&mut self, moment: &Moment<'_>, node: NodeId, lost: usize) {
         let now = moment.now;
         let slot = &self.nodes[node.index()];
-        let mut text = "CRASHES".to_owned();
+        let names = &self.trace.names;
+        let mut open = self.trace.operations.iter().filter(|it| it.ends.is_none());
+        let is_planned = (moment.has_power)(node)
+            && open
+                .any(|it| names.is_platform(it.client) && names.node_of(it.client) == Some(node));
+        let mut text = if is_planned { "STOPS" } else { "CRASHES" }.to_owned();
         if !(moment.has_power)(node) {
             text.push_str(" in a power failure");
         }
