@@ -39,6 +39,7 @@ mod manifest;
 mod operators;
 mod outside;
 mod parent_files;
+mod platform;
 mod protocol;
 mod read;
 mod requests;

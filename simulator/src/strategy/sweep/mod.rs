@@ -37,12 +37,14 @@ pub struct Workload {
     pub has_second_client: bool,
     /// Each request makes the data that it needs, as a flow does.
     pub is_self_contained: bool,
+    /// The names of the faults that hit no single step, such as a deploy. Each gets a run of its own.
+    pub procedures: Vec<String>,
 }
 
 impl Workload {
     /// The workload of so many clients.
     pub fn new(requests: Vec<String>, clients: usize) -> Workload {
-        Workload { requests, has_second_client: clients > 1, is_self_contained: false }
+        Workload { requests, has_second_client: clients > 1, ..Workload::default() }
     }
 }
 
@@ -56,6 +58,9 @@ pub struct SweptRun {
     /// Without a fault, the run only lists its steps.
     fault: Option<Break>,
     sequel: Sequel,
+    /// The [procedure](Workload::procedures) that follows its requests.
+    #[serde(default)]
+    procedure: Option<u32>,
     /// The time by which its fault phase is longer.
     extension: Duration,
 }
