@@ -48,6 +48,13 @@ fn beside(found: &[Found], at: usize, is_before: bool) -> Option<&Found> {
     }
 }
 
+/// The number of rows that end between two places of a page, and then the number of bytes.
+fn distance(page: &str, a: usize, b: usize) -> (usize, usize) {
+    let between = &page[a.min(b)..a.max(b)];
+    let ends = ["</tr>", "</li>", "</article>"].map(|end| between.matches(end).count());
+    (ends.iter().sum(), between.len())
+}
+
 impl Choice {
     /// Finds the rule that picks `value` in a recorded answer.
     ///
@@ -107,8 +114,9 @@ impl Source {
             Choice::Unrecorded(typed) => {
                 let place = |typed: &String| occurrences(document.text, &fresh(typed, draw)).last();
                 let at = typed.iter().rev().find_map(place);
-                let nearest =
-                    at.and_then(|at| found.iter().min_by_key(|found| found.at.abs_diff(at)));
+                let nearest = at.and_then(|at| {
+                    found.iter().min_by_key(|found| distance(document.text, found.at, at))
+                });
                 let recorded = found.iter().find(|found| found.value == self.recorded);
                 // A random id that is still there belongs to the seed data.
                 let seeded = recorded.filter(|_| is_distinctive(&self.recorded));

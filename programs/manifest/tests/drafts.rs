@@ -241,3 +241,11 @@ fn the_dependencies_of_an_application_name_its_servers() {
         );
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_note_names_the_variables_that_the_code_reads() {
+    let notes = |code| draft_of(&["requirements.txt redis", code]);
+    assert!(notes("a.py host = os.getenv('REDIS_HOST')").contains("needs of REDIS_HOST in [env]"));
+    assert!(!notes("a.js process.env.REDIS_URL ?? process.env.REDIS_HOST").contains("needs of"));
+}

@@ -90,8 +90,9 @@ fn an_id_under_another_name_is_a_guess_that_a_variant_drops() {
 #[test]
 fn a_replay_finds_its_own_item_among_those_of_others() {
     let page = |rows: &[(u32, &str)]| {
-        let rows =
-            rows.iter().map(|(id, name)| format!("<td>{name}</td><a href='/items/{id}/edit'>"));
+        let rows = rows
+            .iter()
+            .map(|(id, name)| format!("<tr><td>{name}{:80}<a href='/items/{id}/edit'></tr>", ""));
         format!(
             "200 | Content-Type: text/html || <a href='/items/new/edit'>{}",
             String::from_iter(rows)

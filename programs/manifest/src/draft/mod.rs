@@ -77,6 +77,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         [] => servers::used(&repository, &mut notes),
         named => SERVERS.iter().filter(|it| named.iter().any(|name| name == it.name)).collect(),
     };
+    notes.extend(servers::other_variables(&repository, &servers));
     let names = Vec::from_iter(servers.iter().map(|server| server.name));
     let application = Application::of(&repository, &names);
 

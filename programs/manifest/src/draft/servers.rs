@@ -1,5 +1,6 @@
 //! The ready-made nodes of databases and brokers.
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::{env, fs};
 
@@ -18,6 +19,8 @@ pub(super) struct Server {
     pub(super) url: &'static str,
     /// The libraries with which applications reach it.
     drivers: &'static [&'static str],
+    /// The starts of the names of other variables that may hold its address.
+    prefixes: &'static [&'static str],
     /// Its package in Debian.
     package: &'static str,
     /// Tables with their programs, which they have in angle brackets. The first that is installed counts.
@@ -42,6 +45,7 @@ pub(super) static SERVERS: [Server; 4] = [
             "pgx",
             "pq",
         ],
+        prefixes: &["DB_", "DATABASE_", "POSTGRES_"],
         package: "postgresql",
         tables: &[(include_str!("postgres.toml"), &["initdb", "postgres"])],
     },
@@ -58,6 +62,7 @@ pub(super) static SERVERS: [Server; 4] = [
             "mysql",
             "mysql2",
         ],
+        prefixes: &["DB_", "DATABASE_", "MYSQL_"],
         package: "default-mysql-server",
         tables: &[
             (include_str!("mysql.toml"), &["mysqld"]),
@@ -80,6 +85,7 @@ pub(super) static SERVERS: [Server; 4] = [
             "sidekiq",
             "go-redis",
         ],
+        prefixes: &["REDIS_"],
         package: "redis-server",
         tables: &[(include_str!("redis.toml"), &["redis-check-aof", "redis-server"])],
     },
@@ -88,6 +94,7 @@ pub(super) static SERVERS: [Server; 4] = [
         variable: "AMQP_URL",
         url: "amqp://guest:guest@rabbitmq:5672",
         drivers: &["pika", "aio-pika", "amqplib", "bunny", "amqp091-go"],
+        prefixes: &["AMQP_", "RABBITMQ_"],
         package: "rabbitmq-server",
         tables: &[(include_str!("rabbitmq.toml"), &["rabbitmq-server"])],
     },
@@ -119,11 +126,35 @@ pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'st
             (None, Err(problem)) => format!("{reason}, but {problem}"),
             (None, Ok(_)) => {
                 used.push(server);
-                format!("added {name}, since {reason}; your application must take its address from [env]")
+                format!("added {name}, since {reason}")
             }
         });
     }
     used
+}
+
+/// Notes on the servers whose addresses the code takes from other variables than those of the draft.
+pub(super) fn other_variables(repository: &Repository, servers: &[&Server]) -> Vec<String> {
+    const CODE: [&str; 7] = [".py", ".js", ".mjs", ".ts", ".rb", ".go", "database.yml"];
+    const LARGEST: usize = 64 << 10;
+    let mut names = BTreeSet::new();
+    let files = repository.files.iter().filter(|file| CODE.iter().any(|end| file.ends_with(end)));
+    for file in files.filter(|_| !servers.is_empty()) {
+        let code = repository.read_start(file, LARGEST);
+        let lines =
+            code.lines().filter(|line| ["env", "Env", "ENV"].iter().any(|it| line.contains(it)));
+        let words =
+            lines.flat_map(|line| line.split(|it: char| !it.is_alphanumeric() && it != '_'));
+        names.extend(words.filter(|word| word.contains('_')).map(str::to_owned));
+    }
+    let unread = servers.iter().filter(|server| !names.contains(server.variable));
+    Vec::from_iter(unread.filter_map(|Server { name, variable, prefixes, .. }| {
+        let others = names.iter().filter(|it| prefixes.iter().any(|start| it.starts_with(start)));
+        let others = Vec::from_iter(others.take(12).map(String::as_str)).join(", ");
+        (!others.is_empty()).then(|| {
+            format!("your code does not name {variable}; to reach the host {name}, set what it needs of {others} in [env]")
+        })
+    }))
 }
 
 /// The words of a list of dependencies, among which are the names of its packages.

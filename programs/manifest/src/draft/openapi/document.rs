@@ -157,11 +157,14 @@ impl Document {
         let kind = items(&schema["type"]).find(|it| *it != "null").unwrap_or(&schema["type"]);
         if kind == "object" || !fields.all.is_empty() {
             let mut object = Map::new();
+            let has_name = fields.all.iter().any(|it| is_name(it.0));
             for &(key, field) in fields.all.iter().filter(|_| depth < DEEPEST) {
                 // A request without any field would change nothing.
-                let is_wanted = fields.required.contains(&key)
-                    || fields.required.is_empty()
-                        && (fields.all.len() == 1 || is_name(key) || is_credential(key));
+                let is_wanted = match (fields.required.is_empty(), has_name) {
+                    (false, _) => fields.required.contains(&key),
+                    (true, true) => is_name(key) || is_credential(key),
+                    (true, false) => !plain(key).ends_with("id"),
+                };
                 if is_wanted && field["readOnly"] != true && self.resolve(field)["readOnly"] != true
                 {
                     let value =
