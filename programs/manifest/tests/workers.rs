@@ -47,7 +47,7 @@ fn killing_seeds(project: &Project) -> Vec<u64> {
 #[test]
 #[ignore = "slow"]
 fn the_sweep_finds_a_worker_that_is_not_replaced() {
-    let project = server(KILLS, "./weekly prefork forgets");
+    let project = server(r#"only = ["killed worker", "crash"]"#, "./weekly prefork forgets");
     let scenario = project.open().unwrap().scenario().unwrap();
     let options =
         Options { out: project.0.path().join("logs"), shrink_attempts: 10, ..Options::new(0..1) };
