@@ -22,6 +22,7 @@ mod logs;
 mod manifests;
 mod names;
 mod new;
+mod outside;
 mod process;
 mod prove;
 mod readings;

@@ -1,6 +1,6 @@
 //! The outside world: its names, the trust in its certificates, and the checker of its calls.
 
-use stormglass_campaign::{Options, Report, Runnable as _};
+use stormglass_campaign::Runnable as _;
 
 use crate::Project;
 use crate::http::assert_refused;
@@ -28,43 +28,17 @@ fn only(faults: &str) -> String {
     format!("[faults]\nonly = [{faults}]\nlasts = '3s'")
 }
 
-/// The report of a campaign with a sweep.
-fn campaign(project: &Project) -> Report {
-    let scenario = project.open().expect("it is valid").scenario().expect("it starts");
-    let out = project.0.path().join("logs");
-    scenario.campaign(&Options { out, shrink_attempts: 1, fail_fast: true, ..Options::new(0..10) })
-}
-
-fn signatures(project: &Project) -> Vec<String> {
-    campaign(project).failures.into_iter().map(|it| it.signature).collect()
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_double_charge_is_found_with_default_settings() {
-    assert_eq!(signatures(&shop("retries", "")), [ONCE]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn no_double_charge_is_found_with_an_idempotency_key() {
-    assert_eq!(signatures(&shop("key", "")), [""; 0]);
-}
-
 #[test]
 #[ignore = "slow"]
 fn a_late_answer_shows_a_double_charge_and_a_refusal_does_not() {
-    assert_eq!(signatures(&shop("order_id", &only("'late answer'"))), [ONCE]);
-    assert_eq!(
-        signatures(&shop("order_id", &only("'rate limit', 'unavailable provider'"))),
-        [""; 0]
-    );
+    shop("order_id", &only("'late answer'")).assert_fails(10, ONCE, "shop-0 has repeated it");
+    shop("order_id", &only("'rate limit', 'unavailable provider'")).assert_passes(4);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_repeated_event_only_warns() {
-    let report = campaign(&shop("event_id", &only("'lost answer'")));
+    let report = shop("event_id", &only("'lost answer'")).report(10);
     let is_warning = |name: &String| name.starts_with("WARNING: `POST pay.test/v1/charges`");
     assert!(report.failures.is_empty() && report.facts.keys().any(is_warning), "{report}");
 }

@@ -14,14 +14,10 @@ use std::collections::BTreeMap;
 use self::http2::Http2;
 use self::name::Name;
 pub use self::readable::readable;
+pub use self::sql::is_greeting;
 
 /// Most calls of one HTTP/2 connection whose names are kept for their responses.
 const MOST_CALLS: usize = 1024;
-
-/// True for data that only opens or closes a session, of TLS or of PostgreSQL.
-pub fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
-    matches!(bytes, [0x16, 3, 1..=3, ..]) || sql::is_greeting(bytes, is_reply)
-}
 
 /// One side's knowledge of the conversation on a connection.
 #[derive(Default)]

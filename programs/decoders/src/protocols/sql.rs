@@ -8,7 +8,7 @@ use crate::shown::text_of;
 const MOST_ROWS: usize = 4;
 
 /// True for the messages of PostgreSQL that only open or close a session.
-pub(super) fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
+pub fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
     match (messages(bytes).next(), is_reply) {
         (Some((b'R', _)), true) => messages(bytes).all(|(kind, _)| kind != b'E'),
         (Some((b'p', _) | (b'X', [])), false) => true,
