@@ -70,7 +70,7 @@ impl Locator {
     /// All values at this place that look like `recorded`.
     pub(crate) fn find(&self, document: &Document, recorded: &str) -> Vec<Found> {
         let mut found = self.find_any(document);
-        found.retain(|found| !found.value.is_empty() && !(found.is_bare && found.value == "null"));
+        found.retain(|found| !(found.value.is_empty() || found.is_bare && found.value == "null"));
         if matches!(self, Self::Segment { .. } | Self::Text { .. }) {
             // `/items/new` is no counterpart of `/items/7`.
             let look = |text| (is_number(text), is_uuid(text));

@@ -121,7 +121,7 @@ fn subject(fields: &[String]) -> String {
     for word in subject.split_whitespace() {
         let decoded = decoded(word);
         // The space between two encoded words does not count.
-        if !text.is_empty() && !(was_encoded && decoded.is_some()) {
+        if !(text.is_empty() || was_encoded && decoded.is_some()) {
             text.push(b' ');
         }
         was_encoded = decoded.is_some();

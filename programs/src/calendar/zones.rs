@@ -51,9 +51,12 @@ impl Zone {
     }
 }
 
+/// The second at which the offset of a zone changes, and its new offset.
+type Shift = (i64, i64);
+
 /// The changes in a header and its data, whose times have so many bytes, and the rest of the file. The first change has
 /// the earliest offset.
-fn block(file: &[u8], width: usize) -> Option<(Vec<(i64, i64)>, &[u8])> {
+fn block(file: &[u8], width: usize) -> Option<(Vec<Shift>, &[u8])> {
     let (header, data) = file.split_at_checked(HEADER)?;
     let counts = header[20..].as_chunks().0.iter().map(|it| u32::from_be_bytes(*it) as usize);
     let [universal, standard, leaps, count, types, letters] = *Vec::from_iter(counts) else {

@@ -67,6 +67,7 @@ impl Manifest {
             ready: None,
             image: None,
             upgrade: None,
+            old: None,
             prepare: Vec::new(),
             env: Vec::new(),
             secrets: Secrets(Vec::new()),

@@ -75,6 +75,9 @@ fn shown_passages(trace: &Trace, baseline: Option<&Trace>) -> Vec<Passage> {
     passages
 }
 
+/// A longer request of a check, such as one for all tables of a database, explains nothing.
+const LONGEST_POLL: usize = 250;
+
 /// The whole traffic of a check in one sentence: the number of its requests, and the last one.
 fn polls(trace: &Trace, begins: usize) -> String {
     let check = trace.entry(begins);
@@ -92,6 +95,9 @@ fn polls(trace: &Trace, begins: usize) -> String {
     let Some((request, server)) = last else { return check.text.clone() };
     let answer = if answer.is_empty() { "no answer".to_owned() } else { answer.join(", ") };
     let count = counted(count, "request");
+    if request.len() > LONGEST_POLL {
+        return format!("{} checks with {count}", check.subject);
+    }
     shown(&format!(
         "{} checks with {count}; the last one, to {server}: {request} → {answer}",
         check.subject
