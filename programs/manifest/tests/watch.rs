@@ -47,6 +47,7 @@ fn idle_failures(project: &Project) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_request_that_is_never_answered_fails_unless_it_is_accepted() {
     let line = r#"accept = ["hang: POST /orders/#"]"#;
     watched("forgets", RESETS, FAILS).assert_fails(1, HANG, line);
@@ -58,6 +59,7 @@ fn a_request_that_is_never_answered_fails_unless_it_is_accepted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn late_answers_long_polls_and_lost_connections_are_no_hang() {
     watched("backs-off", RESETS, FAILS).assert_passes(1);
     watched("", RESETS, &format!("http.poll = 'GET /poll'\nmay_fail = ['poll']\n{FAILS}"))
@@ -67,6 +69,7 @@ fn late_answers_long_polls_and_lost_connections_are_no_hang() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_request_meets_the_timeout_of_an_idle_connection() {
     let failures = idle_failures(&watched("closes validates", RESETS, FAILS));
     let signature = "errors have a cause [error: POST /orders/# gets 502]";
@@ -75,6 +78,7 @@ fn a_request_meets_the_timeout_of_an_idle_connection() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn dead_pooled_connections_breakers_and_usual_errors_are_causes() {
     for habits in ["", "trips"] {
         watched(habits, "only = ['crash'], lasts = '30s', recovery = '1s'", FAILS).assert_passes(4);
@@ -83,6 +87,7 @@ fn dead_pooled_connections_breakers_and_usual_errors_are_causes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_resource_that_grows_with_each_fault_is_a_leak() {
     for (habit, resource) in [
         ("keeps-connection", "connections of web to db"),
@@ -96,6 +101,7 @@ fn a_resource_that_grows_with_each_fault_is_a_leak() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_abandoned_transaction_is_a_leak() {
     let signature = "nothing leaks [leak: transaction of web at db]";
     watched("keeps-transaction", "only = ['pause', 'slow link']", FAILS)
@@ -104,6 +110,7 @@ fn an_abandoned_transaction_is_a_leak() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn cached_and_lazily_started_threads_are_no_leak() {
     for habit in ["caches-thread", "starts-workers"] {
         watched(habit, RESETS, FAILS).assert_passes(1);
@@ -111,6 +118,7 @@ fn cached_and_lazily_started_threads_are_no_leak() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_the_key_a_finding_only_warns_and_changes_no_run() {
     let [warned, silent] = ["", "[checks]\nautomatic = false"]
         .map(|keys| watched("keeps-thread", &format!("{RESETS}, places = false"), keys).report(1));

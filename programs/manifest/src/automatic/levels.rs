@@ -47,7 +47,7 @@ pub(super) struct Trend {
     pub(super) rises: Vec<usize>,
     /// Number of the rises without a fault since the first of those.
     other_rises: usize,
-    /// The latest count has followed a fault, and has shown no rise. A pool may refill only with the next request.
+    /// One of the latest faults in a row has shown no rise. A pool may refill only with the next request.
     may_rise_late: bool,
 }
 
@@ -67,7 +67,7 @@ impl Trend {
             self.other_rises = 0;
         }
         let is_late = self.may_rise_late;
-        self.may_rise_late = count == Count::AfterFault && level <= self.level;
+        self.may_rise_late = count == Count::AfterFault && (is_late || level <= self.level);
         match count {
             _ if level <= self.level => {}
             Count::AfterFault => self.rises.push(self.level),
