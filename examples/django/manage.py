@@ -4,5 +4,5 @@ import os
 
 from django.core.management import execute_from_command_line  # type: ignore[import-not-found]
 
-os.environ.setdefault("DJANGO_SETTINGS_MODULE", "shop.settings")
+os.environ.setdefault("DJANGO_SETTINGS_MODULE", "bookshop.settings")
 execute_from_command_line()

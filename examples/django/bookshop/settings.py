@@ -2,8 +2,8 @@ import os
 
 SECRET_KEY = os.environ["SECRET_KEY"]
 ALLOWED_HOSTS = ["web"]
-INSTALLED_APPS = ["shop"]
-ROOT_URLCONF = "shop.urls"
+INSTALLED_APPS = ["bookshop"]
+ROOT_URLCONF = "bookshop.urls"
 DEFAULT_AUTO_FIELD = "django.db.models.BigAutoField"
 DATABASES = {
     "default": {
