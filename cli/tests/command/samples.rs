@@ -1,4 +1,4 @@
-//! The example of `new --executables`, as the README and the guide show it.
+//! The example of `new --executables`, as its guide shows it.
 
 #![cfg(feature = "manifests")]
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
@@ -8,34 +8,23 @@ use std::fs;
 use stormglass_generated::check_section;
 use stormglass_replay::Summary;
 
-/// The arguments with which the pages find the bug of the example.
+/// The arguments with which the guide finds the bug of the example.
 pub(crate) const CAMPAIGN: &str =
     "campaign stormglass.toml --seeds 20 --fail-fast --shrink-runs 100";
 
-const README: &str = "../README.md";
-const PAGES: [&str; 2] = [README, "../docs/guide/executables.md"];
+const PAGE: &str = "../docs/guide/executables.md";
 
-#[test]
-fn the_readme_shows_the_manifest_of_the_example_without_its_comments() {
-    let (_, manifest) =
-        stormglass_manifest::example("counter").expect("it is a name").swap_remove(0);
-    let lines = Vec::from_iter(manifest.lines().filter(|line| !line.starts_with('#')));
-    check_section(README, "manifest", &format!("```toml\n{}\n```\n", lines.join("\n")));
-}
-
-/// Compares the pages with the summary of the failure that [`CAMPAIGN`] has found, or rewrites them.
+/// Compares the guide with the summary of the failure that [`CAMPAIGN`] has found, or rewrites it.
 ///
 /// Numbers and the order of lines may differ, since they can depend on the installed Python and Redis.
 pub(crate) fn check_summary(summary: Summary) {
     let sample = format!("```text\n{}\n```\n", excerpt(summary));
-    for page in PAGES {
-        let text = fs::read_to_string(page).expect("the page exists");
-        assert!(text.contains(&format!("$ stormglass {CAMPAIGN}\n")), "{page} has another command");
-        let (_, rest) = text.split_once("<!-- lost update: begin -->").expect("it has a summary");
-        let (shown, _) = rest.split_once("<!-- lost update: end -->").expect("the summary ends");
-        if words_without_digits(shown) != words_without_digits(&sample) {
-            check_section(page, "lost update", &sample);
-        }
+    let text = fs::read_to_string(PAGE).expect("the page exists");
+    assert!(text.contains(&format!("$ stormglass {CAMPAIGN}\n")), "{PAGE} has another command");
+    let (_, rest) = text.split_once("<!-- lost update: begin -->").expect("it has a summary");
+    let (shown, _) = rest.split_once("<!-- lost update: end -->").expect("the summary ends");
+    if words_without_digits(shown) != words_without_digits(&sample) {
+        check_section(PAGE, "lost update", &sample);
     }
 }
 
