@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
+use std::time::Duration;
 
 use stormglass_history::History;
 use stormglass_kernel::Kernel;
@@ -64,6 +65,12 @@ pub trait Agent<Q, A> {
 
 /// The nodes of a run or of a rehearsal, for code that looks at them without a trace.
 pub trait Peers {
+    /// The rest of the warm-up.
+    fn until_faults(&self) -> Duration;
+
+    /// True if all nodes have met their conditions of readiness.
+    fn are_ready(&self) -> bool;
+
     /// The files of a node that is up.
     fn files(&self, node: NodeId) -> Option<Files>;
 
@@ -76,6 +83,14 @@ where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
 {
+    fn until_faults(&self) -> Duration {
+        self.end_of_warm_up().since(self.now())
+    }
+
+    fn are_ready(&self) -> bool {
+        self.live().all(|(_, it)| !it.is_setting_up() && !it.is_getting_ready())
+    }
+
     fn files(&self, node: NodeId) -> Option<Files> {
         self.get(node)?.current_files()
     }

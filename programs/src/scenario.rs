@@ -126,6 +126,7 @@ where
                 settings: &self.setup.settings,
                 step_limit: self.step_limit(),
                 mix: self.mix(),
+                least_warm_up: self.servers.warm_up,
                 study: self.driver.as_ref().and_then(|driver| driver.study()),
             };
             Prepared::new(&self.servers.groups, &stage).inspect(|_| self.decode_functions())

@@ -75,6 +75,7 @@ pub(crate) struct Judges {
     deadline: Time,
     /// The data that are not compared with the footprints of flows.
     gaps: Vec<String>,
+    has_unread_data: bool,
     /// The checkers of work and of data that run. They end by themselves.
     working: BTreeSet<NodeId>,
     /// The time at which the system has had its `recovery` after the faults and the last change.
@@ -181,8 +182,8 @@ impl Judges {
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
         self.ended.insert(node);
         cluster.read_notes(node, &mut |notes| {
-            let Some(Notes { finding, gaps }) = notes.downcast_ref() else { return };
-            self.gaps.clone_from(gaps);
+            let Some(Notes { finding, gaps, is_unread }) = notes.downcast_ref() else { return };
+            (self.gaps, self.has_unread_data) = (gaps.clone(), *is_unread);
             if let Some(Finding { property, name, detail, call }) = finding
                 && let Some(violation) =
                     manifest.checks.automatic.report(&mut self.warnings, name, || detail.clone())
@@ -251,6 +252,10 @@ impl Judges {
             counters.add(&problem, 1);
         }
         self.gaps.iter().for_each(|gap| counters.raise(CounterKind::Warning(gap)));
+        if self.has_unread_data {
+            counters
+                .add("WARNING: the data cannot be read after the faults, and are not compared", 1);
+        }
         let checks = [Role::Anytime, Role::Finally].map(|role| manifest.nodes_of(role)).concat();
         for node in checks.into_iter().filter(|node| !self.ended.contains(node)) {
             if let Some(kind) = manifest.work_of(node).map(|work| work.name()) {

@@ -47,7 +47,7 @@ fn assert_passes(project: &Project) {
 
 #[test]
 #[ignore = "slow"]
-fn a_correct_shop_passes_with_retries_and_rows_that_come_by_themselves() {
+fn a_correct_shop_passes_with_retries_random_stock_and_heartbeats() {
     assert_passes(&shop("none", &format!("{RESETS}, 'crash', 'delay'"), ""));
 }
 
@@ -76,6 +76,28 @@ fn a_lost_update_is_found_without_a_fault() {
 fn work_that_a_crash_loses_after_its_answer_is_found() {
     let signature = "answered steps take effect once [values: orders.state]";
     assert_found(&shop("forgets", "'crash'", ""), signature, "with state = \"paid\"");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_deploy_that_drops_a_step_fails_although_its_retry_succeeds() {
+    let deploy = |pre_stop: &str| {
+        let text = format!(
+            "name = 'prices'
+            nodes.web = {{ count = 2, run = '/usr/bin/python3 -S orders.py prices' }}
+            clients = {{ url = 'http://web', flow.look = ['GET /'] }}
+            deploy = {{ groups = ['web'], drops_nothing = true, pre_stop = '{pre_stop}', grace_period = '3s' }}
+            faults.only = []"
+        );
+        Project::new(&text).with("orders.py", include_str!("orders.py"))
+    };
+    assert_found(
+        &deploy("0s"),
+        "a deploy drops no request [look]",
+        "is only ok, after a retry of step 1",
+    );
+    let correct = report(&deploy("2s"), 4);
+    assert!(correct.passed, "{correct}");
 }
 
 #[test]
@@ -125,6 +147,10 @@ fn wrong_flows_are_refused_with_their_places() {
         ("flow.a = ['GET /{2.id}']", "step 1"),
         ("flow.a = [{ request = 'GET /', stauts = 200 }]", "did you mean `status`?"),
         ("flows = ['a.har']\nflow.a = ['GET /']", "another flow is called `a`"),
+        (
+            "flow.a = ['GET /']\n[checks.work]\ndone = 'GET /'",
+            "the automatic checks find the lost work of flows",
+        ),
         ("flow.a = ['GET /']\nhttp.b = 'GET /'", "flows are the whole workload"),
         ("flow.a = ['GET /']\n[checks]\nstores = 'db:5432'", "this is no URL of PostgreSQL"),
         (

@@ -1,6 +1,8 @@
 """A shop on SQLite with a login, and with the flaw that its argument names. With `prices`, it is the shop's supplier."""
 
 import json
+import os
+import signal
 import socket
 import sqlite3
 import sys
@@ -14,7 +16,7 @@ create table if not exists orders(id integer primary key, user text, state text,
 create table if not exists items(order_id integer, price integer);
 create table if not exists stock(amount integer);
 create table if not exists heartbeats(time real);
-insert into stock select 1000 where not exists (select * from stock);
+insert into stock select 1000 + abs(random() % 1000) where not exists (select * from stock);
 """
 
 
@@ -105,5 +107,7 @@ if FLAW != "prices":
     connect().executescript(SCHEMA)
     threading.Thread(target=beat).start()
 listener = socket.create_server(("", 80))
+if FLAW == "prices":
+    signal.signal(signal.SIGTERM, lambda *_: os._exit(0))
 while True:
     threading.Thread(target=serve, args=(listener.accept()[0],)).start()

@@ -95,6 +95,8 @@ pub(crate) struct Stage<'s> {
     pub(crate) settings: &'s Settings,
     pub(crate) step_limit: Duration,
     pub(crate) mix: Mix,
+    /// The warm-up for which the test asks.
+    pub(crate) least_warm_up: Duration,
     pub(crate) study: Option<&'s dyn Study>,
 }
 
@@ -205,7 +207,9 @@ impl Prepared {
             let problem =
                 failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.add_to(it));
             let study = stage.study.filter(|_| problem.is_none());
-            let studied = study.map(|it| Laboratory::run(it, rehearsal, all)).transpose()?;
+            let studied = study
+                .map(|it| Laboratory::run(it, rehearsal, all, stage.least_warm_up))
+                .transpose()?;
             Ok((ready, problem, (stormglass_host::scans(), studied, Sources::of(layouts))))
         });
         let ((ready, calls), (scans, studied, mut sources)) = match rehearsed {

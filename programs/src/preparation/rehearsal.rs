@@ -194,7 +194,16 @@ impl Rehearsal {
     }
 }
 
+/// It serves only a study, which begins after the warm-up.
 impl Peers for Rehearsal {
+    fn until_faults(&self) -> Duration {
+        Duration::ZERO
+    }
+
+    fn are_ready(&self) -> bool {
+        true
+    }
+
     fn files(&self, node: NodeId) -> Option<Files> {
         self.nodes.get(&node)?.current_files()
     }

@@ -4,6 +4,7 @@
 //! the same knowledge as the search.
 
 use std::cell::RefCell;
+use std::time::Duration;
 
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
@@ -13,6 +14,9 @@ use super::{Unprepared, Versions, state_of};
 use crate::NoRequest;
 use crate::agent::{Agent, Peers};
 use crate::driver::Duty;
+
+/// A longer warm-up is meant to age the system, and not to start it.
+const LONGEST_WARM_UP: Duration = Duration::from_secs(600);
 
 /// Experiments without faults, whose result is cached with the preparation.
 pub trait Study {
@@ -42,11 +46,16 @@ impl Laboratory<'_> {
         study: &dyn Study,
         rehearsal: &mut Rehearsal,
         all: &[Versions],
+        warm_up: Duration,
     ) -> Result<String, Unprepared> {
         let (now, mut laboratory) =
             (rehearsal.now, Laboratory { rehearsal, all, node: study.node() });
-        // The clock of the node is that of its last step.
-        laboratory.wait(now)?;
+        let begins = now.max(Time::ZERO + warm_up.min(LONGEST_WARM_UP));
+        // At least once, since the clock of the node is that of its last step.
+        laboratory.wait(begins)?;
+        while laboratory.rehearsal.now < begins {
+            laboratory.wait(begins)?;
+        }
         Ok(study.run(&mut laboratory)?)
     }
 

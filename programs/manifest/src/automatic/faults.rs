@@ -30,7 +30,7 @@ pub(super) struct Faults {
     has_outage: bool,
     /// The nodes whose graceful stop has begun.
     stopping: BTreeSet<NodeId>,
-    /// An operator or a test command has run. The end of its effects is unknown.
+    /// An operator, a test command, or a step of a deploy or failover has run. The end of its effects is unknown.
     is_operated: bool,
     /// Number of the connections that faults have killed, and that have not excused an error yet.
     pub(super) dead_connections: u32,
@@ -70,7 +70,7 @@ impl Faults {
                 self.note(now);
             }
             Event::Client { what: ClientEvent::Invoked { request }, .. } => match request {
-                Request::Operator(_) | Request::Command(_) => {
+                Request::Operator(_) | Request::Command(_) | Request::Step(_) => {
                     self.is_operated = true;
                     self.note(now);
                 }

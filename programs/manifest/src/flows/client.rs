@@ -1,4 +1,6 @@
 //! The client that replays flows, and repeats a failed step as a user would.
+//!
+//! A flow that succeeds at once gets [`Answer::Done`], and one that has needed a retry gets [`Answer::Answered`].
 
 use std::any::Any;
 use std::sync::Arc;
@@ -42,6 +44,8 @@ struct Open {
     sent: u32,
     /// Number of its attempts that have met an error.
     errors: u32,
+    /// The first error of any step.
+    first_error: Option<Text>,
 }
 
 enum State {
@@ -71,7 +75,8 @@ impl Client {
             let ended = match &mut open.state {
                 State::WaitsUntil(time) if now < *time => return None,
                 State::WaitsUntil(_) => {
-                    let request = self.flows.request(self.index, &open.replay);
+                    let mut request = self.flows.request(self.index, &open.replay);
+                    self.flows.site.balance(&mut request, kernel);
                     open.state = State::Asks(Exchange::new(request, open.deadline).into());
                     *self.attempts(step, open.sent) += 1;
                     open.sent += 1;
@@ -99,7 +104,10 @@ impl Client {
                     Sequel::Error(reason)
                 }
             };
-            open.errors += u32::from(matches!(sequel, Sequel::Error(_)));
+            if let Sequel::Error(reason) = &sequel {
+                open.errors += 1;
+                open.first_error.get_or_insert_with(|| self.at(step, reason));
+            }
             let pause = match sequel {
                 Sequel::NextStep => {
                     let tally = self.ledger.tally(step);
@@ -122,7 +130,8 @@ impl Client {
             }
             open.state = State::WaitsUntil(now + pause);
         }
-        Some(Some(Answer::Done))
+        let late = |Text(error)| Answer::Answered(Text(format!("ok, after a retry of {error}")));
+        Some(Some(open.first_error.take().map_or(Answer::Done, late)))
     }
 
     /// The count to which an attempt belongs, after so many earlier ones.
@@ -182,7 +191,17 @@ impl Agent<Request, Answer> for Client {
         let replay =
             Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
         let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
-        self.open.push(Open { id, flow, number, replay, deadline, state, sent: 0, errors: 0 });
+        self.open.push(Open {
+            id,
+            flow,
+            number,
+            replay,
+            deadline,
+            state,
+            sent: 0,
+            errors: 0,
+            first_error: None,
+        });
         self.ledger.begun += 1;
         true
     }

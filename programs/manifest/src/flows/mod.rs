@@ -60,6 +60,13 @@ impl Flows {
 }
 
 impl Manifest {
+    /// True if all runs have the code that the study has seen, and their data are compared.
+    fn compares_data(&self) -> bool {
+        let has_old_side =
+            self.operators.platform.deploy.as_ref().is_some_and(|it| it.has_old_side);
+        self.data_checker().is_some() && !has_old_side
+    }
+
     /// The node that compares the data with the footprints of the flows.
     pub(crate) fn data_checker(&self) -> Option<NodeId> {
         self.flows.as_ref()?;

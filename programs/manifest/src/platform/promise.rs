@@ -60,19 +60,28 @@ impl Promise {
                 response: error @ (Answer::Failed(_) | Answer::Declined(_) | Answer::Unknown(_)),
                 ..
             } => _ = self.open.entry(client).and_modify(|it| it.error = Some(error.clone())),
-            ClientEvent::Failed | ClientEvent::GaveUp => {
-                let Some(sent) = self.open.remove(&client) else { return };
-                let Some(kind) = sent.dropped_type(manifest) else { return };
-                match sent.during.or(moment) {
-                    None => _ = self.unreliable.insert(kind),
-                    Some(_) if self.unreliable.contains(&kind) => {}
-                    Some(moment) => {
-                        let violation = Violation::new(sent.describe(manifest, moment));
-                        self.violation = Some(violation.because(kind).shown_by([sent.call]));
-                    }
-                }
+            // A flow has repeated a dropped request.
+            ClientEvent::Completed { response: retried @ Answer::Answered(_) }
+                if manifest.flows.is_some() =>
+            {
+                self.open.entry(client).and_modify(|it| it.error = Some(retried.clone()));
+                self.note_error(manifest, moment, client);
             }
+            ClientEvent::Failed | ClientEvent::GaveUp => self.note_error(manifest, moment, client),
             _ => {}
+        }
+    }
+
+    fn note_error(&mut self, manifest: &Manifest, moment: Option<Moment>, client: u32) {
+        let Some(sent) = self.open.remove(&client) else { return };
+        let Some(kind) = sent.dropped_type(manifest) else { return };
+        match sent.during.or(moment) {
+            None => _ = self.unreliable.insert(kind),
+            Some(_) if self.unreliable.contains(&kind) => {}
+            Some(moment) => {
+                let violation = Violation::new(sent.describe(manifest, moment));
+                self.violation = Some(violation.because(kind).shown_by([sent.call]));
+            }
         }
     }
 
@@ -100,6 +109,7 @@ impl Sent {
             Some(Answer::Failed(Text(error)) | Answer::Unknown(Text(error))) => {
                 format!("fails: {error}")
             }
+            Some(Answer::Answered(Text(answer))) => format!("is only {answer}"),
             _ => format!("gets no answer within {}", span_in_words(manifest.phases.patience)),
         };
         let (request, step) = (&self.request, step.in_words(manifest));

@@ -75,6 +75,11 @@ pub(super) fn complete(
     if let Some(work) = work.first().filter(|_| workload.is_none_or(|it| it.listed.is_empty())) {
         return Err(work.error("no request asks for work; add [clients] with requests of your own"));
     }
+    if let Some(work) = work.first().filter(|_| clients.and_then(flows::key).is_some()) {
+        return Err(
+            work.error("the automatic checks find the lost work of flows; remove this table")
+        );
+    }
     let Some((clients, workload)) = clients.zip(workload) else { return Ok(()) };
     let reader = http::Reader { clients, hosts: &hosts(manifest, servers) };
     manifest.http =

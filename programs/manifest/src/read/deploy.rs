@@ -54,7 +54,8 @@ pub(super) fn complete(
         let nodes =
             Vec::from_iter((first..).map(NodeId).take(manifest.groups[position].nodes.len()));
         check_members(manifest, &item, &nodes)?;
-        let mut endpoints = manifest.http.iter().flat_map(|it| it.values());
+        let endpoints = manifest.http.iter().flat_map(|it| it.values());
+        let mut endpoints = endpoints.chain(manifest.flows.iter().map(|it| &it.site));
         if drops_nothing && nodes.len() == 1 && endpoints.any(|it| it.url.host == *name) {
             return Err(item.error(format!(
                 "no node serves the clients while the only one of `{name}` is replaced; raise its `count`, or remove `drops_nothing`"

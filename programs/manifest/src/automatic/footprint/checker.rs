@@ -30,6 +30,8 @@ const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 const TIMEOUT: Duration = Duration::from_secs(30);
 /// The other nodes are visible only at the beginning of a step, so a check begins with one of its own.
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
+/// The first data are read so long before the faults, or in the last quarter of a short warm-up.
+const LEAD: Duration = Duration::from_secs(1);
 /// Most steps that a finding names.
 const MOST_NAMED: usize = 3;
 
@@ -39,6 +41,8 @@ pub(crate) struct Notes {
     pub(crate) finding: Option<Finding>,
     /// The data that it does not compare, each with the reason.
     pub(crate) gaps: Vec<String>,
+    /// The data could not be read after the faults.
+    pub(crate) is_unread: bool,
 }
 
 #[derive(Clone)]
@@ -60,10 +64,22 @@ pub(crate) struct Checker {
     notes: Notes,
     /// The calls of flows, each with the number of its replay.
     calls: Vec<(CallId, Option<u64>)>,
-    /// The open request, and the time at which it has come.
-    check: Option<(RequestId, Time)>,
+    task: Task,
     begins: Time,
     round: Option<Result<Round, String>>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Task {
+    /// It has not seen the run yet.
+    Starts,
+    /// It will read the first data after this pause.
+    Pauses(Duration),
+    /// It reads the data before the first request. If that fails, those of the study count.
+    ReadsBase,
+    Idle,
+    /// It answers this request, which has come at that time.
+    Checks(RequestId, Time),
 }
 
 /// One reading of all databases.
@@ -86,7 +102,7 @@ impl Checker {
             studied: Studied::default(),
             notes: Notes::default(),
             calls: Vec::new(),
-            check: None,
+            task: Task::Starts,
             begins: Time::ZERO,
             round: None,
         }
@@ -148,7 +164,7 @@ impl Checker {
                     self.flows.describe(step),
                     Vec::from_iter(parts.iter().map(part)).join(", and ")
                 );
-                (WHOLE, format!("half done: {}", self.flows.label(step)), detail, vec![step])
+                (WHOLE, half_done(&self.flows, step), detail, vec![step])
             }
         };
         let error = steps.iter().find_map(|step| Some((step, ledger.errors.get(step)?)));
@@ -177,14 +193,17 @@ impl Checker {
                 Some(answer)
             }
             Err(problem) if is_last => {
-                self.notes
-                    .gaps
-                    .push(format!("the data cannot be read after the faults ({problem})"));
+                self.notes.is_unread = true;
                 Some(Answer::Unknown(Text(problem)))
             }
             Ok(Some(_)) | Err(_) => None,
         }
     }
+}
+
+/// The name of the finding that a step is half done.
+fn half_done(flows: &Flows, step: StepId) -> String {
+    format!("half done: {}", flows.label(step))
 }
 
 impl Round {
@@ -217,6 +236,8 @@ impl Agent<Request, Answer> for Checker {
         // The columns of a table whose rows are accepted would show the same finding again.
         let is_accepted = |it: &Quantity| automatic.accepts(&it.name());
         self.studied.footprints.retain(|it| !is_accepted(it) && !it.rows().iter().any(is_accepted));
+        let flows = &self.flows;
+        self.studied.footprints.excuse(|step| automatic.accepts(&half_done(flows, step)));
         self.notes.gaps = std::mem::take(&mut self.studied.gaps);
     }
 
@@ -228,8 +249,16 @@ impl Agent<Request, Answer> for Checker {
     }
 
     fn look_around(&mut self, peers: &dyn Peers) {
-        if self.check.is_some() && self.round.is_none() {
-            self.round = Some(self.begin_round(peers));
+        match self.task {
+            Task::Starts => {
+                let rest = peers.until_faults();
+                self.task = Task::Pauses(rest - LEAD.min(rest / 4));
+            }
+            Task::ReadsBase if self.round.is_none() && !peers.are_ready() => self.task = Task::Idle,
+            Task::ReadsBase | Task::Checks(..) if self.round.is_none() => {
+                self.round = Some(self.begin_round(peers));
+            }
+            _ => {}
         }
     }
 
@@ -238,7 +267,9 @@ impl Agent<Request, Answer> for Checker {
     }
 
     fn take(&mut self, id: RequestId, request: Request, kernel: &mut Kernel) -> bool {
-        (self.check, self.begins) = (Some((id, kernel.now())), kernel.now() + FIRST_PAUSE);
+        (self.task, self.begins) = (Task::Checks(id, kernel.now()), kernel.now() + FIRST_PAUSE);
+        let sessions = self.round.take().and_then(|round| round.ok()?.session);
+        sessions.into_iter().for_each(|session| session.close(kernel));
         request == Request::Check
     }
 
@@ -248,23 +279,32 @@ impl Agent<Request, Answer> for Checker {
         answers: &mut Vec<(RequestId, Answer)>,
     ) -> Result<(), String> {
         let now = kernel.now();
+        if let Task::Pauses(pause) = self.task {
+            (self.task, self.begins) = (Task::ReadsBase, now + pause);
+        }
         // The end of an earlier connection may wake it before its time.
-        let round = self.round.take().filter(|_| now >= self.begins);
-        let (Some((id, began)), Some(round)) = (self.check, round) else { return Ok(()) };
+        let Some(round) = self.round.take().filter(|_| now >= self.begins) else { return Ok(()) };
         let is_late = now >= self.begins + TIMEOUT;
-        match round.and_then(|mut round| Ok((round.advance(kernel, is_late)?, round))) {
-            Ok((false, round)) => self.round = Some(Ok(round)),
-            ended => {
+        match (round.and_then(|mut it| Ok((it.advance(kernel, is_late)?, it))), self.task) {
+            (Ok((false, round)), _) => self.round = Some(Ok(round)),
+            (ended, Task::Checks(id, began)) => {
                 if let Some(answer) = self.conclude(ended.map(|(_, round)| round), began, now) {
                     answers.push((id, answer));
-                    self.check = None;
+                    self.task = Task::Idle;
                 }
+            }
+            (ended, _) => {
+                if let (Ok((_, round)), []) = (ended, &self.calls[..]) {
+                    self.studied.footprints.begin_with(&round.census);
+                }
+                self.task = Task::Idle;
             }
         }
         Ok(())
     }
 
     fn deadline(&self) -> Option<Time> {
-        self.check.map(|_| if self.round.is_some() { self.begins + TIMEOUT } else { self.begins })
+        let deadline = if self.round.is_some() { self.begins + TIMEOUT } else { self.begins };
+        (self.task != Task::Idle).then_some(deadline)
     }
 }

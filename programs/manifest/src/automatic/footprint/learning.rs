@@ -70,7 +70,7 @@ impl Trials {
             Effect { step, first: change.amount(&quantity), again }
         });
         let effects = effects.filter(|it| (it.first, it.again) != (0, 0)).collect();
-        Measure { base: base.amount(&quantity), quantity, effects }
+        Measure { base: base.amount(&quantity), is_atomic: quantity.is_atomic(), quantity, effects }
     }
 
     fn holds(&self, measure: &Measure) -> bool {

@@ -40,7 +40,11 @@ impl Manifest {
         variables.extend(self.nodes().map(|(_, node)| (String::new(), node.run.words.join(" "))));
         let named = variables.iter().filter_map(|(_, value)| Address::parse(value));
         let mut servers = Vec::from_iter(named.map(|it| (it.kind, it.host, it.port)));
-        for host in self.nodes_of(Role::Server).into_iter().map(|node| self.host(node)) {
+        for node in self.nodes_of(Role::Server) {
+            // The name of the group follows the primary.
+            let failover =
+                self.operators.platform.failovers.iter().find(|it| it.nodes.contains(&node));
+            let host = failover.map_or_else(|| self.host(node), |it| it.group.clone());
             let kinds = [Kind::Postgres, Kind::Mysql, Kind::Redis];
             servers.extend(kinds.map(|kind| (kind, host.clone(), kind.port())));
         }

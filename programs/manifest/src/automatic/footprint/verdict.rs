@@ -26,6 +26,8 @@ pub(super) struct Measure {
     /// Its amount before the first request.
     pub(super) base: i128,
     pub(super) effects: Vec<Effect>,
+    /// A failed step must make all of its change or none.
+    pub(super) is_atomic: bool,
 }
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
@@ -88,6 +90,21 @@ impl Footprints {
         self.measures.retain(|it| keeps(&it.quantity));
     }
 
+    /// Takes the data before the first request from a run, whose seed data may be random.
+    pub(super) fn begin_with(&mut self, census: &Census) {
+        self.measures.iter_mut().for_each(|it| it.base = census.amount(&it.quantity));
+        for (column, known) in &mut self.states {
+            known.extend(census.words_of(column).into_iter().map(str::to_owned));
+        }
+    }
+
+    /// Lets some steps be half done.
+    pub(super) fn excuse(&mut self, is_excused: impl Fn(StepId) -> bool) {
+        for measure in &mut self.measures {
+            measure.is_atomic &= !measure.effects.iter().any(|it| is_excused(it.step));
+        }
+    }
+
     /// The first difference, if the steps of the ledger cannot have left these data.
     pub(crate) fn difference(&self, ledger: &Ledger, census: &Census) -> Option<Difference<'_>> {
         let amount = self.measures.iter().find_map(|measure| {
@@ -111,7 +128,7 @@ impl Footprints {
     }
 
     fn half(&self, ledger: &Ledger, census: &Census) -> Option<Difference<'_>> {
-        let exact = self.measures.iter().filter(|it| it.quantity.is_atomic());
+        let exact = self.measures.iter().filter(|it| it.is_atomic);
         let exact = Vec::from_iter(exact);
         let found = |it: &Measure| it.found(census).min(*it.allowed(ledger).end());
         let rest = Vec::from_iter(exact.iter().map(|it| found(it) - it.of_answered(ledger)));

@@ -69,7 +69,7 @@ impl<'s, 'l> Bench<'s, 'l> {
             restless,
             gaps,
         };
-        if manifest.data_checker().is_some() {
+        if manifest.compares_data() {
             let (peers, servers) = (bench.laboratory.peers(), manifest.nodes_of(Role::Server));
             bench
                 .first_files

@@ -67,7 +67,7 @@ impl Study for Manifest {
         let (bench, (trials, forms, variants)) =
             (Bench::new(self, flows, laboratory)?, Default::default());
         let student = Student { flows, bench, trials, forms, variants, replays: 0 };
-        let studied = student.run(self.data_checker().is_some(), self.phases.patience)?;
+        let studied = student.run(self.compares_data(), self.phases.patience)?;
         Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
     }
 }
@@ -87,12 +87,15 @@ impl Student<'_, '_> {
         let all = 0..self.flows.variants.len();
         self.watch_idle()?;
         all.clone().try_for_each(|flow| self.choose_variant(flow, patience))?;
-        if compares {
-            for trial in [Student::step_by_step, Student::with_retries, Student::in_turns] {
-                all.clone().try_for_each(|flow| trial(&mut self, flow))?;
-            }
-            self.watch_idle()?;
+        if !compares {
+            let gap =
+                "no data and no answers are compared, since the deploy changes the code".to_owned();
+            return Ok(Studied { variants: self.variants, gaps: vec![gap], ..Studied::default() });
         }
+        for trial in [Student::step_by_step, Student::with_retries, Student::in_turns] {
+            all.clone().try_for_each(|flow| trial(&mut self, flow))?;
+        }
+        self.watch_idle()?;
         let (footprints, (stores, mut gaps)) =
             (self.trials.footprints(self.bench.base()), self.bench.into_stores());
         if gaps.is_empty() && footprints.quantities().next().is_none() {
