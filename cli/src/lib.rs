@@ -73,6 +73,7 @@ pub fn main(registry: &Registry) -> ExitCode {
     } else {
         // Workers find the images of their parent in the cache.
         manifests::allow_pulls();
+        manifests::show_preparations();
     }
     signals::listen(&INTERRUPT);
     #[cfg(unix)]

@@ -21,7 +21,9 @@ use crate::problem::Problem;
 )]
 mod supported;
 
-pub(crate) use supported::{Manifest, allow_pulls, draft, example, exec, findings, images};
+pub(crate) use supported::{
+    Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations,
+};
 
 /// Manifests and their scenarios.
 pub(crate) struct Manifests {

@@ -12,12 +12,14 @@ use stormglass_simulator::internal::{Link, Snapshots, Split, cancel};
 use stormglass_symbols::internal::{fork_until, has_other_threads, repeat, serve, split};
 use stormglass_symbols::try_to_fix_addresses;
 
-/// Calls `child` in a new process, and `parent` with its output. A [cancellation](cancel) kills the process.
+/// Calls `child` in a new process, and `parent` with its output. It polls `is_cancelled`, which may kill the process
+/// for a [cancellation](cancel).
 pub(crate) fn fork(
+    is_cancelled: fn() -> bool,
     child: &mut dyn FnMut(&mut dyn Write),
     parent: &mut dyn FnMut(&mut dyn Read),
 ) -> io::Result<ExitStatus> {
-    let status = fork_until(cancel::is_due, child, parent);
+    let status = fork_until(is_cancelled, child, parent);
     cancel::check();
     status
 }
@@ -73,7 +75,7 @@ impl Isolation for Forked {
             child(to);
             stormglass_host::end_all();
         };
-        fork(&mut child, parent)
+        fork(cancel::is_due, &mut child, parent)
     }
 
     fn cost(&self, events: u64) -> u64 {

@@ -95,7 +95,7 @@ pub mod internal {
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
     pub use crate::outside::{Fires, Service, ServicePlan};
-    pub use crate::preparation::{Laboratory, Study, Unprepared};
+    pub use crate::preparation::{Laboratory, Study, Unprepared, observe_activities};
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};

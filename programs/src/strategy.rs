@@ -175,7 +175,7 @@ where
             return Default::default();
         }
         let run = || {
-            elsewhere(self.mix(), |steps| {
+            elsewhere(self.mix(), "makes the run without faults".to_owned(), |steps| {
                 // Never dropped, since programs may run long destructors.
                 let world = Box::leak(Box::new(World::new(self)));
                 let (seen, deadlines, dates) = Default::default();

@@ -203,7 +203,7 @@ fn more_seeds(report: &Report) -> Option<(u64, String)> {
         Some((state, seeds)) => (seeds, format!("{run} have not reached: {state}")),
         // Enough of these make the report fail.
         None if undecided > run / 2 => {
-            (u64::MAX, format!("{undecided} of {run} could not be judged"))
+            (u64::MAX, format!("{undecided} of {run} could not be checked"))
         }
         None => return None,
     };

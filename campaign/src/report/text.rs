@@ -261,7 +261,7 @@ impl Report {
         }
         if let (Some(undecided), 0, 0) = (self.mostly_undecided(), self.failures.len(), unseen) {
             return format!(
-                "FAILED: {found}, but in {} the history of the clients could not be judged",
+                "FAILED: {found}, but in {} the history of the clients could not be checked",
                 counted(undecided, "seed")
             );
         }

@@ -3,6 +3,7 @@
 mod doctor;
 mod exec;
 mod images;
+mod waiting;
 
 use std::path::Path;
 
@@ -15,6 +16,7 @@ use stormglass_replay::RawLog;
 pub(crate) use self::doctor::findings;
 pub(crate) use self::exec::exec;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
+pub(crate) use self::waiting::show_preparations;
 use crate::arguments::LogManifest;
 use crate::platform::ON_ARM;
 use crate::problem::Problem;

@@ -80,6 +80,8 @@ pub(crate) fn draft(folder: &Path, _: &[String]) -> Result<(String, Vec<String>)
 
 pub(crate) fn allow_pulls() {}
 
+pub(crate) fn show_preparations() {}
+
 pub(super) fn tested_images(_: &Manifest) -> Vec<TestedImage> {
     Vec::new()
 }

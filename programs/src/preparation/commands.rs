@@ -60,7 +60,8 @@ impl Commands<'_> {
         let product = match cached.filter(|it| it.sources.are_unchanged()) {
             Some(product) => product,
             None => {
-                let product = elsewhere(Mix::Executables, |_| self.produce(&given))?;
+                let activity = format!("prepares the files of {}", self.node.name());
+                let product = elsewhere(Mix::Executables, activity, |_| self.produce(&given))?;
                 entry.write(&encode(&product));
                 product
             }

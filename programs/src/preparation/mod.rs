@@ -1,6 +1,7 @@
 //! The work before the first run: finds the executables, prepares their files, and measures how long the nodes
 //! take to get ready.
 
+mod activity;
 mod archive;
 mod commands;
 mod error;
@@ -24,6 +25,7 @@ use stormglass_machine::{Rng, Time};
 use stormglass_simulator::Settings;
 use stormglass_simulator::internal::strategy::Profile;
 
+pub use self::activity::observe_activities;
 use self::commands::Commands;
 pub use self::error::Unprepared;
 pub(crate) use self::measurements::Measurements;
@@ -196,7 +198,9 @@ impl Prepared {
         stage: &Stage<'_>,
         is_awaited: bool,
     ) -> Result<Option<Rehearsed>, Unprepared> {
-        let rehearsed = elsewhere(stage.mix, |steps| {
+        let trials =
+            if stage.study.is_some() { ", and replays the flows without faults" } else { "" };
+        let rehearsed = elsewhere(stage.mix, format!("starts the nodes{trials}"), |steps| {
             let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
             rehearsal.back_off();
             let ready = time_until_ready(all, rehearsal, stage, steps).map_err(|mut error| {
@@ -221,7 +225,7 @@ impl Prepared {
         let mut warm_up = Duration::ZERO;
         if is_awaited {
             let without_back_off = || {
-                elsewhere(stage.mix, |steps| {
+                elsewhere(stage.mix, "starts the nodes again".to_owned(), |steps| {
                     let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
                     Ok((time_until_ready(all, rehearsal, stage, steps)?, Sources::of(layouts)))
                 })

@@ -17,10 +17,11 @@ use stormglass_kernel::internal::SharedVolumes;
 use stormglass_machine::{
     CaughtPanic, Effect, Env, Input, Kind as _, Machine as _, NodeId, Rng, Time,
 };
+use stormglass_simulator::internal::cancel;
 use stormglass_simulator::internal::quotes::without_quotes;
 
 use super::trace::Trace;
-use super::{Unprepared, encode};
+use super::{Unprepared, activity, encode};
 use crate::agent::Peers;
 use crate::isolation::{Mix, fork};
 use crate::running::Running;
@@ -251,22 +252,30 @@ fn limit_time(limit: Duration) {
 /// Does some work in a copy of this process, since programs leave threads and statics behind.
 pub(crate) fn elsewhere<T: Serialize + DeserializeOwned>(
     mix: Mix,
+    activity: String,
     work: impl Fn(&mut Steps<'_>) -> Result<T, Unprepared>,
 ) -> Result<T, Unprepared> {
     let mut last = None::<Message<T>>;
-    let ended = fork(
-        &mut |out| {
-            limit_time(LIMIT);
-            mix.prepare_process();
-            let steps = &mut Steps(out, mix);
-            let result = work(steps);
-            steps.send(&Message::Result(result));
-        },
-        &mut |from| {
-            let (from, format) = (&mut BufReader::new(from), bincode::config::standard());
-            last = from_fn(|| bincode::serde::decode_from_std_read(from, format).ok()).last();
-        },
-    );
+    let poll = || {
+        activity::show();
+        cancel::is_due()
+    };
+    let ended = activity::during(activity, || {
+        fork(
+            poll,
+            &mut |out| {
+                limit_time(LIMIT);
+                mix.prepare_process();
+                let steps = &mut Steps(out, mix);
+                let result = work(steps);
+                steps.send(&Message::Result(result));
+            },
+            &mut |from| {
+                let (from, format) = (&mut BufReader::new(from), bincode::config::standard());
+                last = from_fn(|| bincode::serde::decode_from_std_read(from, format).ok()).last();
+            },
+        )
+    });
     let status = ended.map_err(|error| format!("no process can be started: {error}"))?;
     let is_slow = status.signal() == Some(Signal::XCPU.as_raw());
     Err(match last {

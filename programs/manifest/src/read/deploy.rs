@@ -105,7 +105,7 @@ pub(super) fn check_members(
 ) -> Result<(), Error> {
     if manifest.clients.as_ref().is_some_and(|it| it.load.is_some()) {
         return Err(key.error(
-            "it may keep a server down while `clients.load` is judged; remove one of them",
+            "it may keep a server down while `clients.load` is checked; remove one of them",
         ));
     }
     match manifest.operators.maybe_absent().find(|it| nodes.contains(it)) {
