@@ -4,10 +4,10 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
 use stormglass_campaign::{NOT_DETERMINISTIC, Options, Part, Reporter};
 use stormglass_machine::{Env, Input};
-use stormglass_simulator::Plain;
+use stormglass_simulator::{NO_INTERNAL_PANIC, Plain, ensure};
 
 use crate::support::rumours::{once, repeats, ring, rumours};
-use crate::support::{Node, folder, only_failure, options, run, run_with};
+use crate::support::{Node, folder, nodes, only_failure, options, run, run_with};
 
 /// Adds state that all runs share to each number that it hears.
 fn reads_shared_state(node: &mut Node, mut input: Input<Node>, env: &mut Env<'_, Node>) {
@@ -81,4 +81,19 @@ fn a_run_that_fails_alike_but_is_not_the_same_is_not_deterministic() {
     let scenario = Plain::new("first", 3, node).finally("never", |_| Err("as ever".into()));
     let (report, _out) = run(&scenario, 0..1);
     assert_eq!(report.failures[0].property, NOT_DETERMINISTIC, "{report}");
+}
+
+#[test]
+fn a_panic_of_the_search_alone_is_not_blamed_on_the_system() {
+    /// Only a search draws requests.
+    static SEARCHES: AtomicBool = AtomicBool::new(false);
+    let scenario = nodes("search", 3, repeats)
+        .ask(1, |_| SEARCHES.swap(true, Ordering::Relaxed).into())
+        .finally(NO_INTERNAL_PANIC, |_| {
+            ensure(!SEARCHES.swap(false, Ordering::Relaxed), || "out of range".to_owned())
+        });
+    let (report, _out) = run(&scenario, 0..1);
+    let found = only_failure(&report);
+    assert_eq!((&*found.property, &*found.detail), (NO_INTERNAL_PANIC, "out of range"));
+    assert!(report.to_string().contains("only the search panics; --seeds 0..1"), "{report}");
 }

@@ -15,7 +15,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::as_list;
 use stormglass_replay::{AnyWorld, Log, LogError, RawLog, without_copy, write_new, write_whole};
 use stormglass_simulator::internal::cancel;
-use stormglass_simulator::{Deviation, FatalStep, NOT_DETERMINISTIC, Signature};
+use stormglass_simulator::{Deviation, FatalStep, NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Signature};
 
 use super::checkpoint::{Checkpoint, ResumeError};
 use crate::clock::Stopwatch;
@@ -254,6 +254,7 @@ impl<'o> Journal<'o> {
         log: Option<&Log>,
     ) -> String {
         let result = match log.map(|log| (log, self.write_new(world, log))) {
+            None if signature.property == NO_INTERNAL_PANIC => "there is no log".to_owned(),
             None => "there is no log, since the runs of this seed differ".to_owned(),
             Some((_, Err(error))) => format!("the log could not be written: {error}"),
             Some((log, Ok(path))) => {

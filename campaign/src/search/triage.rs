@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
 use stormglass_simulator::internal::cancel;
-use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature};
+use stormglass_simulator::{NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Outcome, Signature};
 
 use super::context::Campaign;
 use super::deadline::Deadline;
@@ -298,6 +298,12 @@ pub(super) fn record_and_reduce(
         failed && *again == hit.chain
     };
     if !same(&recorded.outcome) || !replayed.is_same_run(&recorded.outcome) {
+        // A replay skips the code that chooses faults, so it lacks a panic in that code.
+        if signature.property == NO_INTERNAL_PANIC {
+            let flags = hit.flags();
+            return found.trouble =
+                Some(format!("there is no log, since only the search panics; {flags} repeats it"));
+        }
         found.detail =
             format!("a second run of this seed differs; the first violated: {signature}");
         return not_deterministic(scenario, options, hit, found);

@@ -16,6 +16,7 @@ use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
 use crate::automatic::Warnings;
 use crate::automatic::footprint::checker::{Finding, Notes};
+use crate::automatic::timers::Timers;
 use crate::automatic::watch::Watch;
 use crate::gaps::Usage;
 use crate::known::Signs;
@@ -63,6 +64,7 @@ pub(crate) struct Judges {
     pub(crate) timeline: Timeline,
     pub(crate) signs: Signs,
     pub(crate) watch: Watch,
+    pub(crate) timers: Timers,
     pub(crate) usage: Usage,
     pub(crate) warnings: Warnings,
     /// The nodes that have not got ready before the end of the fault phase. The faults wait for them.

@@ -201,6 +201,8 @@ pub(crate) struct Checks {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Phases {
     pub(crate) latency: Duration,
+    /// The key `warm_up`, or zero.
+    pub(crate) warm_up: Duration,
     /// Duration of the fault phase.
     pub(crate) faults: Duration,
     /// Time after the faults from which the system must work again.

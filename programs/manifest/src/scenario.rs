@@ -15,6 +15,7 @@ use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, S
 
 use crate::audit::Audit;
 use crate::automatic::footprint::{self, checker::Checker};
+use crate::automatic::timers::TIMERS;
 use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::http::client::Client;
 use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
@@ -152,7 +153,7 @@ impl Manifest {
             programs =
                 programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
         }
-        programs = self.with_outside(self.with_watch(self.with_uptime(programs)));
+        programs = self.with_outside(self.with_timers(self.with_watch(self.with_uptime(programs))));
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
             programs = programs
                 .sometimes(message, move |world, _| world.ghost().assertions.has_met(message));
@@ -322,6 +323,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
         judges.operators.observe(self, warm_up, cluster, event);
         judges.timeline.observe(self, warm_up, cluster, event);
         self.watch(judges, warm_up, cluster, event);
+        judges.timers.observe(self, cluster, event);
         judges.signs.observe(&self.known, warm_up, cluster, event);
         judges.usage.observe(self, cluster, event);
         self.observe_outside(cluster, event);
@@ -351,6 +353,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
             (HEALTHY, Damage::Stuck),
             (UP, Damage::Stuck),
             (ANSWERED, Damage::Stuck),
+            (TIMERS, Damage::Stuck),
             (NO_LEAK, Damage::Error),
             (CAUSED, Damage::Error),
             (FINISH, Damage::Stuck),

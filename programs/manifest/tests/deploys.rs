@@ -151,11 +151,16 @@ fn a_deploy_is_swept_shrunk_and_told() {
     let project = edited(rolling("", ECHO, ""), "old.env.OLD = \"1\"", "");
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     assert!((0..8).any(|seed| scenario.run(seed, false).passed));
-    let strategy = stormglass_simulator::Scenario::strategy(&scenario).expect("programs have one");
-    assert_eq!(strategy.swept.as_ref().expect("it is swept").procedures, ["a rolling deploy"]);
+    project.assert_swept(&["a rolling deploy begins at"]);
     let report = project.report(8).to_string();
     assert!(report.contains("a rolling deploy begins at"), "{report}");
     assert!(!report.contains("CRASHES"), "{report}");
+}
+
+#[test]
+fn without_the_deploy_all_nodes_run_the_new_release() {
+    let project = rolling("[ -z $OLD ] || exit 3", ECHO, "");
+    edited(project, "only = []", "off = ['deploy', 'kill']").assert_passes(1);
 }
 
 #[test]

@@ -53,6 +53,16 @@ fn the_commands_run_before_the_name_moves() {
 }
 
 #[test]
+fn a_failover_is_swept_and_told_unless_it_is_off() {
+    let keys = "count = 2\nrun = 'sleep 1000'\nfailover.promote = 'true'";
+    let project = project("", keys, &format!("while sleep 0.5; do {HAS_MOVED}; done"));
+    project.assert_swept(&["a failover of db", "status 7"]);
+    let text = std::fs::read_to_string(project.0.path().join("stormglass.toml")).unwrap();
+    let text = text.replacen("only = []", "off = ['failover', 'kill']", 1);
+    project.with("stormglass.toml", text).assert_passes(4);
+}
+
+#[test]
 #[ignore = "slow"]
 fn an_old_connection_stays_on_the_read_only_redis() {
     let script =
@@ -94,4 +104,7 @@ fn a_wrong_failover_names_its_remedy() {
     ] {
         assert_refused(&project("", &format!("run = 'sleep 1000'\n{keys}"), ""), remedy);
     }
+    assert_refused(&project("'failover'", "run = 'true'", ""), "no failover is described");
+    let of_group = "run = 'true'\nfaults.off = ['failover']";
+    assert_refused(&project("", of_group, ""), "belongs in [faults]");
 }

@@ -51,8 +51,10 @@ mod workloads;
 
 use std::fs;
 
+use stormglass_campaign::internal::Extras;
 use stormglass_campaign::{Options, Report, Run, Runnable as _};
 use stormglass_manifest::Manifest;
+use stormglass_replay::RawLog;
 use tempfile::TempDir;
 
 /// A folder with a manifest and further files.
@@ -83,6 +85,31 @@ impl Project {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
         let out = self.0.path().join("logs");
         scenario.campaign(&Options { out, shrink_attempts: 20, ..Options::new(0..seeds) })
+    }
+
+    /// The report of a whole sweep and of seed 0, up to the first failure. Checks that its log replays.
+    #[track_caller]
+    fn swept(&self) -> Report {
+        let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
+        let out = self.0.path().join("logs");
+        let options = Options { out, fail_fast: true, shrink_attempts: 10, ..Options::new(0..1) };
+        let extras = Extras { swept_runs: u64::MAX, ..Extras::default() };
+        let report = scenario.campaign_with(&options, extras);
+        for failure in &report.failures {
+            let log = failure.log.as_ref().unwrap_or_else(|| panic!("{report}"));
+            let log = RawLog::open(log).expect("it opens");
+            assert_eq!(scenario.replay(&log).expect("it is valid").verdict, "exact");
+        }
+        report
+    }
+
+    /// Asserts that the sweep finds a failure, whose report has these texts.
+    #[track_caller]
+    fn assert_swept(&self, parts: &[&str]) {
+        let report = self.swept();
+        let (text, found) = (report.to_string(), report.failures.first());
+        assert!(found.is_some_and(|it| report.swept_failures(it) > 0), "{text}");
+        assert!(parts.iter().all(|part| text.contains(part)), "{text}");
     }
 
     /// The first of these seeds that fails.

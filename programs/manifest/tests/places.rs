@@ -118,6 +118,14 @@ fn an_aim_follows_output_also_of_the_warm_up_and_one_without_output_is_reported(
 }
 
 #[test]
+fn the_sweep_lists_the_sync_of_a_clean_file() {
+    let keys =
+        "warm_up = '2s'\nfaults = { only = ['power failure'], lasts = '2s', recovery = '1s' }";
+    let report = crate::workers::weekly(&format!("{keys}\nnodes.db.run = './weekly sync'")).swept();
+    assert!(report.passed && report.swept_runs() > 1, "{report}");
+}
+
+#[test]
 fn wrong_aims_are_refused() {
     for (aim, problem) in [
         (r#"fault = "kill""#, "`output` is missing"),

@@ -78,6 +78,16 @@ fn a_seed_starts_before_the_end_of_summer_time() {
 
 #[test]
 #[ignore = "slow"]
+fn the_sweep_crosses_each_special_date() {
+    // The sweep of an expensive start has a snapshot, whose date does not fit.
+    let keys = "faults.only = ['calendar']\nwarm_up = '2s'";
+    clock(keys, BERLIN, "zone", NEVER).assert_swept(&["starts on 2027-10-31T00:59:5"]);
+    let report = clock(keys, "UTC0", "zone", NEVER).swept();
+    assert!(report.passed && report.swept_runs() == 1 + 5, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn dates_vary_by_default_only_for_a_zone() {
     for (keys, rule, count) in [
         ("", BERLIN, 7),
@@ -145,12 +155,47 @@ fn idle_connections_are_dropped_unless_keepalive_is_sooner() {
 
 #[test]
 #[ignore = "slow"]
-fn clocks_step_by_months() {
+fn the_sweep_resets_and_drops_idle_connections() {
+    for (fault, status) in [("reset", "status 1"), ("drop", "status 4")] {
+        weekly(&format!(
+            "faults = {{ only = ['idle {fault}'], idle_timeout = '60s', lasts = '5m' }}
+            nodes.db = {{ run = './weekly echo', ready.port = 80 }}
+            nodes.web = {{ run = './weekly ask 7200', depends_on = 'db' }}"
+        ))
+        .assert_swept(&["the idle connection is", status]);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_chore_must_not_stop_while_its_node_gets_old() {
+    let aged = |hours, keys| {
+        weekly(&format!(
+            "warm_up = '600h'\nfaults.only = []\nnodes.web.run = './weekly chore {hours}'\n{keys}"
+        ))
+    };
+    let detail = "at least every 1h up to its age of 24days 21h";
+    aged(597, "").assert_fails(1, "timers keep firing [stopped timers: web]", detail);
+    aged(597, "checks.accept = ['stopped timers: *']").assert_passes(1);
+    // The first has missed no turn, and the second was no lasting rhythm.
+    aged(599, "").assert_passes(1);
+    aged(100, "").assert_passes(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn clocks_step_by_years() {
     let project = weekly(
-        "faults = { only = ['clock step'], clock_step = '300days' }\nnodes.a.run = 'sleep 99'",
+        "faults = { only = ['clock step'], clock_step = '50years' }\nnodes.a.run = 'sleep 99'",
     );
     let scenario = project.open().unwrap().scenario().unwrap();
     let world = scenario.world(false);
-    let is_far = |it: &Deviation| matches!(it, Deviation::ClockStep(it) if it.ahead_ns > 1 << 52);
+    let is_far = |it: &Deviation| matches!(it, Deviation::ClockStep(it) if it.ahead_ns > 1 << 58);
     assert!((0..8).any(|seed| world.record(seed, None).deviations.iter().any(is_far)));
+    // The clock of this node must not go back.
+    let keys = "faults = { only = ['clock step'], clock_step = '50years' }";
+    let project = clock(keys, "UTC0", "zone", NEVER);
+    let report = project.report(8);
+    let log = RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap();
+    assert_eq!(project.open().unwrap().scenario().unwrap().replay(&log).unwrap().verdict, "exact");
 }

@@ -1,4 +1,5 @@
 // Small services for the tests of killed workers and of long times. The first argument chooses one.
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <stdio.h>
@@ -52,6 +53,17 @@ static void watches_clock(const char *file, time_t end) {
     }
 }
 
+// Wakes each hour for so many hours, and then never again.
+static void has_chore(int hours) {
+    while (hours--) sleep(3600);
+    for (;;) pause();
+}
+
+// Syncs a file that has no changes.
+static void syncs_clean_file(void) {
+    for (int fd = open("/tmp/clean", O_CREAT | O_WRONLY, 0600);; sleep(1)) fsync(fd);
+}
+
 static void echoes(void) {
     int fd = accept(listener(), 0, 0);
     for (char byte; read(fd, &byte, 1) == 1 && write(fd, &byte, 1) == 1;) {}
@@ -78,6 +90,8 @@ int main(int count, char **words) {
     if (!strcmp(words[1], "prefork")) prefork(words[2]);
     if (!strcmp(words[1], "uptime")) counts_milliseconds();
     if (!strcmp(words[1], "clock")) watches_clock(words[2], atol(words[3]));
+    if (!strcmp(words[1], "chore")) has_chore(atoi(words[2]));
+    if (!strcmp(words[1], "sync")) syncs_clean_file();
     if (!strcmp(words[1], "echo")) echoes();
     if (!strcmp(words[1], "ask")) asks_rarely(atoi(words[2]));
     return 3;

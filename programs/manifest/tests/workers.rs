@@ -3,9 +3,9 @@
 use std::process::Command;
 use std::sync::LazyLock;
 
-use stormglass_campaign::internal::Extras;
-use stormglass_campaign::{Options, Runnable as _};
-use stormglass_replay::{RawLog, Simulate as _};
+use stormglass_campaign::Runnable as _;
+use stormglass_replay::Simulate as _;
+use stormglass_simulator::{Faults, Scenario as _};
 use tempfile::TempDir;
 
 use crate::Project;
@@ -47,14 +47,7 @@ fn killing_seeds(project: &Project) -> Vec<u64> {
 #[test]
 #[ignore = "slow"]
 fn the_sweep_finds_a_worker_that_is_not_replaced() {
-    let project = server(r#"only = ["killed worker", "crash"]"#, "./weekly prefork forgets");
-    let scenario = project.open().unwrap().scenario().unwrap();
-    let options =
-        Options { out: project.0.path().join("logs"), shrink_attempts: 10, ..Options::new(0..1) };
-    let report = scenario.campaign_with(&options, Extras { has_pages: false, swept_runs: 10 });
-    assert!(report.swept_runs() > 0 && report.to_string().contains(KILL), "{report}");
-    let log = RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap();
-    assert_eq!(scenario.replay(&log).unwrap().verdict, "exact");
+    server(KILLS, "./weekly prefork forgets").assert_swept(&[KILL]);
 }
 
 #[test]
@@ -78,4 +71,16 @@ fn it_needs_crashes_and_spares_the_commands_of_scripts() {
         killing_seeds(&server(KILLS, "sh -c '(sleep 99; true) & ./weekly uptime; true'"))
             .is_empty()
     );
+}
+
+#[test]
+fn without_kills_no_node_crashes_in_any_way() {
+    let families = |name: &str| {
+        let project = weekly(&format!("faults.off = ['{name}']\nnodes.a.run = './weekly echo'"));
+        let scenario = project.open().unwrap().scenario().unwrap();
+        let Faults { crash, crash_loop, blackout, domain, .. } = scenario.settings().faults;
+        [crash, crash_loop, blackout, domain]
+    };
+    assert_eq!(families("kill"), [false; 4]);
+    assert_eq!(families("Crash"), [false, true, true, true]);
 }

@@ -274,7 +274,9 @@ impl AnyWorld for Isolated<'_> {
         self.learn();
         self.failing_plan.take();
         let swept = self.selected.get();
-        if let Some(run) = self.resume(Order { swept, ..Order::new(seed, None, u64::MAX) }) {
+        if swept.is_none_or(|it| it.shares_start())
+            && let Some(run) = self.resume(Order { swept, ..Order::new(seed, None, u64::MAX) })
+        {
             return run.replayed.outcome;
         }
         if let Some(rewound) = self.rewound.as_ref().filter(|_| self.reuses_processes.get())

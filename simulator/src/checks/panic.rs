@@ -9,14 +9,19 @@ use std::sync::Once;
 use crate::checks::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
-const OWN_CRATES: [(&str, &str); 8] = [
+const OWN_CRATES: [(&str, &str); 13] = [
     ("simulator/history", "stormglass-history"),
     ("simulator/checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
     ("replay", "stormglass-replay"),
     ("programs", "stormglass-process"),
     ("programs/decoders", "stormglass-decoders"),
+    ("programs/flows", "stormglass-flows"),
+    ("programs/host", "stormglass-host"),
     ("programs/kernel", "stormglass-kernel"),
+    ("programs/manifest", "stormglass-manifest"),
+    ("programs/outside", "stormglass-outside"),
+    ("programs/stores", "stormglass-stores"),
     ("programs/symbols", "stormglass-symbols"),
 ];
 

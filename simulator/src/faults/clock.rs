@@ -137,7 +137,7 @@ impl Faults {
     /// Widens the bounds of clocks. A bound of zero stays zero.
     pub(crate) fn let_clocks_go_beyond(&mut self) {
         for bound in [&mut self.clock_offset, &mut self.clock_step] {
-            *bound = bound.saturating_mul(BEYOND).min(LONGEST);
+            *bound = bound.saturating_mul(BEYOND).min(LONGEST).max(*bound);
         }
         let drift = self.clock_drift_ppm.saturating_mul(BEYOND);
         self.clock_drift_ppm = drift.min(MAX_DRIFT_PPM.unsigned_abs());

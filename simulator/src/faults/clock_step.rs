@@ -11,7 +11,7 @@ use super::{
 use crate::Deviation;
 use crate::decisions::candidates::{Listing, Opportunity};
 use crate::decisions::simpler::shorter;
-use crate::decisions::span::{self, LONGEST};
+use crate::decisions::span;
 use crate::internal::Names;
 
 pub(super) const ENTRY: Entry = Entry {
@@ -47,6 +47,12 @@ pub struct ClockStep {
     pub ahead_ns: i64,
 }
 
+impl ClockStep {
+    /// The largest offset: 50 years. From the usual start date, it reaches neither 1970 nor the end of 64 bits of nanoseconds.
+    #[doc(hidden)]
+    pub const LARGEST: Duration = Duration::from_secs(50 * 31_557_600);
+}
+
 impl Fault for ClockStep {
     fn onset(&self) -> Onset<'_> {
         let ClockStep { node, at, ahead_ns } = *self;
@@ -58,8 +64,8 @@ impl Fault for ClockStep {
     }
 
     fn check(&self) -> Result<(), Nonsense> {
-        let fits = Duration::from_nanos(self.ahead_ns.unsigned_abs()) <= LONGEST;
-        Nonsense::unless(fits, "a clock is set forward or back by at most a year")
+        let fits = Duration::from_nanos(self.ahead_ns.unsigned_abs()) <= ClockStep::LARGEST;
+        Nonsense::unless(fits, "a clock is set forward or back by at most 50 years")
     }
 
     fn simpler(&self) -> Vec<Self> {
@@ -76,10 +82,14 @@ impl Fault for ClockStep {
     fn words(&self, names: &Names) -> Words {
         let (node, by) =
             (names.node(self.node), Duration::from_nanos(self.ahead_ns.unsigned_abs()));
+        let by = match by.as_secs() {
+            ..3_600 => format!("{by:?}"),
+            seconds => humantime::format_duration(Duration::from_secs(seconds)).to_string(),
+        };
         let begins = match self.ahead_ns {
             0 => format!("the wall clock of {node} is set right"),
-            1.. => format!("the wall clock of {node} is set to {by:?} ahead"),
-            _ => format!("the wall clock of {node} is set to {by:?} behind"),
+            1.. => format!("the wall clock of {node} is set to {by} ahead"),
+            _ => format!("the wall clock of {node} is set to {by} behind"),
         };
         Words::Episode { begins, ends: None }
     }

@@ -54,12 +54,12 @@ impl Settings {
         let Settings { latency, flush, storm, calm, restart, .. } = *self;
         let Faults { clock_offset, clock_step, .. } = self.faults;
         let delay = latency.saturating_mul(LONGEST_DELAY);
-        let spans = [storm, calm, flush, restart, delay, clock_offset, clock_step];
+        let spans = [storm, calm, flush, restart, delay, clock_offset];
         assert!(
             spans.into_iter().all(|span| span <= LONGEST),
-            "both phases, a flush, a restart, {LONGEST_DELAY} latencies, a clock's offset and its steps are \
-             each at most a year"
+            "both phases, a flush, a restart, {LONGEST_DELAY} latencies and a clock's offset are each at most a year"
         );
+        assert!(clock_step <= crate::ClockStep::LARGEST, "a clock steps by at most 50 years");
         assert!(
             self.faults.clock_drift_ppm <= MAX_DRIFT_PPM.unsigned_abs(),
             "a clock drifts by at most {MAX_DRIFT_PPM} parts per million"

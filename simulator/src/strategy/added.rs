@@ -23,6 +23,15 @@ pub struct Occasion {
     pub name: String,
 }
 
+impl Occasion {
+    /// The start date of a run that reaches it after about so much time.
+    pub(super) fn start_before(&self, lead: Duration) -> Deviation {
+        let lead = Duration::from_secs(lead.as_millis().div_ceil(1_000) as u64);
+        let date = Time::ZERO + self.at.saturating_sub(lead);
+        Deviation::Knob(Tuned::starting_before(date, &self.name))
+    }
+}
+
 impl Strategy {
     /// The probabilities of the [added](Theme::Added) and the [constant](Theme::Constant) families in a seed, in a million.
     pub(crate) fn added(
@@ -54,19 +63,18 @@ impl Strategy {
 
 impl Episodes<'_> {
     /// Lets every second start come shortly before one of these occasions, in turn. The first start has the usual date,
-    /// like the fault-free run and the sweep.
+    /// like the fault-free run.
     pub(super) fn start_date(&mut self, occasions: &[Occasion]) {
         let start = self.seed / u64::from(self.scenario.seeds_per_start().max(1));
         let Some(nth) = (start / 2).checked_rem(occasions.len() as u64).filter(|_| start % 2 == 1)
         else {
             return;
         };
-        let (Occasion { at, name }, warm_up) = (&occasions[nth as usize], self.scenario.warm_up());
+        let warm_up = self.scenario.warm_up();
         // Some requests come before it, and most of them after it.
         let phase = self.settings.storm - warm_up;
         let early = warm_up + phase / 10..warm_up + phase / 2;
         let lead = time_in(&mut Rng::new(self.seed, "start date", 0), &early);
-        let date = at.saturating_sub(Duration::from_secs(lead.as_millis().div_ceil(1_000) as u64));
-        self.plan.push(Deviation::Knob(Tuned::starting_before(Time::ZERO + date, name)));
+        self.plan.push(occasions[nth as usize].start_before(lead));
     }
 }

@@ -270,6 +270,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let strategy = scenario.strategy();
         if let Some(swept) = &self.swept {
             plan.extend(Tuned::of_search(swept.extension(), scenario.profile()));
+            plan.extend(swept.start_date(scenario, &self.settings));
         }
         if strategy
             .is_some_and(|it| it.plan(seed).checks_early || it.is_prompt && self.swept.is_some())
@@ -310,6 +311,8 @@ impl<'s, S: Scenario> World<'s, S> {
                 sites.limit(strategy.ceilings(seed, profile));
                 sites.add_families(strategy.added(seed, profile));
             }
+            let constant = self.swept.zip(strategy).and_then(|(run, it)| run.constant_family(it));
+            sites.add_families(constant.map(|family| (family, 1_000_000)).into_iter());
         }
         let has_places = search.sites.as_mut().is_some_and(|it| self.begin_aims(seed, kind, it));
         let aim = aim.or_else(|| has_places.then(|| Aim::without_rules(seed, &self.settings)));

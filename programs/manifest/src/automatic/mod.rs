@@ -4,6 +4,7 @@ mod errors;
 mod faults;
 pub(crate) mod footprint;
 mod levels;
+pub(crate) mod timers;
 mod traffic;
 pub(crate) mod watch;
 
@@ -50,12 +51,15 @@ impl Automatic {
                 warnings.0.insert(name.to_owned());
                 None
             }
-            Mode::Fail => {
-                let (detail, quoted) = (detail(), serde_json::Value::from(name));
-                let remedy = format!("If this is intended, add to [checks]: accept = [{quoted}]");
-                Some(Violation::new(format!("{detail}\n{remedy}")).because(name))
-            }
+            Mode::Fail => self.violation(name, &detail()),
         }
+    }
+
+    /// The violation for a finding, unless it is accepted.
+    fn violation(&self, name: &str, detail: &str) -> Option<Violation> {
+        let quoted = serde_json::Value::from(name);
+        let remedy = format!("If this is intended, add to [checks]: accept = [{quoted}]");
+        (!self.accepts(name)).then(|| Violation::new(format!("{detail}\n{remedy}")).because(name))
     }
 
     /// True if findings fail their runs.

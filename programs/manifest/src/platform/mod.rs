@@ -40,6 +40,8 @@ pub(crate) const WITHIN: Duration = Duration::from_secs(60);
 pub(crate) struct Platform {
     pub(crate) deploy: Option<Deploy>,
     pub(crate) failovers: Vec<Failover>,
+    /// The search begins no failover. The groups keep their primaries and standbys.
+    pub(crate) spares_primaries: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -129,6 +131,11 @@ impl Platform {
     pub(crate) fn is_empty(&self) -> bool {
         self.deploy.is_none() && self.failovers.is_empty()
     }
+
+    /// The failovers that the search begins.
+    fn allowed_failovers(&self) -> &[Failover] {
+        if self.spares_primaries { &[] } else { &self.failovers }
+    }
 }
 
 impl Manifest {
@@ -139,7 +146,8 @@ impl Manifest {
 
     /// The requests that begin a procedure, with their clients and nodes. A deploy has one for each type of request.
     pub(crate) fn starts_of_procedures(&self) -> Vec<(u32, NodeId, Request)> {
-        let Platform { deploy, failovers } = &self.operators.platform;
+        let platform = &self.operators.platform;
+        let (deploy, failovers) = (&platform.deploy, platform.allowed_failovers());
         let first = deploy.as_ref().and_then(|it| it.steps.first()?.node());
         let mut types = Vec::from_iter(traffic::examples(self, 0).into_iter().map(|it| Text(it.0)));
         if types.len() == 1 {
@@ -180,7 +188,8 @@ impl Manifest {
 
     /// Adds the properties of deploys and failovers.
     pub(crate) fn with_platform(&self, mut programs: Simulated) -> Simulated {
-        let platform @ Platform { deploy, failovers } = &self.operators.platform;
+        let platform = &self.operators.platform;
+        let (deploy, failovers) = (&platform.deploy, platform.allowed_failovers());
         if !platform.is_empty() {
             programs = programs.always(FINISH, |it, _| it.ghost().operators.rollout.verdict());
         }

@@ -126,6 +126,10 @@ pub(super) fn add_old_side(
 ) -> Result<(), Error> {
     let entries = Value::root(tables).entries()?;
     let Some((_, deploy)) = entries.iter().find(|it| it.0 == "deploy") else { return Ok(()) };
+    // If the deploy is switched off, all nodes run today's release.
+    if manifest.operators.platform.deploy.is_none() {
+        return Ok(());
+    }
     let deploy = deploy.table(KEYS)?;
     let old =
         deploy.read("old", |it| it.table(&["revision", "folder", "image", "env", "nodes"]))?;

@@ -38,7 +38,10 @@ const SUBJECTS: [(&str, &[&str]); 4] = [
         "network",
         &["delay", "drop", "duplicate", "corrupt", "cut", "clog", "throttle", "slow link", "plane"],
     ),
-    ("processes", &["crash", "crash loop", "blackout", "domain", "pause", "upgrade"]),
+    (
+        "processes",
+        &["crash", "crash loop", "blackout", "domain", "pause", "upgrade", "deploy", "failover"],
+    ),
     ("time", &["late timer", "clock drift", "clock offset", "clock step"]),
     ("disks", &["power failure", "lose unflushed", "torn record", "slow flush", "slow disk"]),
 ];
@@ -60,9 +63,14 @@ const GUESSES: usize = 4;
 /// Longer lists of names are divided by subjects.
 const SHORT_LIST: usize = 10;
 
+/// A name in lower case, with spaces between its words.
+pub(super) fn plain_name(name: &str) -> String {
+    name.to_lowercase().replace(['-', '_'], " ")
+}
+
 /// Our name for the fault that a user has named.
 pub(super) fn own_name(name: &str) -> String {
-    let name = name.to_lowercase().replace(['-', '_'], " ");
+    let name = plain_name(name);
     let found = ALIASES.iter().find(|(_, others)| others.contains(&&*name));
     found.map_or(name, |(own, _)| (*own).to_owned())
 }

@@ -7,8 +7,10 @@ use stormglass_machine::FaultSwitch;
 use stormglass_process::internal::families_of;
 use stormglass_simulator::Faults;
 
+use super::fault_names::{own_name, plain_name};
 use super::values::Table;
 use crate::Error;
+use crate::platform::Platform;
 
 /// Turns a family of all nodes on or off.
 type Set = fn(&mut Faults, bool);
@@ -64,6 +66,13 @@ const OF_PAGE_CACHE: [Family; 8] = {
     ]
 };
 
+/// The families that only say which nodes crash together, or how often.
+pub(super) const OF_CLUSTER: [&str; 3] = ["crash loop", "blackout", "domain"];
+
+/// The faults that occur only if a manifest describes them, each with that description.
+pub(super) const PROCEDURES: [(&str, &str); 2] =
+    [("deploy", "the table [deploy]"), ("failover", "the key `failover` to a group")];
+
 /// True if these settings and switches allow any part of a family.
 pub(super) fn is_on(name: &str, (faults, switches): (&Faults, &[FaultSwitch])) -> bool {
     let mut without = faults.clone();
@@ -86,6 +95,30 @@ pub(super) fn of_cluster(
     chosen(table, faults).map(|(faults, switches)| (faults, [usual, switches].concat()))
 }
 
+/// Applies the table `[faults]` to the deploy and the failovers. Their own keys ask for them, so `only` keeps them.
+pub(super) fn choose_procedures(
+    platform: &mut Platform,
+    table: Option<&Table>,
+) -> Result<(), Error> {
+    let are_described = [platform.deploy.is_some(), !platform.failovers.is_empty()];
+    for key in ["only", "on", "off"] {
+        for item in table.iter().flat_map(|it| it.items(key)) {
+            let name = own_name(item.string()?);
+            let Some(nth) = PROCEDURES.iter().position(|it| it.0 == name) else { continue };
+            match (key, &*name) {
+                ("off", "deploy") => platform.deploy = None,
+                ("off", _) => platform.spares_primaries = true,
+                _ if are_described[nth] => {}
+                _ => {
+                    let remedy = PROCEDURES[nth].1;
+                    return Err(item.error(format!("no {name} is described; add {remedy}")));
+                }
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Applies the lists of a table to the usual faults.
 pub(super) fn chosen(
     table: &Table,
@@ -99,12 +132,19 @@ pub(super) fn chosen(
     }
     let of_programs = Vec::from_iter(Family::ALL.iter().map(|it| (it.row().name(), it.row())));
     let names = OF_ALL_NODES.iter().map(|it| it.0).chain(of_programs.iter().map(|it| &*it.0));
-    let names = Vec::from_iter(names.map(|name| (name, name)));
+    let names = Vec::from_iter(names.chain(PROCEDURES.map(|it| it.0)).map(|name| (name, name)));
     let mut switches = Vec::new();
     for (key, on) in [("only", true), ("on", true), ("off", false)] {
-        for name in table.items(key) {
-            let name = name.fault(&names)?;
-            OF_ALL_NODES.iter().filter(|it| it.0 == name).for_each(|(_, set)| set(&mut faults, on));
+        for item in table.items(key) {
+            let name = item.fault(&names)?;
+            // `crash` is only one family, but a user who turns off `kill` means each way of killing a node.
+            let is_any_kill = !on && name == "crash" && plain_name(item.string()?) != name;
+            let is_meant =
+                |other: &str| other == name || is_any_kill && OF_CLUSTER.contains(&other);
+            OF_ALL_NODES
+                .iter()
+                .filter(|it| is_meant(it.0))
+                .for_each(|(_, set)| set(&mut faults, on));
             if on && name == "power failure" {
                 faults.crash = true;
                 switches.extend(OF_PAGE_CACHE.map(|family| family.row().switch(true)));

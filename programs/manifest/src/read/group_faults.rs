@@ -9,6 +9,7 @@ use stormglass_simulator::Faults;
 use stormglass_simulator::internal::strategy::{Bound, Limits, NodeFaults, Outage};
 
 use super::fault_names::own_name;
+use super::faults::{OF_CLUSTER, PROCEDURES};
 use super::values::{Table, Value};
 use super::{MOST_NODES, Outline, faults};
 use crate::Error;
@@ -18,9 +19,6 @@ use crate::scenario::Simulated;
 
 const OUTAGES: [(&str, Outage); 3] =
     [("crash", Outage::Crash), ("power failure", Outage::PowerFailure), ("pause", Outage::Pause)];
-
-/// The families that only say which nodes crash together, or how often.
-const OF_CLUSTER: [&str; 3] = ["crash loop", "blackout", "domain"];
 
 /// Reads the limits of all groups. `cluster` is the table `faults`, and `allowed` are its families.
 pub(super) fn limits(
@@ -67,6 +65,9 @@ fn of_group(
             return Err(item.error(format!(
                 "`{name}` belongs in [faults]; for a group, `crash` stands for all crashes"
             )));
+        }
+        if PROCEDURES.iter().any(|it| it.0 == name) {
+            return Err(item.error(format!("`{name}` belongs in [faults]; move it there")));
         }
         if key != "off" && !faults::is_on(name, allowed) {
             return Err(item.error(format!(

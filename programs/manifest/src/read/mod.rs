@@ -235,7 +235,7 @@ fn of_tables(
         known,
         is_draft: top.read("draft", Value::boolean)?.unwrap_or(false),
         set_up: None,
-        phases: phases(clients, checks, faults)?,
+        phases: phases(&top, clients, checks, faults)?,
         faults: allowed,
         switches,
         options: options.into_iter().collect(),
@@ -246,6 +246,7 @@ fn of_tables(
     health::complete(&mut manifest, cluster, &servers, faults)?;
     application::complete(&mut manifest, &servers, clients, [checks, faults])?;
     deploy::complete(&mut manifest, &top, &servers)?;
+    faults::choose_procedures(&mut manifest.operators.platform, faults)?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
     let has_flows = manifest.flows.is_some();
     outside::complete(&mut manifest, &top, has_flows)?;
@@ -402,6 +403,7 @@ fn checks(table: &Table) -> Result<Checks, Error> {
 }
 
 fn phases(
+    top: &Table,
     clients: Option<&Table>,
     checks: Option<&Table>,
     faults: Option<&Table>,
@@ -412,6 +414,7 @@ fn phases(
     };
     Ok(Phases {
         latency: time(faults, "latency", LATENCIES, 10)?,
+        warm_up: time(Some(top), "warm_up", LONG_TIMES, 0)?,
         faults: time(faults, "lasts", LONG_TIMES, 10_000)?,
         recovery: time(faults, "recovery", TIMES, 5_000)?,
         patience: time(clients, "patience", TIMES, 3_000)?,

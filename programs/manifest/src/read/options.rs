@@ -9,7 +9,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Url;
 use stormglass_process::{CrashModel, Executable};
-use stormglass_simulator::{AIMED_FAULTS, LONGEST_SPAN, Settings};
+use stormglass_simulator::{AIMED_FAULTS, ClockStep, Settings};
 
 use super::node::Reader;
 use super::values::{Table, Value};
@@ -62,7 +62,7 @@ pub(super) const SETTINGS: &[ClusterKey<Settings>] = &[
         set(it.duration(LATENCIES)?, |rest, flush| Settings { flush, ..rest })
     }),
     ("clock_step", |it, _| {
-        set(it.duration(*TIMES.start()..=LONGEST_SPAN)?, |mut settings: Settings, most| {
+        set(it.duration(*TIMES.start()..=ClockStep::LARGEST)?, |mut settings: Settings, most| {
             settings.faults.clock_step = most * u32::from(!settings.faults.clock_step.is_zero());
             settings
         })

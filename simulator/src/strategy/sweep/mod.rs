@@ -9,9 +9,11 @@
 //! | module | job |
 //! |---|---|
 //! | `queue` | turns the steps that runs have listed into further runs, the cheapest first; begin here |
+//! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
 //! | `requests` | the requests of a run |
 //! | `tracker` | counts the steps while a run is under way, and tells the programs which one to break |
 
+mod procedures;
 mod queue;
 mod requests;
 mod tracker;
@@ -21,6 +23,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 
+use self::procedures::Procedure;
 pub use self::queue::{Completeness, Sweep, Turn};
 pub use self::tracker::{Tracker, Visit};
 
@@ -37,7 +40,7 @@ pub struct Workload {
     pub has_second_client: bool,
     /// Each request makes the data that it needs, as a flow does.
     pub is_self_contained: bool,
-    /// The names of the faults that hit no single step, such as a deploy. Each gets a run of its own.
+    /// The names of the faults that a request begins, such as a deploy. Each gets a run of its own.
     pub procedures: Vec<String>,
 }
 
@@ -58,9 +61,9 @@ pub struct SweptRun {
     /// Without a fault, the run only lists its steps.
     fault: Option<Break>,
     sequel: Sequel,
-    /// The [procedure](Workload::procedures) that follows its requests.
+    /// The fault without a step that follows its requests.
     #[serde(default)]
-    procedure: Option<u32>,
+    procedure: Option<Procedure>,
     /// The time by which its fault phase is longer.
     extension: Duration,
 }

@@ -14,7 +14,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::requests::INTERVAL;
-use super::{Break, Sequel, Step, Swept, SweptRun, Way, Workload};
+use super::{Break, Procedure, Sequel, Step, Swept, SweptRun, Way, Workload};
 use crate::Settings;
 use crate::any::AnyScenario;
 use crate::faults::LONGEST_DELAY;
@@ -206,18 +206,21 @@ impl Sweep {
         self.targets.len() - 1
     }
 
-    /// Plans a run for each procedure. One request of each type comes first, so that pools have their connections.
-    fn plan_procedures(&mut self, bounds: &Bounds<'_>) {
+    /// Plans the procedures that share the start of the sweep, or the others, which cost more than any step.
+    fn plan_procedures(&mut self, bounds: &Bounds<'_>, share_start: bool) {
         let last = (bounds.workload.requests.len() as u32).checked_sub(1);
-        for (name, procedure) in bounds.workload.procedures.iter().zip((0..).map(Some)) {
-            self.targets.push(Target { name: name.clone(), key: 0, left: 0 });
-            let run = SweptRun { procedure, ..bounds.run(last, None, Sequel::Nothing) };
-            self.push(run, Some(self.targets.len() - 1));
+        for (name, procedure) in Procedure::all(bounds.strategy, bounds.profile) {
+            let run =
+                SweptRun { procedure: Some(procedure), ..bounds.run(last, None, Sequel::Nothing) };
+            if run.shares_start() == share_start {
+                self.targets.push(Target { name, key: 0, left: 0 });
+                self.push(run, Some(self.targets.len() - 1));
+            }
         }
     }
 
     fn plan_first_faults(&mut self, bounds: &Bounds<'_>) {
-        self.plan_procedures(bounds);
+        self.plan_procedures(bounds, true);
         let listed = std::mem::take(&mut self.listed);
         let keys = |swept: &Swept| BTreeSet::from_iter(swept.steps.iter().map(|step| step.key));
         let background = keys(&listed[0]);
@@ -247,6 +250,7 @@ impl Sweep {
         }
         runs.sort_by_key(|(rank, ..)| *rank);
         runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
+        self.plan_procedures(bounds, false);
         self.listed =
             listed.iter().map(|it| Swept { is_whole: it.is_whole, ..Swept::default() }).collect();
         self.wave = Wave::FirstFaults;

@@ -31,8 +31,7 @@ impl SweptRun {
         asked.iter_mut().for_each(|it| it.at += self.extension);
         let Some(last) = scenario.last_requests() else { return };
         let phase = settings.storm - scenario.warm_up();
-        let after_requests = scenario.warm_up() + whole_millis(phase / LEAD + phase / SHARE);
-        asked.extend(self.procedure.and_then(|nth| last.procedure(nth, after_requests)));
+        self.ask_procedure(scenario, settings, asked);
         let Some(own) = self.request else { return };
         let workload = scenario.strategy().and_then(|it| it.swept.as_ref());
         let types = workload.map_or(1, |it| it.requests.len() as u32);

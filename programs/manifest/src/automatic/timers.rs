@@ -1,0 +1,102 @@
+//! The checker of periodic work that stops while a node gets old, as when a counter of milliseconds overflows.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use stormglass_machine::{Input, NodeId, Time};
+use stormglass_simulator::{Cluster, Event, Violation};
+
+use super::Mode;
+use crate::Manifest;
+use crate::judges::Node;
+use crate::scenario::Simulated;
+
+pub(crate) const TIMERS: &str = "timers keep firing";
+
+/// A rhythm counts once it has lasted so long. Its pauses then include those of a weekly schedule.
+const WEEK: Duration = Duration::from_hours(7 * 24);
+/// It must also have lasted so many of its longest pauses, which no exponential back-off does.
+const FEWEST_PAUSES: u32 = 20;
+/// It has stopped after so many of them without a timer.
+const MISSED_PAUSES: u32 = 2;
+
+/// The timers of a node so far.
+#[derive(Default)]
+struct Rhythm {
+    /// The age of the node at the latest one.
+    last: Duration,
+    longest_pause: Duration,
+}
+
+impl Rhythm {
+    fn has_stopped(&self, age: Duration) -> bool {
+        self.last >= WEEK.max(self.longest_pause * FEWEST_PAUSES)
+            && age - self.last > self.longest_pause * MISSED_PAUSES
+    }
+}
+
+/// The ghost state of this checker. It judges once, at the end of the warm-up.
+#[derive(Default)]
+pub(crate) struct Timers {
+    rhythms: BTreeMap<NodeId, Rhythm>,
+    violation: Option<Violation>,
+}
+
+impl Timers {
+    pub(crate) fn observe(
+        &mut self,
+        manifest: &Manifest,
+        cluster: &Cluster<Node>,
+        event: Event<'_, Node>,
+    ) {
+        let Event::Input { node, input } = event else { return };
+        if !manifest.checks_timers() {
+            return;
+        }
+        if !cluster.is_warming_up() {
+            let mut rhythms = std::mem::take(&mut self.rhythms).into_iter();
+            let found = rhythms.find_map(|(node, it)| judge(manifest, cluster, node, &it));
+            self.violation = self.violation.take().or(found);
+        } else if let Input::Timer(_) = input {
+            let (rhythm, age) =
+                (self.rhythms.entry(node).or_default(), cluster.now().since(Time::ZERO));
+            rhythm.longest_pause = rhythm.longest_pause.max(age - rhythm.last);
+            rhythm.last = age;
+        }
+    }
+}
+
+fn judge(
+    manifest: &Manifest,
+    cluster: &Cluster<Node>,
+    node: NodeId,
+    rhythm: &Rhythm,
+) -> Option<Violation> {
+    let age = cluster.end_of_warm_up().since(Time::ZERO);
+    // Exits have their own verdicts.
+    if !rhythm.has_stopped(age) || cluster.get(node)?.exit_status().is_some() {
+        return None;
+    }
+    let [pause, last, silence] = [rhythm.longest_pause, rhythm.last, age - rhythm.last]
+        .map(|it| humantime::format_duration(Duration::from_secs(it.as_secs().max(1))));
+    let name = format!("stopped timers: {}", manifest.group_of(node).name);
+    let detail = format!(
+        "a timer has woken {} at least every {pause} up to its age of {last}, and then none for {silence}",
+        manifest.host(node)
+    );
+    manifest.checks.automatic.violation(&name, &detail)
+}
+
+impl Manifest {
+    fn checks_timers(&self) -> bool {
+        self.phases.warm_up > WEEK && self.checks.automatic.mode != Mode::Off
+    }
+
+    /// Adds the property of this checker, if nodes get old enough for it.
+    pub(crate) fn with_timers(&self, programs: Simulated) -> Simulated {
+        if !self.checks_timers() {
+            return programs;
+        }
+        programs.always(TIMERS, |it, _| it.ghost().timers.violation.clone().map_or(Ok(()), Err))
+    }
+}
