@@ -53,7 +53,7 @@ impl Timers {
         if !manifest.checks_timers() {
             return;
         }
-        if !cluster.is_warming_up() {
+        if cluster.now() >= cluster.end_of_warm_up() {
             let mut rhythms = std::mem::take(&mut self.rhythms).into_iter();
             let found = rhythms.find_map(|(node, it)| judge(manifest, cluster, node, &it));
             self.violation = self.violation.take().or(found);
