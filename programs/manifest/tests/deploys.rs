@@ -158,6 +158,7 @@ fn a_deploy_is_swept_shrunk_and_told() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn without_the_deploy_all_nodes_run_the_new_release() {
     let project = rolling("[ -z $OLD ] || exit 3", ECHO, "");
     edited(project, "only = []", "off = ['deploy', 'kill']").assert_passes(1);

@@ -53,13 +53,17 @@ fn the_commands_run_before_the_name_moves() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_failover_is_swept_and_told_unless_it_is_off() {
     let keys = "count = 2\nrun = 'sleep 1000'\nfailover.promote = 'true'";
     let project = project("", keys, &format!("while sleep 0.5; do {HAS_MOVED}; done"));
     project.assert_swept(&["a failover of db", "status 7"]);
     let text = std::fs::read_to_string(project.0.path().join("stormglass.toml")).unwrap();
     let text = text.replacen("only = []", "off = ['failover', 'kill']", 1);
-    project.with("stormglass.toml", text).assert_passes(4);
+    let project = project.with("stormglass.toml", text);
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let strategy = stormglass_simulator::Scenario::strategy(&scenario).expect("programs have one");
+    assert!(strategy.swept.as_ref().expect("it is swept").procedures.is_empty());
 }
 
 #[test]

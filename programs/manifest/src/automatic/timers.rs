@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_machine::{Input, NodeId, Time};
-use stormglass_simulator::{Cluster, Event, Violation};
+use stormglass_simulator::{Cluster, Event, Verdict};
 
 use super::Mode;
 use crate::Manifest;
@@ -35,11 +35,12 @@ impl Rhythm {
     }
 }
 
-/// The ghost state of this checker. It judges once, at the end of the warm-up.
+/// The ghost state of this checker. It sees only the warm-up.
 #[derive(Default)]
 pub(crate) struct Timers {
     rhythms: BTreeMap<NodeId, Rhythm>,
-    violation: Option<Violation>,
+    /// The age of the nodes at the end of the warm-up.
+    age: Duration,
 }
 
 impl Timers {
@@ -49,42 +50,41 @@ impl Timers {
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
     ) {
-        let Event::Input { node, input } = event else { return };
-        if !manifest.checks_timers() {
+        if !manifest.checks_timers() || cluster.now() >= cluster.end_of_warm_up() {
             return;
         }
-        if cluster.now() >= cluster.end_of_warm_up() {
-            let mut rhythms = std::mem::take(&mut self.rhythms).into_iter();
-            let found = rhythms.find_map(|(node, it)| judge(manifest, cluster, node, &it));
-            self.violation = self.violation.take().or(found);
-        } else if let Input::Timer(_) = input {
-            let (rhythm, age) =
-                (self.rhythms.entry(node).or_default(), cluster.now().since(Time::ZERO));
-            rhythm.longest_pause = rhythm.longest_pause.max(age - rhythm.last);
-            rhythm.last = age;
+        self.age = cluster.end_of_warm_up().since(Time::ZERO);
+        match event {
+            Event::Input { node, input: Input::Timer(_) } => {
+                let (rhythm, age) =
+                    (self.rhythms.entry(node).or_default(), cluster.now().since(Time::ZERO));
+                rhythm.longest_pause = rhythm.longest_pause.max(age - rhythm.last);
+                rhythm.last = age;
+            }
+            // Exits have their own verdicts.
+            Event::Stepped { node, .. }
+                if cluster.get(node).is_some_and(|it| it.exit_status().is_some()) =>
+            {
+                self.rhythms.remove(&node);
+            }
+            _ => {}
         }
     }
-}
 
-fn judge(
-    manifest: &Manifest,
-    cluster: &Cluster<Node>,
-    node: NodeId,
-    rhythm: &Rhythm,
-) -> Option<Violation> {
-    let age = cluster.end_of_warm_up().since(Time::ZERO);
-    // Exits have their own verdicts.
-    if !rhythm.has_stopped(age) || cluster.get(node)?.exit_status().is_some() {
-        return None;
+    fn verdict(&self, manifest: &Manifest) -> Verdict {
+        let mut stopped = self.rhythms.iter().filter(|(_, it)| it.has_stopped(self.age));
+        let violation = stopped.find_map(|(&node, &Rhythm { last, longest_pause })| {
+            let [pause, last, silence] = [longest_pause, last, self.age - last]
+                .map(|it| humantime::format_duration(Duration::from_secs(it.as_secs().max(1))));
+            let name = format!("stopped timers: {}", manifest.group_of(node).name);
+            let detail = format!(
+                "a timer has woken {} at least every {pause} up to its age of {last}, and then none for {silence}",
+                manifest.host(node)
+            );
+            manifest.checks.automatic.violation(&name, &detail)
+        });
+        violation.map_or(Ok(()), Err)
     }
-    let [pause, last, silence] = [rhythm.longest_pause, rhythm.last, age - rhythm.last]
-        .map(|it| humantime::format_duration(Duration::from_secs(it.as_secs().max(1))));
-    let name = format!("stopped timers: {}", manifest.group_of(node).name);
-    let detail = format!(
-        "a timer has woken {} at least every {pause} up to its age of {last}, and then none for {silence}",
-        manifest.host(node)
-    );
-    manifest.checks.automatic.violation(&name, &detail)
 }
 
 impl Manifest {
@@ -97,6 +97,7 @@ impl Manifest {
         if !self.checks_timers() {
             return programs;
         }
-        programs.always(TIMERS, |it, _| it.ghost().timers.violation.clone().map_or(Ok(()), Err))
+        let manifest = self.clone();
+        programs.finally(TIMERS, move |world| world.ghost().timers.verdict(&manifest))
     }
 }
