@@ -22,8 +22,16 @@ use crate::problem::Problem;
 mod supported;
 
 pub(crate) use supported::{
-    Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations,
+    Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations, try_out,
 };
+
+/// The first manifest of a repository.
+pub(crate) struct Draft {
+    pub(crate) text: String,
+    /// Lines for the user.
+    pub(crate) notes: Vec<String>,
+    pub(crate) can_be_tried: bool,
+}
 
 /// Manifests and their scenarios.
 pub(crate) struct Manifests {

@@ -286,7 +286,7 @@ impl Check<'_> {
             None => Ok(()),
             Some(undecided) => Err(format!(
                 "{scenario}: in {undecided} of {seeds} seeds the history of the clients could not be \
-                 judged within the bounds\nRaise the bounds, or let the clients send fewer requests."
+                 checked within the bounds\nRaise the bounds, or let the clients send fewer requests."
             )),
         }
     }

@@ -13,7 +13,8 @@ Examples:
   stormglass new rumours --path ../stormglass
 
 Without a name, the command writes `stormglass.toml` for the application in the current folder. It takes the commands from a Procfile, from a \
-project of Django, FastAPI, Flask or Celery, or from the scripts of `package.json`. Without --with, it also takes the services of a Compose file.
+project of Django, FastAPI, Flask or Celery, or from the scripts of `package.json`. Without --with, it also takes the services of a Compose file. \
+It then tries a manifest of installed programs in one run without faults, and says what is missing.
 
 With a name, it creates a Cargo project with a state machine, a test and a CI workflow. It runs its scenarios in two ways: by `cargo test`, and by a command of its own, `cargo \
 run --example simulate`, which has the subcommands of this one.")]
@@ -23,6 +24,9 @@ pub(crate) struct New {
     /// Add these servers to the manifest: postgres, mysql, redis or rabbitmq.
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     pub(crate) with: Vec<String>,
+    /// Do not try the manifest in a run without faults.
+    #[arg(long, conflicts_with = "name")]
+    pub(crate) no_run: bool,
     /// Depend on the checkout of stormglass in this folder [default: the source of this command].
     #[arg(long, value_name = "DIR", requires = "name")]
     pub(crate) path: Option<PathBuf>,

@@ -33,10 +33,10 @@ struct Created<'n> {
 }
 
 pub(crate) fn new(session: &mut Session, arguments: &New) -> Result<Exit, Problem> {
-    let New { name, path, git, executables, with } = arguments;
+    let New { name, path, git, executables, with, no_run } = arguments;
     let is_for_cargo = path.is_some() || git.is_some();
     let Some(name) = name.as_ref().filter(|name| *name != "." || is_for_cargo) else {
-        return existing::new(session, with);
+        return existing::new(session, with, !no_run);
     };
     if !with.is_empty() {
         return Err(Problem::new(format!(

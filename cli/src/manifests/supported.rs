@@ -18,6 +18,7 @@ pub(crate) use self::exec::exec;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
 pub(crate) use self::waiting::show_preparations;
 use crate::arguments::LogManifest;
+use crate::manifests::Draft;
 use crate::platform::ON_ARM;
 use crate::problem::Problem;
 
@@ -77,8 +78,13 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
     Ok(stormglass_manifest::example(name)?)
 }
 
-/// The text of a first manifest, and notes for the user.
-pub(crate) fn draft(folder: &Path, servers: &[String]) -> Result<(String, Vec<String>), Problem> {
+pub(crate) fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Problem> {
     let draft = stormglass_manifest::internal::draft(folder, servers)?;
-    Ok((draft.text, draft.notes))
+    Ok(Draft { text: draft.text, notes: draft.notes, can_be_tried: draft.can_be_tried })
+}
+
+/// Runs a manifest once without faults, and returns its problems.
+pub(crate) fn try_out(file: &Path) -> Result<Vec<String>, Problem> {
+    computer::probe().map_err(|error| Problem::new(error.to_string()))?;
+    Ok(stormglass_manifest::internal::try_out(file)?)
 }

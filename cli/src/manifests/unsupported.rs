@@ -8,7 +8,7 @@ use stormglass_replay::RawLog;
 use crate::arguments::{Exec, Images, LogManifest};
 use crate::commands::doctor::{Finding, State};
 use crate::exit::Exit;
-use crate::manifests::TestedImage;
+use crate::manifests::{Draft, TestedImage};
 use crate::platform::Platform;
 use crate::problem::Problem;
 use crate::session::Session;
@@ -74,8 +74,12 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
     Err(unsupported(Path::new(name)))
 }
 
-pub(crate) fn draft(folder: &Path, _: &[String]) -> Result<(String, Vec<String>), Problem> {
+pub(crate) fn draft(folder: &Path, _: &[String]) -> Result<Draft, Problem> {
     Err(unsupported(folder))
+}
+
+pub(crate) fn try_out(file: &Path) -> Result<Vec<String>, Problem> {
+    Err(unsupported(file))
 }
 
 pub(crate) fn allow_pulls() {}

@@ -266,3 +266,20 @@ except ChildProcessError: print('none')";
     let output = python.current_dir(folder.path()).output().expect("there is Python");
     assert_eq!(String::from_utf8_lossy(&output.stdout), "none\n");
 }
+
+#[test]
+fn new_tries_its_draft_and_says_what_is_missing() {
+    let drafted = |line: &str| {
+        let folder = tempdir().expect("a folder");
+        let procfile = "web: sh -c 'echo SECRET_KEY is not set; exit 1'";
+        fs::write(folder.path().join("Procfile"), procfile).expect("the folder is writable");
+        let ran = stormglass(folder.path(), line);
+        assert!(ran.code == 0 && folder.path().join("stormglass.toml").exists(), "{}", ran.errors);
+        ran
+    };
+    let out = drafted("new").out;
+    let (_, trial) = out.split_once("trying it once").expect(&out);
+    assert!(trial.contains("SECRET_KEY is not set") && trial.contains("correct that"), "{out}");
+    assert_eq!(drafted("new --json").object()["problems"].as_array().map(Vec::len), Some(1));
+    assert_eq!(drafted("new --json --no-run").object().get("problems"), None);
+}

@@ -44,6 +44,7 @@ mod protocol;
 mod read;
 mod requests;
 mod scenario;
+mod servers;
 mod settings;
 mod tree;
 mod work;
@@ -59,7 +60,7 @@ pub use manifest::Manifest;
 pub mod internal {
     pub use stormglass_process::internal::{Console, Exec, computer, observe_activities};
 
-    pub use crate::draft::{Draft, draft};
+    pub use crate::draft::{Draft, draft, try_out};
     pub use crate::images::{Pinned, configure_images, image_store};
     pub use crate::read::tables_of;
 }

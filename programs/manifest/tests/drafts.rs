@@ -63,7 +63,8 @@ pub(crate) fn draft_of(files: &[&str]) -> String {
         std::fs::create_dir_all(file.parent().expect("it has a folder")).expect("it is writable");
         std::fs::write(file, content).expect("it is writable");
     }
-    let Draft { text, notes } = draft(project.0.path(), &[]).expect("it has no servers to find");
+    let Draft { text, notes, .. } =
+        draft(project.0.path(), &[]).expect("it has no servers to find");
     project.with("stormglass.toml", &text).open().expect(&text);
     format!("{}\n{text}", notes.join("\n"))
 }

@@ -37,6 +37,7 @@ mod pressed;
 mod reading;
 mod sanitizers;
 mod sdks;
+mod servers;
 mod spellings;
 mod starts;
 mod summaries;

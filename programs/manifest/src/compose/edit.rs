@@ -7,11 +7,11 @@ use crate::error::{excerpt, remedy};
 use crate::tree::{Data, Entries, Merge, QUOTED, Tree};
 
 impl Tree {
-    pub(super) fn error(&self, problem: impl AsRef<str>) -> Error {
+    pub(crate) fn error(&self, problem: impl AsRef<str>) -> Error {
         self.origin.error(problem)
     }
 
-    pub(super) fn text(&self) -> Result<&str, Error> {
+    pub(crate) fn text(&self) -> Result<&str, Error> {
         self.scalar().ok_or_else(|| self.error(self.mismatch("a string")))
     }
 
@@ -181,7 +181,7 @@ impl Tree {
     }
 
     /// Lays the value of a later file over it: tables merge, and lists get the items that they lack.
-    pub(super) fn extend(&mut self, later: Tree) {
+    pub(crate) fn extend(&mut self, later: Tree) {
         let extends = later.merge == Merge::Extend && self.merge != Merge::Remove;
         match (&mut self.data, later.data) {
             (_, Data::Null) if extends => {}

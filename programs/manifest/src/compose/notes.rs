@@ -43,7 +43,7 @@ impl Manifest {
         let scope = (!self.is_judged()).then(|| {
             format!(
                 "{}: this test covers little. It has no clients, so it cannot see lost or wrong data. Only crashes, exits, \
-                 assertions and the health checks of {} of {} nodes judge it. Add `clients` or `checks`; `stormglass new` drafts them.",
+                 assertions and the health checks of {} of {} nodes check it. Add `clients` or `checks`; `stormglass new` drafts them.",
                 self.file_name,
                 self.operators.healthy.len(),
                 self.nodes().count()

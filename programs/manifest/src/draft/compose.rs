@@ -29,7 +29,8 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
         .find_map(|(name, keys)| Some(format!("{name}:{}", keys["expose"][0].as_u64()?)));
     let names = Vec::from_iter(services.keys().map(String::as_str));
     let notes = Vec::from_iter(names.iter().map(|name| format!("found {name} in {file}")));
-    let (mut draft, mut application) = (Draft { text, notes }, Application::of(repository, &names));
+    let (mut draft, mut application) =
+        (Draft { text, notes, can_be_tried: false }, Application::of(repository, &names));
     // Many Compose files have only the databases of an application that runs outside of them.
     let has_own = application.address().is_some();
     let server = server.or_else(|| web_server(&services).filter(|_| !has_own));

@@ -10,6 +10,7 @@ mod python;
 mod repository;
 mod scripts;
 mod servers;
+mod trial;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -17,7 +18,8 @@ use std::path::Path;
 use self::application::Application;
 use self::repository::Repository;
 use self::servers::{SERVERS, Server};
-use crate::error::{excerpt, remedy};
+pub use self::trial::try_out;
+use crate::servers::ReadyMade;
 use crate::{Error, read};
 
 /// Stands for an application whose commands were not found.
@@ -50,6 +52,8 @@ pub struct Draft {
     pub text: String,
     /// Lines for the user: the processes that were found, and those that may be missing.
     pub notes: Vec<String>,
+    /// It has processes of the application, and needs no images, so a trial is of use and downloads nothing.
+    pub can_be_tried: bool,
 }
 
 /// Drafts a manifest for the application in an absolute folder, with the nodes of these servers. Without any, a
@@ -64,21 +68,17 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         return Ok(draft);
     }
     let refused = |problem| Error::new(Path::new("--with"), None, problem);
-    let known = SERVERS.each_ref().map(|server| server.name);
-    if let Some(name) = servers.iter().find(|name| !known.contains(&name.as_str())) {
-        return Err(refused(format!(
-            "there is no server `{}`; {}",
-            excerpt(name, 60),
-            remedy(name, &known)
-        )));
-    }
+    servers.iter().try_for_each(|name| ReadyMade::named(name).map(drop)).map_err(refused)?;
     let mut notes = Vec::from_iter(servers.iter().map(|name| format!("added {name}")));
     let servers = match servers {
         [] => servers::used(&repository, &mut notes),
-        named => SERVERS.iter().filter(|it| named.iter().any(|name| name == it.name)).collect(),
+        named => SERVERS
+            .iter()
+            .filter(|it| named.iter().any(|name| name == it.ready_made.name))
+            .collect(),
     };
     notes.extend(servers::other_variables(&repository, &servers));
-    let names = Vec::from_iter(servers.iter().map(|server| server.name));
+    let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
     let application = Application::of(&repository, &names);
 
     let mut text = format!(
@@ -98,7 +98,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     if application.processes.is_empty() {
         text += PLACEHOLDER;
     }
-    let mut draft = Draft { text, notes };
+    let mut draft = Draft { text, notes, can_be_tried: !application.processes.is_empty() };
     application.write(&mut draft);
     application.write_missing(&mut draft);
     draft.text += LATENCY;
@@ -119,7 +119,7 @@ fn name_of(folder: &Path) -> String {
 
 fn variables(application: &Application, servers: &[&Server]) -> BTreeMap<String, String> {
     let mut all = BTreeMap::from([("PORT".to_owned(), application.port.to_string())]);
-    for Server { name, variable, url, .. } in servers {
+    for Server { ready_made: ReadyMade { name, .. }, variable, url, .. } in servers {
         let own = all.contains_key(*variable).then(|| format!("{}_URL", name.to_uppercase()));
         all.insert(own.unwrap_or((*variable).to_owned()), (*url).to_owned());
     }

@@ -1,19 +1,15 @@
-//! The ready-made nodes of databases and brokers.
+//! Finds the databases and brokers that an application uses.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
-use std::{env, fs};
-
-use stormglass_kernel::internal::Installed;
 
 use super::repository::Repository;
-
-/// Has a folder for each version, in Debian.
-const POSTGRES: &str = "/usr/lib/postgresql";
+use crate::servers::{MYSQL, POSTGRES, RABBITMQ, REDIS, ReadyMade};
 
 pub(super) struct Server {
-    /// Also the name of its host.
-    pub(super) name: &'static str,
+    /// Its name is also the name of its host.
+    pub(super) ready_made: &'static ReadyMade,
+    /// The comment above its table.
+    about: &'static str,
     /// The variable from which applications usually take its address, and the value.
     pub(super) variable: &'static str,
     pub(super) url: &'static str,
@@ -21,15 +17,12 @@ pub(super) struct Server {
     drivers: &'static [&'static str],
     /// The starts of the names of other variables that may hold its address.
     prefixes: &'static [&'static str],
-    /// Its package in Debian.
-    package: &'static str,
-    /// Tables with their programs, which they have in angle brackets. The first that is installed counts.
-    tables: &'static [(&'static str, &'static [&'static str])],
 }
 
 pub(super) static SERVERS: [Server; 4] = [
     Server {
-        name: "postgres",
+        ready_made: &POSTGRES,
+        about: "PostgreSQL, with the user and the database `postgres`. It takes any password.",
         variable: "DATABASE_URL",
         url: "postgresql://postgres@postgres:5432/postgres",
         drivers: &[
@@ -46,11 +39,10 @@ pub(super) static SERVERS: [Server; 4] = [
             "pq",
         ],
         prefixes: &["DB_", "DATABASE_", "POSTGRES_"],
-        package: "postgresql",
-        tables: &[(include_str!("postgres.toml"), &["initdb", "postgres"])],
     },
     Server {
-        name: "mysql",
+        ready_made: &MYSQL,
+        about: "MySQL or MariaDB, with the database `app`, and the user `app` without a password.",
         variable: "DATABASE_URL",
         url: "mysql://app@mysql:3306/app",
         drivers: &[
@@ -63,14 +55,10 @@ pub(super) static SERVERS: [Server; 4] = [
             "mysql2",
         ],
         prefixes: &["DB_", "DATABASE_", "MYSQL_"],
-        package: "default-mysql-server",
-        tables: &[
-            (include_str!("mysql.toml"), &["mysqld"]),
-            (include_str!("mariadb.toml"), &["mariadb-install-db", "mariadbd"]),
-        ],
     },
     Server {
-        name: "redis",
+        ready_made: &REDIS,
+        about: "Redis, which syncs each change. If yours does not, add: server_options = \"--appendfsync everysec\"",
         variable: "REDIS_URL",
         url: "redis://redis:6379/0",
         drivers: &[
@@ -86,17 +74,14 @@ pub(super) static SERVERS: [Server; 4] = [
             "go-redis",
         ],
         prefixes: &["REDIS_"],
-        package: "redis-server",
-        tables: &[(include_str!("redis.toml"), &["redis-check-aof", "redis-server"])],
     },
     Server {
-        name: "rabbitmq",
+        ready_made: &RABBITMQ,
+        about: "RabbitMQ, with the user and the password `guest`. Each of its starts takes many seconds.",
         variable: "AMQP_URL",
         url: "amqp://guest:guest@rabbitmq:5672",
         drivers: &["pika", "aio-pika", "amqplib", "bunny", "amqp091-go"],
         prefixes: &["AMQP_", "RABBITMQ_"],
-        package: "rabbitmq-server",
-        tables: &[(include_str!("rabbitmq.toml"), &["rabbitmq-server"])],
     },
 ];
 
@@ -112,7 +97,7 @@ pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'st
     let lists = Vec::from_iter(lists.map(|file| (dependencies(repository, &file), file)));
     let mut used: Vec<&Server> = Vec::new();
     for server in &SERVERS {
-        let Server { name, variable, drivers, .. } = server;
+        let Server { ready_made: ReadyMade { name, .. }, variable, drivers, .. } = server;
         let Some((driver, file)) = lists.iter().find_map(|(names, file)| {
             Some((names.iter().find(|it| drivers.contains(&it.as_str()))?, file))
         }) else {
@@ -121,7 +106,10 @@ pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'st
         let reason = format!("{file} has {driver}");
         notes.push(match (used.iter().find(|it| it.variable == *variable), server.table()) {
             (Some(other), _) => {
-                format!("{reason}; to use {name} in place of {}, give --with {name}", other.name)
+                format!(
+                    "{reason}; to use {name} in place of {}, give --with {name}",
+                    other.ready_made.name
+                )
             }
             (None, Err(problem)) => format!("{reason}, but {problem}"),
             (None, Ok(_)) => {
@@ -148,7 +136,7 @@ pub(super) fn other_variables(repository: &Repository, servers: &[&Server]) -> V
         names.extend(words.filter(|word| word.contains('_')).map(str::to_owned));
     }
     let unread = servers.iter().filter(|server| !names.contains(server.variable));
-    Vec::from_iter(unread.filter_map(|Server { name, variable, prefixes, .. }| {
+    Vec::from_iter(unread.filter_map(|Server { ready_made: ReadyMade { name, .. }, variable, prefixes, .. }| {
         let others = names.iter().filter(|it| prefixes.iter().any(|start| it.starts_with(start)));
         let others = Vec::from_iter(others.take(12).map(String::as_str)).join(", ");
         (!others.is_empty()).then(|| {
@@ -178,57 +166,11 @@ fn dependencies(repository: &Repository, file: &str) -> Vec<String> {
 }
 
 impl Server {
-    /// Its table, with the programs of this computer.
+    /// Its table, if it is installed.
     pub(super) fn table(&self) -> Result<String, String> {
-        let filled = self.tables.iter().find_map(|(table, programs)| {
-            programs.iter().try_fold((*table).to_owned(), |table, name| {
-                Some(table.replace(&format!("<{name}>"), &word_for(name)?))
-            })
-        });
-        let Server { name, package, .. } = self;
-        filled.ok_or_else(|| {
-            format!("{name} is not on the PATH; install it, for example by `apt install {package}`")
-        })
+        let Server { ready_made: ReadyMade { name, .. }, about, .. } = self;
+        self.ready_made
+            .recipe()
+            .map(|_| format!("# {about}\n[nodes.{name}]\nserver = \"{name}\"\n"))
     }
-}
-
-/// The word that starts a program: its name if the `PATH` has it, and otherwise its path.
-fn word_for(name: &str) -> Option<String> {
-    let path = env::var("PATH").unwrap_or_default() + ":" + Installed::USUAL_PATH;
-    let is_program = |path: &PathBuf| Installed::is_program(path);
-    let found = env::split_paths(&path).map(|folder| folder.join(name)).find(is_program);
-    let private = private_folders().map(|folder| folder.join(name)).find(is_program);
-    match (found, private) {
-        // Distributions have a wrapper there, which works only for root.
-        (Some(found), Some(real)) if found.starts_with("/usr/sbin") => {
-            Some(real.display().to_string())
-        }
-        (Some(found), _) => {
-            let is_alias = name == "mysqld" && fs::canonicalize(found).ok()?.ends_with("mariadbd");
-            (!is_alias).then(|| name.to_owned())
-        }
-        (None, real) => {
-            let real = real?;
-            // A pattern also fits a computer with another version, such as that of CI.
-            let is_only = real.starts_with(POSTGRES) && postgres_versions().count() == 1;
-            Some(if is_only {
-                format!("{POSTGRES}/*/bin/{name}")
-            } else {
-                real.display().to_string()
-            })
-        }
-    }
-}
-
-/// The folders in which Debian keeps servers off the `PATH`. Of several versions, the newest counts.
-fn private_folders() -> impl Iterator<Item = PathBuf> {
-    let newest =
-        postgres_versions().max().map(|version| format!("{POSTGRES}/{version}/bin").into());
-    newest.into_iter().chain(["/usr/lib/rabbitmq/bin".into()])
-}
-
-fn postgres_versions() -> impl Iterator<Item = u32> {
-    let folders = fs::read_dir(POSTGRES).into_iter().flatten().flatten();
-    let with_server = folders.filter(|it| it.path().join("bin/postgres").exists());
-    with_server.filter_map(|it| it.file_name().to_str()?.parse().ok())
 }

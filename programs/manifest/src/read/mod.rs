@@ -79,6 +79,8 @@ const SERVER_KEYS: &[&str] = &[
     "must_recover",
     "labels",
     "failover",
+    "server",
+    "server_options",
 ];
 const CLIENT_KEYS: &[&str] = &[
     "count",
@@ -168,6 +170,7 @@ pub(crate) fn manifest(
 ) -> Result<Manifest, Error> {
     let (mut tables, compose) = compose::tables(file, file_name, text, &folder)?;
     compose.iter().try_for_each(|it| it.consult_images(&mut tables, &folder, images))?;
+    crate::servers::expand(&mut tables)?;
     failover::add_standbys(&mut tables)?;
     let read = |tables: &Tree| {
         of_tables((file, file_name, text), tables, compose.clone(), folder.clone(), images)
