@@ -148,6 +148,10 @@ where
                 .unwrap_or_default()
         },
         before_it_runs: |program, pause| program.inspection.pause.set(Some(pause)),
+        calls: |program| match &program.running {
+            Some(Running::Executable(processes)) => processes.call_count(),
+            _ => 0,
+        },
         freeze: |program| program.running.iter_mut().for_each(Running::freeze),
         thaw: |program| program.running.as_mut().is_none_or(Running::thaw),
     }

@@ -6,6 +6,7 @@ use stormglass_host::signal_name;
 use stormglass_kernel::faults::GRACEFUL_STOP;
 use stormglass_machine::internal::Point;
 use stormglass_machine::{Env, FaultFamily, Machine, Time};
+use stormglass_simulator::internal::strategy::sweep::NOTICE;
 
 use crate::Executable;
 use crate::places::Places;
@@ -19,7 +20,7 @@ pub(crate) const GRACE: Duration = Duration::from_secs(2);
 
 /// A node asks for the fault at most once in this time, so that a busy one is not stopped all the time. It is
 /// also the longest delay of the signal.
-pub(crate) const INTERVAL: Duration = Duration::from_millis(250);
+pub(crate) const INTERVAL: Duration = NOTICE;
 
 /// A node that has not asked for so long is idle.
 const IDLE: Duration = Duration::from_secs(1);
@@ -76,8 +77,7 @@ impl Stop {
         if !matches!(*self, Stop::None(from) if from <= now) {
             return;
         }
-        let (usual, swept) =
-            (GRACEFUL_STOP.point(), places.swept_stop(env.node(), INTERVAL, env.sites()));
+        let (usual, swept) = (GRACEFUL_STOP.point(), places.swept_stop(env.node(), env.sites()));
         let point = swept.map_or(*usual, |delay| usual.aimed_with(delay));
         *self = Stop::planned(&point, grace, env).unwrap_or(Stop::None(now + INTERVAL));
     }

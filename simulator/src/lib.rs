@@ -160,7 +160,7 @@ pub mod internal {
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
     pub use crate::world::pacing::{Admission, Pacing, Sequel};
-    pub use crate::world::{shared_start::SharedStart, underway::Underway};
+    pub use crate::world::{shared_start::SharedStart, swept::SweptUnderway, underway::Underway};
 
     pub mod cancel {
         pub use crate::cancel::*;

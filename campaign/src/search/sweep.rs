@@ -16,13 +16,13 @@ use crate::options::Options;
 use crate::results::{Hit, SweptPart};
 use crate::worker::{Ended, Runner};
 
-/// The length of the first turn. Each turn begins with a start of the system, so each further one is twice as long.
+/// The least length of the first turn. Each turn begins with a start of the system, so each further one is twice as long.
 const FIRST_TURN: Duration = Duration::from_secs(60);
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
 /// Most swept runs for each seed by default. They cost about as much as the seed.
 const RUNS_PER_SEED: u64 = 5;
-/// With a time limit of fewer fault-free runs than this, a sweep would leave no time for a seed.
+/// With a time limit of fewer fault-free runs than this, a sweep would leave no time for a seed. No first turn is shorter.
 const FEWEST_STARTS: u32 = 4;
 /// Interval at which a thread looks whether the others have completed a wave.
 const POLL: Duration = Duration::from_millis(5);
@@ -50,7 +50,9 @@ impl Sweeper {
         let is_wanted = most > 0 && !options.beyond && has_time;
         let new =
             || is_wanted.then(|| Sweep::new(scenario.scenario())).flatten().map(SweptPart::new);
-        Some(Sweeper { part: earlier.or_else(new)?.into(), most, turn: FIRST_TURN })
+        // The campaign has made the fault-free run so far, so a start takes about as long.
+        let turn = FIRST_TURN.max(limit.elapsed() * FEWEST_STARTS);
+        Some(Sweeper { part: earlier.or_else(new)?.into(), most, turn })
     }
 
     fn lock(&self) -> MutexGuard<'_, SweptPart> {

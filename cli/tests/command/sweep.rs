@@ -7,27 +7,37 @@ use std::fs;
 use std::process::Command;
 
 use serde_json::Value;
+use stormglass_manifest::Manifest;
+use stormglass_replay::Simulate as _;
+use stormglass_simulator::internal::strategy::sweep::{SEED, Sweep};
 use tempfile::TempDir;
 
 use crate::manifests::{project, stormglass};
 
 fn counter(bug: &str) -> TempDir {
-    let folder = project(&format!(
+    let folder = project("");
+    build(&folder, bug, 81);
+    folder
+}
+
+fn build(folder: &TempDir, bug: &str, port: u16) {
+    let manifest = format!(
         r#"name = "counter"
         warm_up = "1s"
         faults.off = ["full disk"]
-        nodes.db = {{ run = "./swept db", ready.port = 81, faults.off = ["crash", "graceful stop"] }}
+        nodes.db = {{ run = "./swept db", ready.port = {port}, faults.off = ["crash", "graceful stop"] }}
         nodes.web = {{ run = "./swept {bug}", ready.port = 80, depends_on = "db" }}
         [clients]
         url = "http://web"
         checker = "counter"
         http = {{ add = "POST /{{delta}}", read = "GET /" }}
         operations = 1"#
-    ));
+    );
+    fs::write(folder.path().join("stormglass.toml"), manifest).expect("the folder is writable");
     let mut compile = Command::new("cc");
+    compile.arg(format!("-DDB_PORT=\"{port}\""));
     compile.args(["tests/command/swept.c", "-pthread", "-o"]).arg(folder.path().join("swept"));
     assert!(compile.status().expect("there is a C compiler").success());
-    folder
 }
 
 fn report(folder: &TempDir, flags: &str) -> Value {
@@ -69,6 +79,7 @@ fn a_lost_answer_shows_a_repeated_effect() {
 fn a_held_request_shows_a_race_with_its_copy() {
     assert_found("race", "results are consistent", &["delayed"; 2]);
     assert_found("busy", "SIGABRT", &["a sync takes {100} ms"]);
+    assert_found("check", "SIGABRT", &["ms before mkdir"]);
 }
 
 #[test]
@@ -113,6 +124,43 @@ fn a_correct_system_passes_a_whole_sweep_on_any_number_of_threads() {
     for key in ["seeds_run", "chains", "events", "coverage"] {
         assert_eq!(one[key], alone[key], "{key}");
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_run_from_a_snapshot_before_its_fault_is_the_run_from_the_start() {
+    let folder = counter("work");
+    let manifest = Manifest::open(&folder.path().join("stormglass.toml")).expect("it is valid");
+    let scenario = manifest.scenario().expect("its nodes start");
+    let (world, mut sweep) = (scenario.world(false), Sweep::new(&scenario).expect("it has one"));
+    let mut skips = Vec::new();
+    while let Some(turn) = sweep.take(u64::MAX) {
+        let earlier = world.skipped_events();
+        world.select_swept(Some(turn.run));
+        let (outcome, swept) = (world.search(SEED), world.swept().expect("it is a swept run"));
+        skips.push(world.skipped_events() - earlier);
+        assert_eq!(outcome, world.record(SEED, None).outcome, "{turn:?}");
+        sweep.add(&scenario, turn, swept, outcome.failure.is_some());
+    }
+    // The second run only lists steps, so it begins at the end of the warm-up.
+    let later = skips.iter().filter(|events| **events > skips[1]).count();
+    assert!(later > skips.len() / 3, "{skips:?}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_repair_sweeps_the_request_of_an_inconclusive_log() {
+    let folder = counter("retry");
+    let report = report(&folder, "--seeds 1 --sweep all --fail-fast -j1");
+    let log = report["failures"][0]["log"].as_str().expect("it has a log");
+    let replay = |flags| stormglass(folder.path(), &format!("replay {log} --json{flags}")).object();
+    // The log names its fault by the port.
+    build(&folder, "retry", 82);
+    assert!(replay("")["inconclusive"].is_string());
+    let repair = replay(" --repair --runs 200 --out new.json");
+    assert!(repair["repaired"] == true && repair["seeds"].is_null(), "{repair}");
+    let repaired = fs::read_to_string(folder.path().join("new.json")).expect("it is written");
+    assert!(repaired.contains("from 82: connection reset"), "{repaired}");
 }
 
 #[test]

@@ -1,6 +1,7 @@
 // A counter in two tiers: `swept db`, and `swept BUG`, which serves HTTP. Each bug needs one stage of the sweep.
 #include <arpa/inet.h>
 #include <assert.h>
+#include <errno.h>
 #include <fcntl.h>
 #include <netdb.h>
 #include <pthread.h>
@@ -9,8 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
+
+#ifndef DB_PORT
+#define DB_PORT "81"
+#endif
 
 static const char *bug;
 static atomic_long count, in_flight, pool = 10, has_given_up;
@@ -32,7 +38,7 @@ static void *store(void *argument) {
 // Returns the count, or -1 after an error or a second without an answer.
 static long ask(const char *verb, long value) {
     struct addrinfo *db, hints = {.ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    if (getaddrinfo("db", "81", &hints, &db)) return -1;
+    if (getaddrinfo("db", DB_PORT, &hints, &db)) return -1;
     int peer = socket(AF_INET, SOCK_STREAM, 0);
     struct timeval second = {1, 0};
     setsockopt(peer, SOL_SOCKET, SO_RCVTIMEO, &second, sizeof second);
@@ -54,11 +60,13 @@ static long add(long delta) {
         // Two additions must not be within their syncs at once.
         static atomic_long syncing;
         int file = open("/tmp/journal", O_CREAT | O_WRONLY, 0600);
-        assert(!syncing++ && write(file, "x", 1) == 1);
+        assert(write(file, "x", 1) == 1 && !syncing++);
         fsync(file);
         syncing--;
         close(file);
     }
+    // No message and no sync comes between the check and the call.
+    if (has("check") && access("/tmp/spool", F_OK)) assert(!mkdir("/tmp/spool", 0700) || errno != EEXIST);
     long sum = ask("ADD", delta);
     if (sum < 0 && has("retry")) return ask("ADD", delta);
     if (sum < 0 && has("leak")) pool--;
@@ -71,6 +79,8 @@ static void *serve(void *argument) {
     while (!strstr(request, "\r\n\r\n") && (part = read(peer, request + length, 1023 - length)) > 0) length += part;
     if (part > 0) {
         in_flight++;
+        // So much work is worth a snapshot.
+        for (int calls = 0; has("work") && calls < 300; calls++) access("/tmp", F_OK);
         long sum = pool <= 0 || has_given_up ? -1 : request[0] == 'P' ? add(atol(request + 6)) : ask("GET", 0);
         int size = sprintf(body, "%ld", sum);
         dprintf(peer, "HTTP/1.1 %d X\r\nConnection: close\r\nContent-Length: %d\r\n\r\n%s", sum < 0 ? 503 : 200, size, body);
@@ -111,7 +121,7 @@ int main(int words, char **word) {
     if (has("recovery")) rewrite_settings();
     if (has("stop")) signal(SIGTERM, stop);
     int listener = socket(AF_INET, SOCK_STREAM, 0);
-    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(has("db") ? 81 : 80)};
+    struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons(has("db") ? atoi(DB_PORT) : 80)};
     assert(!bind(listener, (void *)&address, sizeof address) && !listen(listener, 16));
     for (long peer; (peer = accept(listener, 0, 0)) >= 0; pthread_detach(thread))
         pthread_create(&thread, 0, has("db") ? store : serve, (void *)peer);

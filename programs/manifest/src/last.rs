@@ -59,10 +59,14 @@ impl LastWorkload<Request, Answer> for Clients {
         let changes = checker.as_ref().map(|it| it.changes(&mut number)).unwrap_or_default();
         let (changes, shared) = (changes.into_iter(), number() as u32);
         let listed = listed.iter().map(|it| numbered(it, shared));
-        let named = |request: Request| Some((type_of(&body(&request)?).to_owned(), request));
+        let named = |request: Request| Some((self.name_of(&request)?, request));
         let mut seen = BTreeSet::new();
         let all = changes.chain(listed).chain(self.reads()).filter_map(named);
         all.filter(|(name, _)| seen.insert(name.clone())).collect()
+    }
+
+    fn name_of(&self, request: &Request) -> Option<String> {
+        Some(type_of(&body(request)?).to_owned())
     }
 
     fn is_self_contained(&self) -> bool {

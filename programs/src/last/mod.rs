@@ -55,6 +55,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Vec::new()
     }
 
+    /// The name of the [example](LastWorkload::examples) that has the type of a request.
+    fn name_of(&self, _request: &Q) -> Option<String> {
+        None
+    }
+
     /// True if each request makes the data that it needs.
     fn is_self_contained(&self) -> bool {
         false
@@ -240,6 +245,12 @@ where
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
         let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
         Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
+    }
+
+    fn type_of(&self, request: &Q) -> Option<u32> {
+        let workload = &self.last().workload;
+        let name = workload.name_of(request)?;
+        workload.examples(0).iter().position(|it| it.0 == name).map(|nth| nth as u32)
     }
 
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<Q>> {

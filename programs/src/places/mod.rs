@@ -296,7 +296,9 @@ impl Places {
         let kernel = running.kernel();
         if let Some(sites) = env.sites().filter(|_| self.is_active) {
             self.try_actions(kernel, sites);
-            if !self.is_swept {
+            if self.is_swept {
+                self.list_calls(kernel.node(), sites);
+            } else {
                 self.follow_syncs(kernel, sites);
             }
             self.passes.clear();

@@ -2,10 +2,13 @@
 
 use std::time::Duration;
 
+use stormglass_kernel::calls::Sysno;
+use stormglass_kernel::internal::preemption::PreemptionPoint;
 use stormglass_kernel::internal::{Class, Family};
 use stormglass_kernel::{Action, Kernel};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Sites};
+use stormglass_simulator::internal::strategy::Class as PlaceClass;
 use stormglass_simulator::internal::strategy::places::{Aiming, Harm, Pass};
 use stormglass_simulator::internal::strategy::sweep::{Visit, Way};
 
@@ -17,7 +20,47 @@ const SYNC_HOLD: u64 = 100;
 /// The seconds for which a provider holds its answer: the most that its fault allows.
 const LATEST_ANSWER: u64 = 120;
 
+/// The system calls that change the names or the locks of files. Another thread may act between a check and such a call.
+/// These are names, since not every processor has each call.
+const ON_NAMES: [&str; 13] = [
+    "flock",
+    "link",
+    "linkat",
+    "mkdir",
+    "mkdirat",
+    "rename",
+    "renameat",
+    "renameat2",
+    "rmdir",
+    "symlink",
+    "symlinkat",
+    "unlink",
+    "unlinkat",
+];
+/// The calls that change or lock their contents. They have other uses, too, so they count only in a step that changes a file.
+const ON_CONTENTS: [&str; 7] =
+    ["fcntl", "ftruncate", "open", "openat", "pwrite64", "write", "writev"];
+
 impl Places {
+    /// Lists the system calls of a step before which the sweep holds the thread, while a second request runs.
+    pub(super) fn list_calls(&self, node: NodeId, sites: &mut Sites) -> Option<()> {
+        let is_listing = sites.aims()?.sweep.as_ref()?.lists_calls();
+        (is_listing && self.allows(node, Family::HOLD_AT_CALL, sites)).then_some(())?;
+        let changes_file = self.passes.iter().any(|(_, act, _)| matches!(act, Act::File(_)));
+        let all = ON_NAMES.map(|it| (it, true)).into_iter();
+        for (name, is_step) in all.chain(ON_CONTENTS.map(|it| (it, changes_file))) {
+            let Ok(call) = name.parse::<Sysno>().map(|it| it.id() as u32) else { continue };
+            let place = PreemptionPoint::before(call.into()).key();
+            let count = sites.passes(node).get(&place).copied().unwrap_or(0);
+            let aims = sites.aims()?;
+            for nth in aims.sweep.as_mut()?.new_passes(node, call, count).filter(|_| is_step) {
+                let pass = self.pass(aims, PlaceClass::Call, ("calls", name), self.cause);
+                aims.list_call((node, self.now), pass, call, nth);
+            }
+        }
+        Some(())
+    }
+
     /// Counts a step that is no action. Returns its fault, if it gets one.
     fn sweep_step(
         &self,
@@ -76,15 +119,10 @@ impl Places {
             .then_some(fault)
     }
 
-    /// The milliseconds until the node gets its signal to stop, if the sweep wants that within a time.
-    pub(crate) fn swept_stop(
-        &self,
-        node: NodeId,
-        within: Duration,
-        sites: Option<&mut Sites>,
-    ) -> Option<u64> {
+    /// The milliseconds until the node gets its signal to stop, if the sweep wants that soon.
+    pub(crate) fn swept_stop(&self, node: NodeId, sites: Option<&mut Sites>) -> Option<u64> {
         let aims = sites.filter(|_| self.is_swept)?.aims()?;
-        let delay = aims.sweep.as_mut()?.stop(node, self.now, within)?;
+        let delay = aims.sweep.as_mut()?.stop(node, self.now)?;
         aims.note_try(0, self.now..self.now);
         Some(delay.as_millis() as u64)
     }

@@ -297,6 +297,10 @@ impl AnyWorld for Isolated<'_> {
         self.selected.set(run);
     }
 
+    fn swept_types(&self, plan: &[Deviation]) -> Vec<u32> {
+        self.here.swept_types(plan)
+    }
+
     fn swept(&self) -> Option<Swept> {
         self.swept.take()
     }

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::internal::strategy::sweep::SweptRun;
-use stormglass_simulator::internal::{Anchored, Anchors, SharedStart, Underway};
+use stormglass_simulator::internal::{Anchored, Anchors, SharedStart, SweptUnderway, Underway};
 use stormglass_simulator::{Deviation, Replayed, Scenario, World};
 
 /// A run to be made. Between processes, its plan is JSON.
@@ -69,6 +69,8 @@ enum Stage {
     Seed,
     /// The same after it, with the seed that has decided it. A sweep has a start of its own.
     Warm(SharedStart, Option<u64>),
+    /// A swept run after its warm-up.
+    Swept(Box<SweptUnderway>),
 }
 
 impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
@@ -87,6 +89,9 @@ impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
 impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
     fn run_to_pause(&mut self, order: &Order, previous: &Order) -> Option<u64> {
         let mut world = self.world.borrow_mut();
+        if let (Stage::Warm(start, _), Some(swept)) = (&self.stage, order.swept) {
+            self.stage = Stage::Swept(Box::new(world.begin_swept(start, swept)));
+        }
         match &mut self.stage {
             Stage::Plan(run) => {
                 let (last, other) =
@@ -101,6 +106,7 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
                 self.stage = Stage::Warm(world.run_shared_start(order.seed)?, order.start(&world));
             }
             Stage::Warm(..) => return None,
+            Stage::Swept(run) => world.run_to_fault(run).then_some(())?,
         }
         Some(world.events())
     }
@@ -114,6 +120,9 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
                     && order.future.is_none_or(|(after, _)| world.can_have_future(plan, after))
             }
             (Stage::Warm(_, start), None) => order.start(&world) == *start,
+            (Stage::Swept(run), None) => {
+                order.swept.is_some_and(|it| world.can_sweep_on_as(run, &it))
+            }
             _ => false,
         }
     }
@@ -122,6 +131,9 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
         if let (Stage::Plan(run), Some(plan)) = (&mut self.stage, &order.plan) {
             self.world.borrow_mut().continue_as(run, plan, order.most_events);
             self.world.borrow().anchor(run, &order.anchors);
+        }
+        if let (Stage::Swept(run), Some(other)) = (&mut self.stage, order.swept) {
+            self.world.borrow_mut().sweep_on_as(run, other);
         }
     }
 
@@ -132,10 +144,8 @@ impl<S: Scenario> Pausable for TypedRun<'_, '_, S> {
             (Stage::Plan(run), Some((after, other))) => {
                 (world.finish_future(*run, after, other, None), None)
             }
-            (Stage::Warm(start, _), _) => {
-                world.select_swept(order.swept);
-                world.search_from(&start, order.seed)
-            }
+            (Stage::Warm(start, _), _) => world.search_from(&start, order.seed),
+            (Stage::Swept(run), _) => world.finish_swept(*run),
             (Stage::Seed, _) => return None,
         };
         let replayed = Replayed { outcome, matched: Vec::new() };

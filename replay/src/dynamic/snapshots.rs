@@ -2,7 +2,8 @@
 //!
 //! A snapshot is a process that waits at a pause of its run. For each order that has the same beginning, it forks a
 //! copy, which runs to the end. A copy becomes a snapshot itself at each pause that its order shares with the one
-//! before, since the next order probably shares it, too.
+//! before, since the next order probably shares it, too. A swept run pauses just before its fault, since the faults of the
+//! next orders come at that step or later.
 //!
 //! So the snapshots form a stack of parents and children, and only one process runs at a time. The top of the stack
 //! reads the next order. If that has another beginning, the process ends, and its parent gets the order.

@@ -124,6 +124,10 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         self.world.borrow_mut().select_swept(run);
     }
 
+    fn swept_types(&self, plan: &[Deviation]) -> Vec<u32> {
+        self.world.borrow().swept_types(plan)
+    }
+
     fn swept(&self) -> Option<Swept> {
         self.world.borrow().swept()
     }

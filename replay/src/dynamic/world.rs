@@ -142,6 +142,11 @@ pub trait AnyWorld {
     fn swept(&self) -> Option<Swept> {
         None
     }
+    /// See [`World::swept_types`].
+    #[doc(hidden)]
+    fn swept_types(&self, _plan: &[Deviation]) -> Vec<u32> {
+        Vec::new()
+    }
     /// The [inputs](Scenario::inputs) that are known without a run.
     #[doc(hidden)]
     fn inputs(&self) -> Vec<(String, String)> {

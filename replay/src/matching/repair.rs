@@ -1,6 +1,8 @@
 //! Looks for a log near one that no longer reproduces. Either the bug is gone, or the run has only
 //! shifted a little.
 //!
+//! If the replay is inconclusive, the requests of the log are [swept again](super::sweep), once no single replacement has helped.
+//!
 //! The search starts from the log as it is written and from each way to adapt it. It replaces one
 //! deviation after the other by a similar one, then two at a time, the most similar ones first.
 //! Nothing is drawn at random, so that the same log and the same code give the same answer.
@@ -15,6 +17,7 @@ use crate::log::format::Log;
 use crate::matching::adapter::{Adapter, Reproduction, adapt};
 use crate::matching::align;
 use crate::matching::similar::{Change, FARTHEST, Surroundings};
+use crate::matching::sweep::sweep_again;
 use crate::matching::verdict::{Verdict, verdict};
 
 /// The result of a search.
@@ -108,6 +111,9 @@ impl Search<'_> {
                     }
                 }
             }
+        }
+        if let Some(found) = sweep_again(self.world, self.log, &mut || self.one_more())? {
+            return Ok(Some(found));
         }
         // Two at a time, by the sum of their distances.
         for sum in 0..2 * farthest - 1 {

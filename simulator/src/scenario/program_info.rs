@@ -25,6 +25,8 @@ pub struct ProgramInfo<M: Machine> {
     pub threads: fn(&M) -> Vec<String>,
     /// Calls the function before any further code of the program runs.
     pub before_it_runs: fn(&M, AtBreakpoint),
+    /// Number of the system calls of an executable since its start. It stands for the real time of its steps.
+    pub calls: fn(&M) -> u64,
     /// Prepares a program for copies of this real process. It never runs again in the original.
     pub freeze: fn(&mut M),
     /// Lets a frozen program continue in such a copy. False if that fails.

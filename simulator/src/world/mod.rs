@@ -22,6 +22,7 @@ pub(crate) mod queued;
 pub(crate) mod run_hash;
 pub mod shared;
 pub(crate) mod shared_start;
+pub(crate) mod swept;
 pub(crate) mod typed;
 pub(crate) mod underway;
 

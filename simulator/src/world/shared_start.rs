@@ -10,7 +10,7 @@ use stormglass_machine::internal::FiredPoint;
 use stormglass_machine::{NodeId, Sites};
 
 use crate::decisions::deviation::Deviation;
-use crate::decisions::{Decider, Decisions, FlushOutcome, Passage, Recorder};
+use crate::decisions::{Decider, Decisions, FlushOutcome, Passage, Recorder, Search};
 use crate::faults::{Fate, Onset};
 use crate::run::Run;
 use crate::world::disk::RecordOutcome;
@@ -117,8 +117,7 @@ impl<S: Scenario> World<'_, S> {
             self.cluster.requests.keep_all(&mut self.cluster.plan);
             let mut recorder = Recorder::new(search);
             self.finish_from(start, seed, Decider::Other(&mut recorder));
-            plan = (self.failure.is_some() || !self.excused.is_empty())
-                .then(|| [&self.cluster.plan[..], &recorder.recorded].concat());
+            plan = self.failing_plan(&recorder);
             search = recorder.inner;
         } else {
             self.finish_from(start, seed, Decider::Search(&mut search));
@@ -128,16 +127,34 @@ impl<S: Scenario> World<'_, S> {
         (self.outcome(), plan)
     }
 
+    /// The deviations of a recorded run, if it has failed.
+    pub(crate) fn failing_plan(&self, recorder: &Recorder<Search>) -> Option<Vec<Deviation>> {
+        (self.failure.is_some() || !self.excused.is_empty())
+            .then(|| [&self.cluster.plan[..], &recorder.recorded].concat())
+    }
+
     fn finish_from(&mut self, start: &SharedStart, seed: u64, mut search: Decider<'_>) {
-        self.seed = seed;
+        self.take_over(start, seed, &mut search);
+        self.guard(|world| Run::new(world, search, None).finish());
+    }
+
+    /// Lets the run under way follow the plan that was just drawn.
+    pub(crate) fn queue_drawn(&mut self) {
         self.set_phases();
         let count = self.cluster.plan.len();
         self.applied.resize(count, false);
+        self.cluster.unhealed.clear();
+        (0..count).for_each(|position| self.note_unhealed(position));
+        self.queue_planned(&Vec::from_iter(0..count));
+    }
+
+    /// Makes a warm-up that of the seed which was just drawn.
+    pub(crate) fn take_over(&mut self, start: &SharedStart, seed: u64, search: &mut dyn Decisions) {
+        self.seed = seed;
         for (node, id) in self.cluster.nodes.iter_mut().zip(0..) {
             node.losable = self.planner.victims.contains(&NodeId(id));
         }
-        (0..count).for_each(|position| self.note_unhealed(position));
-        self.queue_planned(&Vec::from_iter(0..count));
+        self.queue_drawn();
         let is_losable = |node: NodeId| self.cluster.nodes[node.index()].losable;
         for question in &start.0 {
             match *question {
@@ -148,6 +165,5 @@ impl<S: Scenario> World<'_, S> {
                 Question::Record(..) | Question::Torn => {}
             }
         }
-        self.guard(|world| Run::new(world, search, None).finish());
     }
 }

@@ -203,8 +203,11 @@ impl<S: Scenario> World<'_, S> {
     pub(crate) fn queue_planned(&mut self, positions: &[usize]) {
         let end = self.planned_end();
         let Cluster { now, heal, plan, queue, nodes, .. } = &mut self.cluster;
-        let is_kept = |(_, event): &(Time, QueuedEvent<_>)| {
-            !matches!(event, QueuedEvent::Heal | QueuedEvent::Planned(_) | QueuedEvent::End)
+        let is_kept = |(time, event): &(Time, QueuedEvent<_>)| match event {
+            QueuedEvent::Heal | QueuedEvent::Planned(_) | QueuedEvent::End => false,
+            // The fault phase may have become shorter.
+            QueuedEvent::Idle { .. } => *time < *heal,
+            _ => true,
         };
         let kept = Vec::from_iter(std::iter::from_fn(|| queue.pop()).filter(is_kept));
         queue.clear_at(*now);

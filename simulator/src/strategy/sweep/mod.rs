@@ -11,11 +11,13 @@
 //! | `queue` | turns the steps that runs have listed into further runs, the cheapest first; begin here |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
 //! | `requests` | the requests of a run |
+//! | `sharing` | the beginnings that runs share, for snapshots |
 //! | `tracker` | counts the steps while a run is under way, and tells the programs which one to break |
 
 mod procedures;
 mod queue;
 mod requests;
+mod sharing;
 mod tracker;
 
 use std::time::Duration;
@@ -25,7 +27,7 @@ use stormglass_machine::NodeId;
 
 use self::procedures::Procedure;
 pub use self::queue::{Completeness, Sweep, Turn};
-pub use self::tracker::{Tracker, Visit};
+pub use self::tracker::{NOTICE, Tracker, Visit};
 
 /// The seed of all swept runs, and of their logs.
 pub const SEED: u64 = 0;
@@ -68,6 +70,23 @@ pub struct SweptRun {
     extension: Duration,
 }
 
+impl SweptRun {
+    /// True if a sweep of only these types of requests needs it. Without any type, that is a sweep of the idle system.
+    pub fn concerns(&self, types: &[u32]) -> bool {
+        self.fault.is_none() || self.request.map_or(types.is_empty(), |it| types.contains(&it))
+    }
+
+    /// True if it has no fault, and only lists its steps.
+    fn only_lists(&self) -> bool {
+        self.fault.is_none() && self.procedure.is_none()
+    }
+
+    /// True if nodes must count their system calls, since it lists or holds some.
+    fn counts_calls(&self) -> bool {
+        self.only_lists() || self.fault.is_some_and(|it| matches!(it.way, Way::HoldBefore { .. }))
+    }
+}
+
 /// A fault at a step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Break {
@@ -92,6 +111,13 @@ pub enum Way {
     Delay(NodeId),
     /// A thread waits in a call for so long, while the others of its node run.
     Hold(Duration),
+    /// A thread is held before the system call with this number, after so many such calls of its node.
+    HoldBefore {
+        /// The number of the call.
+        call: u32,
+        /// Number of its earlier passes.
+        nth: u32,
+    },
     /// The node is cut off for a long time.
     Silence,
     /// The node is stopped gracefully.

@@ -25,6 +25,8 @@ use crate::strategy::{Profile, Strategy};
 const DOWN: Duration = Duration::from_millis(100);
 /// The length of a silence. It outlasts the usual limits of 30 s, also if a program only polls for them.
 const SILENCE: Duration = Duration::from_secs(35);
+/// The longest hold of a thread that a log can name.
+const LONGEST_HOLD: Duration = Duration::from_secs(1);
 /// Number of the timeouts that a late message exceeds, each in a run of its own. The longest ones count, since most of
 /// the short ones are ticks.
 const TIMEOUTS: usize = 2;
@@ -383,6 +385,8 @@ impl<'s> Bounds<'s> {
         let (latency, mut runs) = (self.settings.latency, Vec::new());
         let of = |request: u32| &listed[request as usize + 1];
         let took = |request| of(request).request.map_or(latency, |(begin, end)| end - begin);
+        // The second request may need a new connection.
+        let long_enough = |other| whole_millis(took(other) * 2 + latency * 8) + MILLISECOND;
         let repeated = |stage: Stage, fault: Break| {
             let request = awaiting?;
             let interval = whole_millis(took(request) * 2 + fault.lasts) + MILLISECOND;
@@ -412,12 +416,14 @@ impl<'s> Bounds<'s> {
                         runs.push((Stage::Delay, Break { lasts, ..fault }, Sequel::Nothing));
                         runs.extend(repeated(Stage::RepeatedDelay, Break { lasts, ..fault }));
                     }
-                    // The second request may need a new connection.
-                    let long_enough =
-                        |other| whole_millis(took(other) * 2 + latency * 8) + MILLISECOND;
                     runs.extend(self.beside(fault, awaiting, |it| long_enough(it).min(longest)));
                 }
                 Way::Hold(lasts) => runs.extend(self.beside(fault, awaiting, |_| lasts)),
+                Way::HoldBefore { .. } => {
+                    runs.extend(
+                        self.beside(fault, awaiting, |it| long_enough(it).min(LONGEST_HOLD)),
+                    );
+                }
                 Way::Silence => {
                     let lasts = whole_millis(SILENCE.min(self.strategy.room(step.at, self.latest)));
                     runs.push((Stage::Silence, Break { lasts, ..fault }, Sequel::Nothing));

@@ -1,6 +1,7 @@
 //! Counts the steps of a swept run, lists them, and finds those that get a fault.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_history::Outcome;
@@ -17,6 +18,8 @@ const FIRST_PASSES: u32 = 2;
 const MOST_STEPS: usize = 2_000;
 /// So many messages follow a change of a file closely: the answer and the next statement, as each is sent and received.
 const CLOSE_MESSAGES: u32 = 4;
+/// A node plans its graceful stop at most so long before the signal.
+pub const NOTICE: Duration = Duration::from_millis(250);
 
 /// The state of a swept run.
 #[derive(Clone, Debug)]
@@ -36,6 +39,8 @@ pub struct Tracker {
     passes: BTreeMap<u64, u32>,
     /// The listed steps, by their keys and the numbers of their passes.
     steps: BTreeMap<(u64, u32), Step>,
+    /// Number of the passes of each node's system calls, as far as they are listed.
+    calls: BTreeMap<(NodeId, u32), u32>,
 }
 
 /// The treatment of a step.
@@ -51,10 +56,38 @@ pub enum Visit {
 
 impl Tracker {
     pub(crate) fn new(run: SweptRun) -> Tracker {
-        let (passes, steps) = Default::default();
+        let (passes, steps, calls, broken) = Default::default();
         let has_begun = run.request.is_none();
         let (passed, chosen, close_messages) = Default::default();
-        Tracker { run, has_begun, passed, chosen, broken: None, close_messages, passes, steps }
+        Tracker { run, has_begun, passed, chosen, broken, close_messages, passes, steps, calls }
+    }
+
+    /// Continues as a run that has been the same so far.
+    pub(crate) fn continue_as(&mut self, run: SweptRun) {
+        self.run = run;
+    }
+
+    /// True if nodes must count their system calls.
+    pub fn counts_calls(&self) -> bool {
+        self.run.counts_calls()
+    }
+
+    /// The system call before which a thread of a node is held, the number of its earlier passes, and the duration.
+    pub fn hold(&self, node: NodeId) -> Option<(u32, u32, Duration)> {
+        let fault = self.run.fault.filter(|it| it.node == node)?;
+        let Way::HoldBefore { call, nth } = fault.way else { return None };
+        Some((call, nth, fault.lasts))
+    }
+
+    /// True if the run lists the system calls at which a thread can be held.
+    pub fn lists_calls(&self) -> bool {
+        self.run.only_lists()
+    }
+
+    /// Notes how often a node has passed a system call. Returns the new passes that may be steps.
+    pub fn new_passes(&mut self, node: NodeId, call: u32, count: u32) -> Range<u32> {
+        let earlier = self.calls.insert((node, call), count).unwrap_or(0);
+        if self.has_begun { earlier..count } else { 0..0 }
     }
 
     /// Begins to count once the clients have made so many calls that the request of the run is among them.
@@ -103,7 +136,8 @@ impl Tracker {
     }
 
     fn due(&self, now: Duration, pass: Pass) -> Option<Break> {
-        let fault = self.current(self.chosen).filter(|it| it.way != Way::Stop)?;
+        let is_counted = |it: &Break| !matches!(it.way, Way::Stop | Way::HoldBefore { .. });
+        let fault = self.current(self.chosen).filter(is_counted)?;
         let is_due = match (self.chosen, self.run.sequel, self.broken) {
             (0, ..) | (1, Sequel::Fault(_), _) => self.passed == fault.step + 1,
             (_, Sequel::Repetition { times, interval, is_only_pass }, Some((first, end))) => {
@@ -120,10 +154,10 @@ impl Tracker {
         self.passes.clear();
     }
 
-    /// The time until a node must get its signal to stop, if that is shorter than `within`.
-    pub fn stop(&mut self, node: NodeId, now: Duration, within: Duration) -> Option<Duration> {
+    /// The time until a node must get its signal to stop, if that is shorter than the [`NOTICE`].
+    pub fn stop(&mut self, node: NodeId, now: Duration) -> Option<Duration> {
         let is_due = |it: &Break| it.way == Way::Stop && it.node == node && self.chosen == 0;
-        let delay = self.run.fault.filter(is_due)?.at.checked_sub(now).filter(|it| *it < within)?;
+        let delay = self.run.fault.filter(is_due)?.at.checked_sub(now).filter(|it| *it < NOTICE)?;
         self.choose();
         self.has_begun = true;
         Some(delay)
@@ -134,12 +168,20 @@ impl Aims {
     /// Lists the step that was [visited](Tracker::visit) last, with the kind of each fault that fits it.
     pub fn list_step(&mut self, (node, at): (NodeId, Duration), pass: Pass, ways: Vec<Way>) {
         let Some(tracker) = self.sweep.as_mut().filter(|_| !ways.is_empty()) else { return };
-        let (Pass { place, key, .. }, number) = (pass, tracker.passed - 1);
+        let (Pass { place, key, .. }, number) = (pass, tracker.passed.saturating_sub(1));
         let name = self.places.get(&place).map(|it| it.name.clone()).unwrap_or_default();
         let slot = tracker.passes[&key].min(FIRST_PASSES + 1);
         let (is_call, follows_change) = (pass.class == Class::Call, tracker.close_messages > 0);
         let step = Step { number, place, key, name, at, node, is_call, follows_change, ways };
         tracker.steps.insert((key, slot), step);
+    }
+
+    /// Lists one of the [new passes](Tracker::new_passes) of a system call. Other steps keep their numbers.
+    pub fn list_call(&mut self, step: (NodeId, Duration), pass: Pass, call: u32, nth: u32) {
+        if let Some(tracker) = self.sweep.as_mut().filter(|it| it.steps.len() < MOST_STEPS) {
+            *tracker.passes.entry(pass.key).or_default() += 1;
+            self.list_step(step, pass, vec![Way::HoldBefore { call, nth }]);
+        }
     }
 }
 

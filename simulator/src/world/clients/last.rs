@@ -35,6 +35,9 @@ pub trait LastRequests<M: Machine, G> {
         at: Duration,
     ) -> Option<Asked<M::Request>>;
 
+    /// The position of a request's type among the [examples](LastRequests::example).
+    fn type_of(&self, request: &M::Request) -> Option<u32>;
+
     /// The request that begins one of the [procedures](crate::internal::strategy::sweep::Workload::procedures).
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<M::Request>>;
 
