@@ -21,12 +21,12 @@ pub type ReachedEdges = BTreeMap<(Module, u32), u64>;
 #[derive(Default)]
 pub(crate) struct Edges {
     /// Each with the number of its first edge.
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     modules: Vec<(Module, u32)>,
     reached: ReachedEdges,
 }
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(system_calls)]
 impl Edges {
     /// Returns the number of the module's first edge, unless the numbers are used up.
     pub(crate) fn declare(&mut self, module: Module) -> Option<u32> {

@@ -51,7 +51,7 @@ pub struct Kernel {
     pub(crate) deferred_signals: Vec<(Recipient, Info)>,
     pub(crate) pipes: Pipes,
     pub(crate) terminals: Terminals,
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub(crate) missing: crate::calls::missing::MissingFeatures,
     pub(crate) files: Files,
     /// Number of changes of files before the last flush.
@@ -59,14 +59,14 @@ pub struct Kernel {
     pub(crate) write_back: WriteBack,
     pub(crate) disk_errors: DiskErrors,
     pub(crate) syncs: Syncs,
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub(crate) maps: crate::maps::Maps,
     /// The fault families that it [may ask for](Kernel::with_faults).
     pub(crate) families: Families,
     /// The subjects of its faults so far, each with its name.
     pub(crate) subjects: Vec<(&'static str, &'static Subject)>,
     /// The thread whose call waits for a decision on its faults.
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub(crate) asking: Option<(ThreadId, crate::calls::faults::Question)>,
     /// The classifiers of the user, by the port of the service.
     pub(crate) classifiers: Vec<(u16, Classifier)>,
@@ -83,7 +83,7 @@ pub struct Kernel {
     /// The zones and certificates that programs have opened, if the simulation wants them.
     pub(crate) dated_files: Option<Vec<DatedFile>>,
     /// The calls on files since the simulation has last taken them, if it wants them.
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub(crate) file_calls: Option<Vec<crate::calls::FileCall>>,
 }
 
@@ -139,18 +139,18 @@ impl Kernel {
             deferred_signals: Vec::new(),
             pipes: Pipes::new(),
             terminals: Terminals::new(),
-            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            #[cfg(system_calls)]
             missing: crate::calls::missing::MissingFeatures::default(),
             files: Files::new(&[]),
             synced: 0,
             write_back: WriteBack::default(),
             disk_errors: DiskErrors::default(),
             syncs: Syncs::default(),
-            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            #[cfg(system_calls)]
             maps: crate::maps::Maps::default(),
             families: Families::default(),
             subjects: Vec::new(),
-            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            #[cfg(system_calls)]
             asking: None,
             classifiers: Vec::new(),
             actions: Vec::new(),
@@ -160,7 +160,7 @@ impl Kernel {
             forbidden: Forbidden::default(),
             lines: Lines::default(),
             dated_files: None,
-            #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+            #[cfg(system_calls)]
             file_calls: None,
         }
     }

@@ -16,7 +16,7 @@
 //! it waits is one segment, so that other buffer sizes do not change the segments of a run.
 #![forbid(unsafe_code)]
 
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(system_calls)]
 pub mod calls;
 mod census;
 mod descriptors;
@@ -27,11 +27,10 @@ pub mod faults;
 pub mod files;
 mod kernel;
 mod limits;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(system_calls)]
 mod maps;
 mod network;
 mod process;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
 mod processor;
 mod released;
 
@@ -53,12 +52,12 @@ pub use released::Wait;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub use crate::calls::operations::{Operation, Support};
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub use crate::calls::row::{Argument, CallRow};
     pub use crate::census::Census;
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub use crate::disk::operations::FileOperation;
     pub use crate::edges::{Module, ReachedEdges};
     pub use crate::faults::row::{Asked, Class, Families, Label, Row, Setting};
@@ -80,6 +79,6 @@ pub mod internal {
     pub use crate::process::endings;
     pub use crate::process::preemption;
     pub use crate::process::reasons::Reason;
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
-    pub use crate::processor::{BRAND, SIGNATURE, features};
+    #[cfg(system_calls)]
+    pub use crate::processor::{BRAND, ELF_MACHINE, MACHINE, SIGNATURE, clone_arguments, features};
 }

@@ -156,7 +156,7 @@ impl Kernel {
     #[inline]
     pub fn memory_for_processes(&self) -> u64 {
         let left = self.memory_beside_files();
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        #[cfg(system_calls)]
         let left = left.saturating_sub(self.maps.size());
         left
     }

@@ -1,5 +1,5 @@
 //! Each number of the headers of Linux has a row.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(system_calls)]
 
 use std::process::Command;
 
@@ -61,6 +61,8 @@ fn constants(headers: &str, is_meant: impl Fn(&str) -> bool) -> Vec<(String, u32
 fn each_system_call_has_a_row() {
     let rows = CallRow::all();
     let missing = Sysno::iter().filter(|name| rows.iter().all(|row| row.0 != *name));
+    // `syscalls` lists these for ARM64, but only 32-bit processors have them.
+    let missing = missing.filter(|name| !(403..=423).contains(&name.id()));
     assert_eq!(Vec::from_iter(missing), []);
 }
 

@@ -1,5 +1,5 @@
 //! Generates the manual's tables of faults and of system calls.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(system_calls, target_arch = "x86_64"))]
 
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::internal::{Asked, CallRow, Family, Setting};

@@ -1,5 +1,5 @@
 //! Several processes of one node. This file plays their code.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(system_calls)]
 
 use std::time::Duration;
 

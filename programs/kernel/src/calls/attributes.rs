@@ -10,6 +10,7 @@ use super::{Call, Done};
 use crate::files::{Attributes, DIRECT_ALIGNMENT, Handle, Mounted, NAME_MAX, Status};
 use crate::files::{S_IFDIR, S_IFMT, S_IFREG, WRITE};
 use crate::process::USER;
+use crate::processor::{StatFields, encode_stat};
 use crate::{Errno, Result};
 
 const BLOCK: u32 = 4096;
@@ -40,10 +41,19 @@ impl Call<'_> {
     fn put_stat(&mut self, file: &Handle, to: u64) -> Done {
         let Status { stat, minor: own, device: [major, minor], .. } = self.kernel.status(file)?;
         let Attributes { mode, uid, gid, accessed, modified } = stat.attributes;
-        let identity = [libc::makedev(0, own), stat.inode.0, stat.links.into()];
-        let sizes = [(major << 8 | minor).into(), stat.length, BLOCK.into(), stat.blocks];
-        let times = [accessed, modified, stat.changed].map(timespec_of);
-        Ok(self.memory.put(to, (identity, [mode, uid, gid, 0], sizes, times, [0_u64; 3]))?)
+        let fields = StatFields {
+            device: libc::makedev(0, own),
+            inode: stat.inode.0,
+            links: stat.links,
+            mode,
+            owner: [uid, gid],
+            special_device: (major << 8 | minor).into(),
+            length: stat.length,
+            block_size: BLOCK,
+            blocks: stat.blocks,
+            times: [accessed, modified, stat.changed].map(timespec_of),
+        };
+        Ok(self.memory.put(to, encode_stat(fields))?)
     }
 
     fn put_statfs(&mut self, file: &Handle, to: u64) -> Done {

@@ -18,6 +18,7 @@ use crate::faults::subjects::Subject;
 use crate::files::{FileId, Handle, S_IFREG};
 use crate::internal::{Family, Reason};
 use crate::process::threads::{Answer, Thread};
+use crate::processor::EPOLL_WAIT;
 use crate::{DiskCall, Errno, Kernel, ThreadId};
 
 /// Each lookup of a host name opens this file.
@@ -223,9 +224,6 @@ fn fragile_call(thread: &Thread) -> Option<Sysno> {
     let name = Sysno::new(thread.call.0 as usize)?;
     // Of the calls that wait for one descriptor, only those of sockets have timeouts.
     let has_timeout = matches!(on, Reason::Object(_)) && until.is_some();
-    let is_listed = matches!(
-        name,
-        Sysno::epoll_wait | Sysno::epoll_pwait | Sysno::epoll_pwait2 | Sysno::rt_sigtimedwait
-    );
-    (is_listed || has_timeout).then_some(name)
+    let listed = [EPOLL_WAIT, Sysno::epoll_pwait, Sysno::epoll_pwait2, Sysno::rt_sigtimedwait];
+    (listed.contains(&name) || has_timeout).then_some(name)
 }

@@ -6,6 +6,7 @@ use stormglass_decoders::shown::{briefly, shown};
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::Object;
 use crate::files::Handle;
+use crate::processor::modernize;
 use crate::{Action, Errno, Kernel};
 
 /// Longest data that is shown in place of its size.
@@ -100,6 +101,7 @@ impl Call<'_> {
             Err(Stop::Error(error @ (Errno::ENOSPC | Errno::EIO))) => (0, Some(*error)),
             Err(_) => return,
         };
+        let (name, arguments) = modernize(name, arguments);
         let Some((verb, subject)) = self.describe_file_call(name, arguments, value) else { return };
         let amount = matches!(verb, Verb::Read | Verb::Write)
             .then(|| self.amount(name, arguments[1], value));
@@ -178,16 +180,11 @@ impl Call<'_> {
             mmap if d as i32 & libc::MAP_SHARED != 0 => ("maps", self.own_file(e)?),
             msync => ("syncs", "a mapped file".to_owned()),
             ftruncate => ("resizes", format!("{} to {b} bytes", self.own_file(a)?)),
-            open | openat | creat if value > 0 => {
-                let flags = if name == open { b } else { c } as i32;
-                let empties = name == creat || flags & libc::O_TRUNC != 0;
-                ("creates or empties", self.own_file(value as u64).filter(|_| empties)?)
+            openat if value > 0 && c as i32 & libc::O_TRUNC != 0 => {
+                ("creates or empties", self.own_file(value as u64)?)
             }
-            mkdir => ("creates the folder", self.passed(a)?),
             mkdirat => ("creates the folder", self.passed(b)?),
-            unlink | rmdir => ("removes", self.passed(a)?),
             unlinkat => ("removes", self.passed(b)?),
-            rename => ("renames", format!("{} to {}", self.passed(a)?, self.passed(b)?)),
             renameat | renameat2 => {
                 ("renames", format!("{} to {}", self.passed(b)?, self.passed(d)?))
             }

@@ -9,6 +9,7 @@ use super::{Call, Done, sdk, users};
 use crate::descriptors::tables::MOST;
 use crate::process::signals::LAST_SIGNAL;
 use crate::process::threads::name_of;
+use crate::processor::MACHINE;
 use crate::{Errno, Kernel, ProcessId};
 
 /// The least memory that programs see, in bytes.
@@ -89,7 +90,7 @@ pub(super) fn getrusage(call: &mut Call<'_>, who: i32, to: u64) -> Done {
 
 pub(super) fn uname(call: &mut Call<'_>, to: u64) -> Done {
     let mut fields = [[0_u8; 65]; 6];
-    let texts = ["Linux", &call.kernel.launch().host_name, RELEASE, "#1 SMP", "x86_64", "(none)"];
+    let texts = ["Linux", &call.kernel.launch().host_name, RELEASE, "#1 SMP", MACHINE, "(none)"];
     for (field, text) in fields.iter_mut().zip(texts) {
         field[..64].iter_mut().zip(text.bytes()).for_each(|(to, byte)| *to = byte);
     }

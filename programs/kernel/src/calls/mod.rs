@@ -1,4 +1,4 @@
-//! The system calls of Linux on x86-64, by number.
+//! The system calls of Linux, by their numbers on this processor.
 //!
 //! Functions and executables reach the kernel in different ways. Each way passes the registers of a call and
 //! the program's [`Memory`] to [`Kernel::call`], and carries out the [`Outcome`]. A call never blocks: its

@@ -144,7 +144,7 @@ pub(crate) const PRCTL: &[Operation] = operations! {
     Missing(Errno::ENXIO) => PR_SET_SPECULATION_CTRL 53;
     Missing(Errno::EINVAL) => PR_SET_SECCOMP 22, PR_SET_TSC 26, PR_SET_SYSCALL_USER_DISPATCH 59,
         PR_SCHED_CORE 62, PR_SET_PTRACER 0x59616d61, PR_SET_VMA 0x53564d41;
-    // Only other processors have these.
+    // These control features that the simulated processors lack.
     Missing(Errno::EINVAL) => PR_SET_UNALIGN 6, PR_GET_UNALIGN 5, PR_SET_FPEMU 10, PR_GET_FPEMU 9,
         PR_SET_FPEXC 12, PR_GET_FPEXC 11, PR_SET_ENDIAN 20, PR_GET_ENDIAN 19, PR_SET_FP_MODE 45,
         PR_GET_FP_MODE 46, PR_SET_TAGGED_ADDR_CTRL 55, PR_GET_TAGGED_ADDR_CTRL 56, PR_MPX_ENABLE_MANAGEMENT 43,

@@ -3,14 +3,13 @@
 use std::time::Duration;
 
 use super::descriptors::check_flags;
-use super::{Call, Done, Value};
+use super::{Call, Done, Value, signals};
 use crate::descriptors::Object;
 use crate::descriptors::tables::MOST;
 use crate::internal::Reason;
+use crate::processor::{EpollEvent, PAUSES_BY_POLL};
 use crate::{Errno, Interest, Readiness, Reported, Result};
 
-/// `epoll_event`: the flags and the program's data.
-type Event = (u32, u64);
 /// `pollfd`: the descriptor, and the wanted and the returned flags.
 type Polled = (i32, u16, u16);
 
@@ -81,7 +80,8 @@ pub(super) fn epoll_ctl(
     {
         return Err(Errno::EINVAL.into());
     }
-    let mut interest = || memory.get(event).map(|(events, data): Event| Interest { events, data });
+    let mut interest =
+        || memory.get(event).map(|(events, _, data): EpollEvent| Interest { events, data });
     Ok(match operation {
         libc::EPOLL_CTL_ADD => kernel.watch(epoll, descriptor, interest()?),
         libc::EPOLL_CTL_MOD => kernel.change_watch(epoll, descriptor, interest()?),
@@ -141,9 +141,9 @@ fn wait_for_events(
     }
     let (id, memory) = (call.kernel.descriptors.find(epoll)?, &mut *call.memory);
     let count = call.kernel.report_events(id, most, |nth, Reported { readiness, data }| {
-        let mut bytes = [0; Event::SIZE];
-        (readiness.0, data).encode(&mut bytes);
-        memory.write(events.saturating_add((nth * Event::SIZE) as u64), &bytes)
+        let mut bytes = [0; EpollEvent::SIZE];
+        EpollEvent::encode(&(readiness.0, Default::default(), data), &mut bytes);
+        memory.write(events.saturating_add((nth * EpollEvent::SIZE) as u64), &bytes)
     })?;
     if count > 0 {
         return Ok(count);
@@ -164,6 +164,9 @@ pub(super) fn ppoll(
     mask: u64,
     size: usize,
 ) -> Done<usize> {
+    if PAUSES_BY_POLL && (count, at, mask) == (0, 0, 0) {
+        return signals::pause(call).map(|()| 0);
+    }
     let timeout = call.memory.timespec(at)?;
     call.mask_signals(mask, size)?;
     call.updating((at, 1), |call| wait_for_list(call, list, count, timeout))

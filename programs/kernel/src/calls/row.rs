@@ -100,16 +100,17 @@ impl CallRow {
     }
 }
 
-/// Declares the table. A row has the name of a call, its [arguments](Argument), its handler, and methods of [`CallRow`].
+/// Declares the table. A row has the only processor with the call, if any, and then the
+/// name of the call, its [arguments](Argument), its handler, and methods of [`CallRow`].
 macro_rules! calls {
     (
-        $($name:ident($($argument:ident),*) => $handler:expr $(, $column:ident($($value:expr)?))*;)*
-        $(@$error:ident: $($failing:ident),+;)*
+        $($($only:literal:)? $name:ident($($argument:ident),*) => $handler:expr $(, $column:ident($($value:expr)?))*;)*
+        $(@$error:ident $($only_failing:literal)?: $($failing:ident),+;)*
     ) => {
         const fn handler_of(name: Sysno) -> fn(&mut Call<'_>, Sysno) -> Done<i64> {
             match name {
-                $(Sysno::$name => |call, name| $handler.handle(call, name),)*
-                $($(Sysno::$failing)|+ => |call, name| Errno::$error.handle(call, name),)*
+                $($(#[cfg(target_arch = $only)])? Sysno::$name => |call, name| $handler.handle(call, name),)*
+                $($(#[cfg(target_arch = $only_failing)])? $(Sysno::$failing)|+ => |call, name| Errno::$error.handle(call, name),)*
                 #[allow(unreachable_patterns, reason = "a later release of `syscalls` knows further calls")]
                 _ => |call, name| Errno::ENOSYS.handle(call, name),
             }
@@ -120,14 +121,25 @@ macro_rules! calls {
             #[inline]
             pub fn of(name: Sysno) -> &'static CallRow {
                 match name {
-                    $(Sysno::$name => &const { CallRow::new(&[$(Argument::$argument),*])$(.$column($($value)?))* },)*
+                    $($(#[cfg(target_arch = $only)])? Sysno::$name => &const { CallRow::new(&[$(Argument::$argument),*])$(.$column($($value)?))* },)*
                     _ => CallRow::UNKNOWN,
                 }
             }
 
             /// The calls of the table, each with the error that it always returns.
             pub fn all() -> Vec<(Sysno, Option<Errno>)> {
-                vec![$((Sysno::$name, $handler.error()),)* $($((Sysno::$failing, Some(Errno::$error)),)+)*]
+                let mut all = Vec::new();
+                $(
+                    // Each processor compiles all handlers.
+                    let _error = $handler.error();
+                    $(#[cfg(target_arch = $only)])?
+                    all.push((Sysno::$name, _error));
+                )*
+                $(
+                    $(#[cfg(target_arch = $only_failing)])?
+                    all.extend([$((Sysno::$failing, Some(Errno::$error))),+]);
+                )*
+                all
             }
         }
     };

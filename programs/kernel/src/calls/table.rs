@@ -1,6 +1,7 @@
 //! The table of system calls. A number that is not in it fails with `ENOSYS`.
 //!
-//! Traces, the places of preemptions and the lists in the manual follow from its rows.
+//! Traces, the places of preemptions and the lists in the manual follow from its rows. A row that begins with a processor
+//! exists only there. The handler of such an older call forwards to that of the newer call, so that both meet the same faults.
 
 use super::arguments::{ByName, Handler as _, Native, Returns};
 use super::row::Role::{Allocation, Clock, Poll, Private, SignalWait};
@@ -14,15 +15,17 @@ use super::{attributes, copies, files, locks, paths};
 use super::{clocks, futexes, identity, processes, signals, threads, timers};
 use super::{maps, pidfds, segments, syncs};
 use crate::Errno;
+use crate::processor::EPOLL_WAIT;
 
 /// The call with a number. The compiler resolves a constant number of the most frequent calls.
 #[inline(always)]
 pub(super) fn name_of(number: u64) -> Option<Sysno> {
+    const SYS_EPOLL_WAIT: i64 = EPOLL_WAIT.id() as i64;
     match number as i64 {
         libc::SYS_recvfrom => Some(Sysno::recvfrom),
         libc::SYS_sendto => Some(Sysno::sendto),
         libc::SYS_writev => Some(Sysno::writev),
-        libc::SYS_epoll_wait => Some(Sysno::epoll_wait),
+        SYS_EPOLL_WAIT => Some(EPOLL_WAIT),
         _ => Sysno::new(number as usize),
     }
 }
@@ -34,7 +37,7 @@ pub(super) fn dispatch(call: &mut Call<'_>, name: Sysno) -> Done<i64> {
         Sysno::recvfrom => (const { handler_of(Sysno::recvfrom) })(call, name),
         Sysno::sendto => (const { handler_of(Sysno::sendto) })(call, name),
         Sysno::writev => (const { handler_of(Sysno::writev) })(call, name),
-        Sysno::epoll_wait => (const { handler_of(Sysno::epoll_wait) })(call, name),
+        EPOLL_WAIT => (const { handler_of(EPOLL_WAIT) })(call, name),
         _ => handler_of(name)(call, name),
     }
 }
@@ -49,25 +52,25 @@ calls! {
     close(Int) => descriptors::close;
     close_range(Int, Int, Hex) => descriptors::close_range;
     dup(Int) => descriptors::dup;
-    dup2(Int, Int) => descriptors::dup2;
+    "x86_64": dup2(Int, Int) => descriptors::dup2;
     dup3(Int, Int, Hex) => descriptors::dup3;
     fcntl(Int, Int, Hex) => controls::fcntl;
     ioctl(Int, Hex, Hex) => controls::ioctl;
-    pipe(Hex) => descriptors::pipe;
+    "x86_64": pipe(Hex) => descriptors::pipe;
     pipe2(Hex, Hex) => descriptors::pipe2;
-    eventfd(Int) => descriptors::eventfd;
+    "x86_64": eventfd(Int) => descriptors::eventfd;
     eventfd2(Int, Hex) => descriptors::eventfd2;
 
     // Waits for several descriptors.
-    epoll_create(Int) => polls::epoll_create;
+    "x86_64": epoll_create(Int) => polls::epoll_create;
     epoll_create1(Hex) => polls::epoll_create1;
     epoll_ctl(Int, Int, Int, Hex) => polls::epoll_ctl;
-    epoll_wait(Int, Hex, Int, Int) => polls::epoll_wait, role(Poll);
+    "x86_64": epoll_wait(Int, Hex, Int, Int) => polls::epoll_wait, role(Poll);
     epoll_pwait(Int, Hex, Int, Int) => polls::epoll_pwait, role(Poll);
     epoll_pwait2(Int, Hex, Int, Timespec) => polls::epoll_pwait2, role(Poll);
-    poll(Hex, Int, Int) => polls::poll, role(Poll);
+    "x86_64": poll(Hex, Int, Int) => polls::poll, role(Poll);
     ppoll(Hex, Int, Timespec, Hex) => polls::ppoll, role(Poll);
-    select(Int, Hex, Hex, Hex, Hex) => polls::select, role(Poll);
+    "x86_64": select(Int, Hex, Hex, Hex, Hex) => polls::select, role(Poll);
     pselect6(Int, Hex, Hex, Hex, Timespec) => polls::pselect6, role(Poll);
 
     // Sockets.
@@ -97,9 +100,9 @@ calls! {
         refuses("as `recvfrom`; `MSG_WAITALL`; a timeout");
 
     // Open files.
-    open(Path, Hex, Mode) => files::open;
+    "x86_64": open(Path, Hex, Mode) => files::open;
     openat(At, Path, Hex, Mode) => files::openat;
-    creat(Path, Mode) => files::creat;
+    "x86_64": creat(Path, Mode) => files::creat;
     memfd_create(Path, Hex) => files::memfd_create;
     pread64(Int, Buffer, Long, Long) => files::pread64;
     pwrite64(Int, Data, Long, Long) => files::pwrite64;
@@ -114,8 +117,8 @@ calls! {
     fadvise64(Int, Long, Long, Long) => files::fadvise64;
     readahead(Int, Long, Long) => files::readahead;
     getdents64(Int, Buffer, Long) => files::getdents64;
-    getdents(Int, Buffer, Long) => files::getdents;
-    inotify_init() => files::inotify_init;
+    "x86_64": getdents(Int, Buffer, Long) => files::getdents;
+    "x86_64": inotify_init() => files::inotify_init;
     inotify_init1(Hex) => files::inotify_init1;
     inotify_add_watch(Int, Path, Hex) => files::inotify_add_watch;
     inotify_rm_watch(Int, Int) => files::inotify_rm_watch;
@@ -128,47 +131,48 @@ calls! {
     openat2(At, Path, Hex, Long) => Errno::ENOSYS;
 
     // Paths and attributes.
-    mkdir(Path, Mode) => paths::mkdir;
+    "x86_64": mkdir(Path, Mode) => paths::mkdir;
     mkdirat(At, Path, Mode) => paths::mkdirat;
-    mknod(Path, Mode, Hex) => paths::mknod;
+    "x86_64": mknod(Path, Mode, Hex) => paths::mknod;
     mknodat(At, Path, Mode, Hex) => paths::mknodat;
-    rmdir(Path) => paths::rmdir;
-    unlink(Path) => paths::unlink;
+    "x86_64": rmdir(Path) => paths::rmdir;
+    "x86_64": unlink(Path) => paths::unlink;
     unlinkat(At, Path, Hex) => paths::unlinkat;
-    rename(Path, Path) => paths::rename;
+    "x86_64": rename(Path, Path) => paths::rename;
     renameat(At, Path, At, Path) => paths::renameat;
     renameat2(At, Path, At, Path, Hex) => paths::renameat2;
-    link(Path, Path) => paths::link;
+    "x86_64": link(Path, Path) => paths::link;
     linkat(At, Path, At, Path, Hex) => paths::linkat;
-    symlink(Path, Path) => paths::symlink;
+    "x86_64": symlink(Path, Path) => paths::symlink;
     symlinkat(Path, At, Path) => paths::symlinkat;
-    readlink(Path, Buffer, Long) => paths::readlink;
+    "x86_64": readlink(Path, Buffer, Long) => paths::readlink;
     readlinkat(At, Path, Buffer, Long) => paths::readlinkat;
     chdir(Path) => paths::chdir;
     fchdir(Int) => paths::fchdir;
     getcwd(Hex, Long) => paths::getcwd;
     umask(Mode) => paths::umask;
-    stat(Path, Hex) => attributes::stat;
-    lstat(Path, Hex) => attributes::lstat;
+    "x86_64": stat(Path, Hex) => attributes::stat;
+    "x86_64": lstat(Path, Hex) => attributes::lstat;
     fstat(Int, Hex) => attributes::fstat;
-    newfstatat(At, Path, Hex, Hex) => attributes::newfstatat;
+    "x86_64": newfstatat(At, Path, Hex, Hex) => attributes::newfstatat;
+    "aarch64": fstatat(At, Path, Hex, Hex) => attributes::newfstatat;
     statx(At, Path, Hex, Hex) => attributes::statx;
     statfs(Path, Hex) => attributes::statfs;
     fstatfs(Int, Hex) => attributes::fstatfs;
-    access(Path, Mode) => attributes::access;
+    "x86_64": access(Path, Mode) => attributes::access;
     faccessat(At, Path, Mode) => attributes::faccessat;
     faccessat2(At, Path, Mode) => attributes::faccessat2;
-    chmod(Path, Mode) => attributes::chmod;
+    "x86_64": chmod(Path, Mode) => attributes::chmod;
     fchmod(Int, Mode) => attributes::fchmod;
     fchmodat(At, Path, Mode) => attributes::fchmodat;
     fchmodat2(At, Path, Mode, Hex) => attributes::fchmodat2;
-    chown(Path, Int, Int) => attributes::chown;
-    lchown(Path, Int, Int) => attributes::lchown;
+    "x86_64": chown(Path, Int, Int) => attributes::chown;
+    "x86_64": lchown(Path, Int, Int) => attributes::lchown;
     fchown(Int, Int, Int) => attributes::fchown;
     fchownat(At, Path, Int, Int, Hex) => attributes::fchownat;
-    utime(Path, Hex) => attributes::utime;
-    utimes(Path, Hex) => attributes::utimes;
-    futimesat(At, Path, Hex) => attributes::futimesat;
+    "x86_64": utime(Path, Hex) => attributes::utime;
+    "x86_64": utimes(Path, Hex) => attributes::utimes;
+    "x86_64": futimesat(At, Path, Hex) => attributes::futimesat;
     utimensat(At, Path, Hex, Hex) => attributes::utimensat;
     getxattr(Path, Path, Hex, Long) => ByName(attributes::extended);
     lgetxattr(Path, Path, Hex, Long) => ByName(attributes::extended);
@@ -227,13 +231,13 @@ calls! {
     clock_gettime(Int, Hex) => clocks::clock_gettime, role(Clock);
     clock_getres(Int, Hex) => clocks::clock_getres;
     gettimeofday(Hex, Hex) => clocks::gettimeofday, role(Clock);
-    time(Hex) => clocks::time, role(Clock);
+    "x86_64": time(Hex) => clocks::time, role(Clock);
     times(Hex) => clocks::times;
     adjtimex(Hex) => clocks::adjtimex;
     clock_adjtime(Int, Hex) => clocks::clock_adjtime;
     nanosleep(Timespec) => clocks::nanosleep;
     clock_nanosleep(Int, Hex, Timespec) => clocks::clock_nanosleep;
-    alarm(Int) => timers::alarm;
+    "x86_64": alarm(Int) => timers::alarm;
     getitimer(Int, Hex) => timers::getitimer;
     setitimer(Int, Hex, Hex) => timers::setitimer;
     timer_create(Int, Hex, Hex) => timers::timer_create;
@@ -284,17 +288,17 @@ calls! {
     rt_sigprocmask(Int, Hex, Hex, Hex) => signals::rt_sigprocmask, role(Private);
     rt_sigpending(Hex) => signals::rt_sigpending;
     sigaltstack(Hex, Hex) => signals::sigaltstack, role(Private);
-    pause() => signals::pause, role(SignalWait);
+    "x86_64": pause() => signals::pause, role(SignalWait);
     rt_sigsuspend(Hex) => signals::rt_sigsuspend, role(SignalWait);
     rt_sigtimedwait(Hex, Hex, Timespec) => signals::rt_sigtimedwait, role(SignalWait);
-    signalfd(Int, Hex, Long) => signals::signalfd;
+    "x86_64": signalfd(Int, Hex, Long) => signals::signalfd;
     signalfd4(Int, Hex, Long, Hex) => signals::signalfd4;
 
     // Processes.
     pidfd_open(Int, Hex) => pidfds::open;
     getpid() => processes::getpid, role(Private);
     getppid() => processes::getppid;
-    getpgrp() => processes::getpgrp;
+    "x86_64": getpgrp() => processes::getpgrp;
     wait4(Int, Hex, Hex) => processes::wait4;
     waitid(Int, Int, Hex, Hex) => processes::waitid;
     ptrace(Int, Int, Hex, Hex) => processes::ptrace;
@@ -338,11 +342,11 @@ calls! {
 
     // Only the caller has the registers and the code of threads.
     clone(Hex, Hex, Hex, Hex, Hex) => Native, refuses("sharing only some resources");
-    fork() => Native;
-    vfork() => Native;
+    "x86_64": fork() => Native;
+    "x86_64": vfork() => Native;
     execve(Path, Strings, Hex) => Native;
     execveat(At, Path, Strings, Hex, Hex) => Native;
-    arch_prctl(Hex, Hex) => Native;
+    "x86_64": arch_prctl(Hex, Hex) => Native;
     rt_sigreturn() => Native, role(Private);
 
     // Kernels may lack these, so programs have a fallback.
@@ -353,20 +357,22 @@ calls! {
     // All other calls, by their error.
     @EPERM:
         acct, bpf, delete_module, fanotify_init, finit_module, fsmount, fsopen, fspick, init_module,
-        ioperm, iopl, kexec_file_load, kexec_load, mount, mount_setattr, move_mount, open_by_handle_at,
-        pivot_root, reboot, setdomainname, setns, swapoff, swapon, syslog, umount2, unshare,
-        userfaultfd, vhangup;
+        kexec_file_load, kexec_load, mount, mount_setattr, move_mount, open_by_handle_at, pivot_root, reboot,
+        setdomainname, setns, swapoff, swapon, syslog, umount2, unshare, userfaultfd, vhangup;
+    @EPERM "x86_64":
+        ioperm, iopl;
     @ENOSYS:
-        _sysctl, add_key, afs_syscall, cachestat, create_module, epoll_ctl_old, epoll_wait_old, fanotify_mark,
-        file_getattr, fsconfig, futex_requeue, futex_wait, futex_waitv, futex_wake, get_kernel_syms,
-        get_thread_area, getpmsg, getxattrat, io_uring_enter, io_uring_register, kcmp, keyctl,
-        landlock_add_rule, landlock_create_ruleset, landlock_restrict_self, listmount, listxattrat,
-        lookup_dcookie, lsm_get_self_attr, lsm_list_modules, lsm_set_self_attr, map_shadow_stack, memfd_secret,
-        migrate_pages, modify_ldt, move_pages, mq_getsetattr, mq_notify, mq_open, mq_timedreceive, mq_timedsend,
-        mq_unlink, mseal, msgctl, msgget, msgrcv, msgsnd, name_to_handle_at, nfsservctl, open_tree,
-        open_tree_attr, perf_event_open, pidfd_getfd, pkey_free, pkey_mprotect,
-        process_madvise, process_mrelease, process_vm_readv, process_vm_writev, putpmsg, query_module, quotactl,
-        quotactl_fd, remap_file_pages, removexattrat, request_key, restart_syscall, seccomp, security, semctl,
-        semget, semop, semtimedop, set_mempolicy_home_node, set_thread_area, setxattrat, statmount, sysfs,
-        tuxcall, uprobe, uretprobe, uselib, ustat, vserver;
+        add_key, cachestat, fanotify_mark, file_getattr, fsconfig, futex_requeue, futex_wait, futex_waitv,
+        futex_wake, getxattrat, io_uring_enter, io_uring_register, kcmp, keyctl, landlock_add_rule,
+        landlock_create_ruleset, landlock_restrict_self, listmount, listxattrat, lookup_dcookie,
+        lsm_get_self_attr, lsm_list_modules, lsm_set_self_attr, map_shadow_stack, memfd_secret, migrate_pages,
+        move_pages, mq_getsetattr, mq_notify, mq_open, mq_timedreceive, mq_timedsend, mq_unlink, mseal, msgctl,
+        msgget, msgrcv, msgsnd, name_to_handle_at, nfsservctl, open_tree, open_tree_attr, perf_event_open,
+        pidfd_getfd, pkey_free, pkey_mprotect, process_madvise, process_mrelease, process_vm_readv,
+        process_vm_writev, quotactl, quotactl_fd, remap_file_pages, removexattrat, request_key, restart_syscall,
+        seccomp, semctl, semget, semop, semtimedop, set_mempolicy_home_node, setxattrat, statmount;
+    @ENOSYS "x86_64":
+        _sysctl, afs_syscall, create_module, epoll_ctl_old, epoll_wait_old, get_kernel_syms, get_thread_area,
+        getpmsg, modify_ldt, putpmsg, query_module, security, set_thread_area, sysfs, tuxcall, uprobe,
+        uretprobe, uselib, ustat, vserver;
 }

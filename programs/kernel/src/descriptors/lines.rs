@@ -139,7 +139,7 @@ impl Lines {
     }
 
     /// Adds a report of this length, which the caller fills in. `None` if there is no room.
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub(crate) fn new_report(&mut self, length: usize) -> Option<&mut [u8]> {
         let written = &mut self.written[Channel::Reports as usize];
         let start = written.len();

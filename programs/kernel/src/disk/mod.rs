@@ -4,7 +4,7 @@ mod aftermath;
 pub(crate) mod cache;
 pub(crate) mod errors;
 pub(crate) mod expiry;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(system_calls)]
 pub(crate) mod operations;
 pub(crate) mod order;
 mod parts;

@@ -30,7 +30,7 @@ pub(crate) mod dated;
 mod encoding;
 mod extents;
 mod folders;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(system_calls)]
 mod generated;
 mod hints;
 pub(crate) mod installed;

@@ -10,15 +10,15 @@ use super::{
     EXECUTE, Edit, Entry, Files, LockOwner, NewNode, PathAt, S_IFDIR, S_IFLNK, S_IFSOCK, WRITE,
     watches,
 };
-use crate::{Errno, Result};
+use crate::{Errno, Result, processor};
 
 macro_rules! constants {
-    ($($name:ident = $value:literal, $text:literal;)*) => {
+    ($($name:ident = $value:expr, $text:literal;)*) => {
         $(#[doc = $text] pub const $name: i32 = $value;)*
     };
 }
 
-// Flags and numbers of Linux on x86-64.
+// Flags and numbers of Linux.
 constants! {
     O_ACCMODE = 0o3, "Mask of the access mode in the flags of `open`.";
     O_RDONLY = 0o0, "Opens a file for reading.";
@@ -30,9 +30,9 @@ constants! {
     O_APPEND = 0o2000, "Writes to the end of the file only.";
     O_NONBLOCK = 0o4000, "Has no effect on files.";
     O_DSYNC = 0o10_000, "Makes each write durable.";
-    O_DIRECT = 0o40_000, "Offsets and lengths must be multiples of 512.";
-    O_DIRECTORY = 0o200_000, "Opens folders only.";
-    O_NOFOLLOW = 0o400_000, "Does not open the target of a symbolic link.";
+    O_DIRECT = processor::O_DIRECT, "Offsets and lengths must be multiples of 512.";
+    O_DIRECTORY = processor::O_DIRECTORY, "Opens folders only.";
+    O_NOFOLLOW = processor::O_NOFOLLOW, "Does not open the target of a symbolic link.";
     O_NOATIME = 0o1_000_000, "Has no effect, since reading never changes the access time.";
     O_PATH = 0o10_000_000, "Opens a file only to refer to it.";
     O_TMPFILE = 0o20_000_000, "Creates a file without a name. In C the constant includes `O_DIRECTORY`.";

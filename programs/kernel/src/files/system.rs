@@ -74,7 +74,7 @@ impl Kernel {
         self.log_in();
     }
 
-    #[cfg(not(all(target_os = "linux", target_arch = "x86_64")))]
+    #[cfg(not(system_calls))]
     fn generated(&self, _: &[u8]) -> Option<Body> {
         None
     }

@@ -55,7 +55,7 @@ impl Kernel {
             signals: self.process().signals.inherited(),
             ..Process::default()
         };
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        #[cfg(system_calls)]
         self.inherit_mappings(id);
         self.processes.all.push(child);
         self.processes.listed.push(id);
@@ -89,7 +89,7 @@ impl Kernel {
             self.remove_thread(*other);
         }
         self.close_where(|_, entry| entry.closes_on_exec);
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        #[cfg(system_calls)]
         self.remove_mappings(0..u64::MAX);
         self.timers.retain(|timer| !matches!(timer.owner, Owner::Created(owner, _) if owner == id));
         let Launch { working_folder, host_name, .. } = self.launch().clone();
@@ -106,7 +106,7 @@ impl Kernel {
         let process = self.process_mut();
         process.inherited.launch = Arc::new(launch);
         process.has_executed = true;
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        #[cfg(system_calls)]
         process.aio.clear();
         process.origins.fault = None;
         process.signals.reset_handlers();
@@ -172,13 +172,13 @@ impl Kernel {
         self.timers.retain(|timer| timer.owner.process() != Some(id));
         self.within((id, None), |kernel| kernel.close_where(|_, _| true));
         self.files.exit(self.processes[id].pid);
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        #[cfg(system_calls)]
         self.within((id, None), |kernel| kernel.leave_memory(&threads));
         self.resume_parent(id);
         self.give_up_control(self.processes[id].pid);
         self.hang_up_orphaned_groups(id);
         self.leave_children(id);
-        #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+        #[cfg(system_calls)]
         self.notify_pidfds(id);
         self.report_to_parent(id, status);
     }

@@ -129,7 +129,7 @@ pub(crate) struct Process {
     /// The processor time of all its threads, and that of the children for which it has waited.
     pub(crate) used: Duration,
     pub(crate) used_by_children: Duration,
-    #[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+    #[cfg(system_calls)]
     pub(crate) aio: crate::calls::aio::Contexts,
 }
 

@@ -10,7 +10,7 @@ mod names;
 mod open;
 mod operations;
 mod outside;
-#[cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#[cfg(system_calls)]
 mod power_failures;
 mod random;
 #[cfg(target_os = "linux")]

@@ -1,6 +1,7 @@
 //! The files of `/proc` and `/sys` that describe the computer. It has two processors, and is idle.
 
 use super::{Generator, network};
+use crate::Kernel;
 use crate::calls::aio::MOST_REQUESTS;
 use crate::calls::identity::RELEASE;
 use crate::descriptors::pipes;
@@ -8,7 +9,7 @@ use crate::descriptors::tables::MOST;
 use crate::files::system::RANDOM_UUID;
 use crate::files::watches::MOST_EVENTS;
 use crate::process::credentials::LAST_CAPABILITY;
-use crate::{Kernel, processor};
+use crate::processor::{self, CLOCK_SOURCE};
 
 /// The unit of times in `/proc`, in ticks for each second.
 const TICKS: u128 = 100;
@@ -62,8 +63,8 @@ pub(super) const FILES: &[(&str, Generator)] = &[
     ("/proc/uptime", uptime),
     ("/proc/version", |_| line(format!("Linux version {RELEASE}"))),
     ("/proc/vmstat", |_| line("pgpgin 0\npgpgout 0\npswpin 0\npswpout 0\npgfault 0\npgmajfault 0")),
-    ("/sys/devices/system/clocksource/clocksource0/available_clocksource", |_| line("kvm-clock")),
-    ("/sys/devices/system/clocksource/clocksource0/current_clocksource", |_| line("kvm-clock")),
+    ("/sys/devices/system/clocksource/clocksource0/available_clocksource", |_| line(CLOCK_SOURCE)),
+    ("/sys/devices/system/clocksource/clocksource0/current_clocksource", |_| line(CLOCK_SOURCE)),
     ("/sys/devices/system/cpu/cpu0/topology/core_id", |_| line(0)),
     ("/sys/devices/system/cpu/cpu0/topology/physical_package_id", |_| line(0)),
     ("/sys/devices/system/cpu/cpu1/topology/core_id", |_| line(0)),

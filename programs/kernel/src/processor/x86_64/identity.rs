@@ -4,10 +4,11 @@
 
 use std::arch::x86_64::__cpuid_count;
 
-/// The name of the model.
-pub const BRAND: &str = "Stormglass simulated processor";
+use crate::processor::BRAND;
+
 /// Family 23, model 1, stepping 2.
 pub const SIGNATURE: u32 = 0x0080_0f12;
+pub(crate) const CLOCK_SOURCE: &str = "kvm-clock";
 
 /// The features by their bits in the words of [`features`], with the names that Linux gives them.
 #[rustfmt::skip]
