@@ -81,9 +81,15 @@
 
 #[cfg(all(
     feature = "process",
-    not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        any(target_arch = "x86_64", target_arch = "aarch64")
+    ))
 ))]
-compile_error!("unmodified programs run in the simulator on x86-64 Linux with glibc only");
+compile_error!(
+    "unmodified programs run in the simulator only on Linux with glibc, for x86-64 or ARM64"
+);
 
 pub use stormglass_campaign::check;
 pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};

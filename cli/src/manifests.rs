@@ -14,7 +14,7 @@ use crate::problem::Problem;
     not(all(
         feature = "manifests",
         target_os = "linux",
-        target_arch = "x86_64",
+        any(target_arch = "x86_64", target_arch = "aarch64"),
         target_env = "gnu"
     )),
     path = "manifests/unsupported.rs"

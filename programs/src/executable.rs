@@ -104,7 +104,7 @@ impl fmt::Debug for Code {
 }
 
 impl Executable {
-    /// Runs an x86-64 Linux executable, or a script that begins with `#!`.
+    /// Runs a Linux executable for this processor, or a script that begins with `#!`.
     ///
     /// A name without a slash is searched in the `PATH` of the test. The program may also be a file of the
     /// node: one that is given, mounted or prepared, or lies in its [root](Executable::root).

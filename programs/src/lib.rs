@@ -19,8 +19,12 @@
 //!
 //! A node can also be any [`Executable`], such as a database server, beside functions in the same cluster.
 //!
-//! The crate is empty except on x86-64 Linux with glibc.
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+//! The crate is empty except on Linux with glibc, for x86-64 or ARM64. Functions run only on x86-64.
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 #![forbid(unsafe_code)]
 
 mod agent;

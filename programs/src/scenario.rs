@@ -427,9 +427,10 @@ where
         self.servers.start_date.unwrap_or(START_DATE)
     }
 
-    /// The hashes of the executables and libraries that were loaded.
+    /// The processor, and the hashes of the executables and libraries that were loaded.
     fn inputs(&self) -> Vec<(String, String)> {
-        let mut inputs = self.servers.common.loaded.hashes();
+        let mut inputs = vec![("processor".to_owned(), std::env::consts::ARCH.to_owned())];
+        inputs.extend(self.servers.common.loaded.hashes());
         inputs.extend(self.driver.iter().flat_map(|driver| driver.inputs()));
         inputs
     }

@@ -17,7 +17,7 @@ use stormglass_machine::NodeId;
 use stormglass_process::faults::{FULL_DISK, GRACEFUL_STOP};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Form, Verdict, log_of, replay};
-use stormglass_simulator::{Faults, Scenario, Settings, ensure};
+use stormglass_simulator::{Deviation, Faults, Scenario, Settings, SiteFires, ensure};
 
 use crate::programs::Word;
 use crate::{assert_contains, each_seed, search, with};
@@ -330,6 +330,24 @@ fn a_replay_names_the_executables_that_have_changed() {
     assert_eq!((same.verdict, same.drift.changed_inputs()), (Verdict::Exact, None));
     let changed = replay(&install("a new build"), &log).drift.changed_inputs();
     assert_eq!(changed.as_deref(), Some("changed since the log was written: server"));
+}
+
+#[test]
+fn a_log_from_the_other_processor_is_adapted_and_says_so() {
+    let late = "a=$(date +%s%3N); mkdir /tmp/a; test $(($(date +%s%3N) - a)) -lt 100 && sleep 99";
+    let scenario = nodes(1, shell(late));
+    let hold = |call| {
+        let site = format!("a thread is held for {{200}} ms before {call}");
+        vec![Deviation::Site(SiteFires { node: NodeId(0), site, nth: 0 })]
+    };
+    assert!(log_of(&scenario, 0, Vec::new()).is_none());
+    let mut log = log_of(&scenario, 0, hold("mkdir")).unwrap();
+    log.made_by = log.made_by.replace("processor = x86_64", "processor = aarch64");
+    log.deviations = hold("mkdirat");
+    let adapted = replay(&scenario, &log);
+    assert_eq!((adapted.verdict, adapted.deviations), (Verdict::Drifted, hold("mkdir")));
+    let changed = "changed since the log was written: the processor (aarch64 then, x86_64 now)";
+    assert_eq!(adapted.drift.changed_inputs().as_deref(), Some(changed));
 }
 
 #[test]

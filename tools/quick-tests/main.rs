@@ -1,7 +1,11 @@
 //! One path through the command, functions and executables. The full tier has their other tests.
 
 mod machines;
-#[cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#[cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 mod programs;
 
 use std::io::Write;
@@ -24,12 +28,15 @@ fn stormglass(folder: &Path, line: &str, code: i32) -> Value {
 
 /// Names tests that this computer cannot run. The harness would hide the output of `eprintln!`.
 fn say_left_out(tests: &str) {
-    let needs = "x86-64 Linux 5.11 or later, with glibc and syscall user dispatch";
-    writeln!(std::io::stderr(), "left out: the tests of {tests}, which need {needs}")
+    writeln!(std::io::stderr(), "left out: the tests of {tests}; `stormglass doctor` says why")
         .expect("standard error is open");
 }
 
-#[cfg(not(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu")))]
+#[cfg(not(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+)))]
 #[test]
 fn a_manifest_is_refused_on_this_platform() {
     say_left_out("functions and executables");

@@ -9,8 +9,8 @@ use stormglass_process::{Executable, Programs};
 
 use crate::{say_left_out, stormglass};
 
-fn can_run(tests: &str) -> bool {
-    stormglass_symbols::simulates_direct_calls() || {
+fn can_run(tests: &str, can: bool) -> bool {
+    can || {
         say_left_out(tests);
         false
     }
@@ -34,7 +34,7 @@ fn keep_settings(replaces: bool) {
 
 #[test]
 fn a_function_that_overwrites_its_file_loses_it_in_a_crash() {
-    if !can_run("functions") {
+    if !can_run("functions", stormglass_symbols::simulates_direct_calls()) {
         return;
     }
     let folder = tempfile::tempdir().expect("there is room for a folder");
@@ -61,7 +61,7 @@ lasts = "2s"
 
 #[test]
 fn the_bug_of_an_executable_is_found_shrunk_and_replayed() {
-    if !can_run("executables") {
+    if !can_run("executables", stormglass_process::internal::computer::probe().is_ok()) {
         return;
     }
     let folder = tempfile::tempdir().expect("there is room for a folder");

@@ -64,10 +64,11 @@ pub(crate) fn doctor(session: &mut Session) -> Exit {
 }
 
 fn processor() -> Finding {
-    let processor = Platform::THIS.processor;
-    match Platform::THIS.is_x86_64() {
-        true => Finding::ok("processor", processor),
-        false => Finding::lacks(State::Failed, "processor", processor, "Executables need x86_64."),
+    const REMEDY: &str = "Executables need x86_64 or aarch64.";
+    match Platform::THIS.processor {
+        known @ "x86_64" => Finding::ok("processor", known),
+        known @ "aarch64" => Finding::ok("processor", format!("{known}, which is experimental")),
+        other => Finding::lacks(State::Failed, "processor", other, REMEDY),
     }
 }
 

@@ -1,8 +1,10 @@
 use std::fmt::Write as _;
+use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
 use stormglass_campaign::{Runnable, quoted, title};
+use stormglass_replay::internal::shown_line;
 use stormglass_replay::{Form, LogError, RawLog, Step, StoredStory, Verdict, write_whole};
 
 use crate::arguments::Story;
@@ -11,7 +13,7 @@ use crate::form::replay_exactly;
 use crate::problem::Problem;
 use crate::project;
 use crate::replaced::{self, Kind, STDOUT};
-use crate::screen::lines;
+use crate::screen::{cut, lines};
 use crate::session::{Session, folder};
 
 const NO_MANIFEST: &str = "`story` runs the commands of a manifest only if you name it";
@@ -55,6 +57,13 @@ pub(crate) fn story(session: &mut Session, arguments: &Story) -> Result<Exit, Pr
         Ok(scenario) => Source::Scenario(scenario),
         Err(_) => Source::Log(Box::new(stored_story(&log)?)),
     };
+    if let Some(processor) = log.other_processor() {
+        let _ = writeln!(
+            std::io::stderr(),
+            "note: this run took place on another processor, {}; a replay here adapts its faults, and may differ",
+            shown_line(&cut(&processor, 40))
+        );
+    }
     let form = session.form(arguments.full);
     let has_pages = arguments.html.is_some() || arguments.svg.is_some();
     let replay = match &source {
@@ -103,8 +112,9 @@ fn not_in_full(session: &Session, log: &RawLog, source: &Source) -> Problem {
     let path = log.path().display();
     Problem::new(match source {
         Source::Scenario(_) => format!(
-            "{path}: --full repeats the run of the replay log, but the code has changed; for the story of \
+            "{path}: --full repeats the run of the replay log, but the {} has changed; for the story of \
              today's run, try {} replay {} --story --full",
+            if log.other_processor().is_some() { "processor" } else { "code" },
             session.program,
             quoted(log.path())
         ),

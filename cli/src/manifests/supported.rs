@@ -1,4 +1,4 @@
-//! Manifests on x86-64 Linux.
+//! Manifests on a computer that runs executables.
 
 mod doctor;
 mod exec;

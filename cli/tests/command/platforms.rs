@@ -1,7 +1,11 @@
 //! `doctor`, and computers that refuse some system calls.
 
 #![cfg(feature = "manifests")]
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
@@ -21,9 +25,11 @@ use crate::manifests::{project, stormglass};
 
 /// System calls, each with its first argument.
 type Call = (i64, u64);
-const DISPATCH: Call = (157, 59);
-const SECCOMP: [Call; 2] = [(157, 22), (317, 1)];
-const HIDE_COUNTER: Call = (157, 26);
+const IS_X86: bool = cfg!(target_arch = "x86_64");
+const PRCTL: i64 = if IS_X86 { 157 } else { 167 };
+const DISPATCH: Call = (PRCTL, 59);
+const SECCOMP: [Call; 2] = [(PRCTL, 22), (if IS_X86 { 317 } else { 277 }, 1)];
+const HIDE_COUNTER: Call = (PRCTL, 26);
 
 /// Works in a thread whose child processes get `EINVAL` for these calls.
 fn refusing<T: Send>(calls: &[Call], work: impl FnOnce() -> T + Send) -> T {
@@ -36,7 +42,7 @@ fn refusing<T: Send>(calls: &[Call], work: impl FnOnce() -> T + Send) -> T {
         rules,
         SeccompAction::Allow,
         SeccompAction::Errno(22),
-        TargetArch::x86_64,
+        TargetArch::try_from(std::env::consts::ARCH).unwrap(),
     );
     let filter = BpfProgram::try_from(filter.unwrap()).unwrap();
     let filtered = || {

@@ -5,7 +5,11 @@
 //! no change here, and the schema refuses only what the reader has refused.
 
 #![cfg(feature = "manifests")]
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -1,7 +1,11 @@
 //! The sweep, on a program with one planted bug for each of its stages.
 
 #![cfg(feature = "manifests")]
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 
 use std::fs;
 use std::process::Command;

@@ -44,6 +44,8 @@ pub use computer::Computer;
 pub use config::{Config, Health};
 pub use error::Error;
 pub use image::{Image, Source};
+#[doc(hidden)]
+pub use oci::is_own_architecture;
 pub use progress::{Progress, Stage};
 pub use reference::is_path;
 pub use store::{Prune, Store};

@@ -13,6 +13,14 @@ use crate::{Config, limits};
 /// Most indexes above a manifest.
 const DEEPEST: usize = 4;
 
+/// The name that images have for this processor.
+pub(crate) const ARCHITECTURE: &str = if cfg!(target_arch = "aarch64") { "arm64" } else { "amd64" };
+
+/// True for both names of this processor, such as `amd64` and `x86_64`.
+pub fn is_own_architecture(name: &str) -> bool {
+    [ARCHITECTURE, std::env::consts::ARCH].contains(&name)
+}
+
 pub(crate) fn parse<T: DeserializeOwned>(bytes: &[u8], kind: &str) -> Result<T> {
     serde_json::from_slice(bytes)
         .map_err(|error| Error::damaged(format!("its {kind} is invalid: {error}")))
@@ -47,7 +55,7 @@ struct Platform {
 
 impl Platform {
     fn fits(&self) -> bool {
-        self.os == "linux" && matches!(&*self.architecture, "amd64" | "x86_64")
+        self.os == "linux" && is_own_architecture(&self.architecture)
     }
 }
 
@@ -64,7 +72,7 @@ fn other_platforms<'p>(all: impl IntoIterator<Item = &'p Platform>) -> Error {
     match all.is_empty() {
         true => Error::damaged("it lists no image"),
         false => Error::new(format!(
-            "it is only for {}; build it with --platform linux/amd64",
+            "it is only for {}, and this computer needs linux/{ARCHITECTURE}; use an image for that, or build it with --platform linux/{ARCHITECTURE}",
             excerpt(&all.join(", "))
         )),
     }
@@ -81,7 +89,7 @@ pub(crate) struct Document {
 }
 
 impl Document {
-    /// The entries of an index that may be for x86-64 Linux, from the one that needs the fewest instructions.
+    /// The entries of an index that may be for this computer, from the one that needs the fewest instructions.
     pub(crate) fn fitting(&self) -> Result<Vec<&Descriptor>> {
         let all = self.manifests.iter().flatten();
         let mut fitting =
@@ -95,7 +103,7 @@ impl Document {
     }
 }
 
-/// Follows indexes to the manifest for x86-64 Linux. Returns the digest of its configuration, and its layers.
+/// Follows indexes to the manifest for this computer. Returns the digest of its configuration, and its layers.
 pub(crate) fn follow(
     mut bytes: Vec<u8>,
     mut read: impl FnMut(&Digest) -> Result<Vec<u8>>,

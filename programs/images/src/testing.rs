@@ -111,7 +111,7 @@ impl Builder {
         let ids = Vec::from_iter(layers.iter().map(|layer| Digest::of(layer)));
         let rootfs = json!({ "type": "layers", "diff_ids": ids });
         let config =
-            json!({ "os": "linux", "architecture": "amd64", "config": config, "rootfs": rootfs })
+            json!({ "os": "linux", "architecture": crate::oci::ARCHITECTURE, "config": config, "rootfs": rootfs })
                 .to_string();
         let manifest = json!({
             "schemaVersion": 2,

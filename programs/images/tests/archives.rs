@@ -57,10 +57,15 @@ fn an_archive_may_be_compressed_but_not_cut() {
 }
 
 #[test]
-fn an_index_leads_to_the_image_for_x86_64() {
+fn an_index_leads_to_the_image_for_this_processor() {
     let home = Home::new();
-    let [arm, newer, usual] =
-        [("arm64", None), ("amd64", Some("v3")), ("amd64", None)].map(|(architecture, variant)| {
+    let [own, other, later] = if cfg!(target_arch = "aarch64") {
+        ["arm64", "amd64", "v9"]
+    } else {
+        ["amd64", "arm64", "v3"]
+    };
+    let [foreign, newer, usual] =
+        [(other, None), (own, Some(later)), (own, None)].map(|(architecture, variant)| {
             version(variant.unwrap_or(architecture)).write(home.path("layout"));
             let mut entry = home.json("layout/index.json")["manifests"][0].take();
             entry["platform"] =
@@ -73,9 +78,12 @@ fn an_index_leads_to_the_image_for_x86_64() {
         home.get("./layout")
     };
     let nested =
-        blob(&home.path("layout"), "index.v1+json", index(&[&arm, &newer, &usual]).as_bytes());
-    assert_eq!(text(&get(&[&nested]).unwrap(), "version"), "amd64");
-    assert_refused(get(&[&arm]), "only for linux/arm64; build it with --platform linux/amd64");
+        blob(&home.path("layout"), "index.v1+json", index(&[&foreign, &newer, &usual]).as_bytes());
+    assert_eq!(text(&get(&[&nested]).unwrap(), "version"), own);
+    assert_refused(
+        get(&[&foreign]),
+        &format!("only for linux/{other}, and this computer needs linux/{own}"),
+    );
     assert_refused(get(&[&nested, &newer]), "it has 2 images");
 }
 

@@ -223,7 +223,7 @@ fn a_signal_reaches_a_whole_group() {
     assert_eq!(node.kill(first, -group, SIGKILL), 0);
     let ended = [first, leader, member, other].map(|thread| node.kernel.has_ended(thread));
     assert_eq!(ended, [false, true, true, false]);
-    assert_eq!(node.call(other, Sysno::setsid, &[]), node.call(other, Sysno::getpgrp, &[]));
+    assert_eq!(node.call(other, Sysno::setsid, &[]), node.call(other, Sysno::getpgid, &[]));
 }
 
 #[test]
@@ -272,14 +272,14 @@ fn a_signal_of_another_process_makes_a_signal_descriptor_ready() {
     let (child, pid) = node.fork(parent);
     node.put(IN, 1_u64 << (SIGUSR1 - 1));
     node.call(child, Sysno::rt_sigprocmask, &[libc::SIG_BLOCK.into(), IN, 0, 8]);
-    let signals = node.call(child, Sysno::signalfd, &[-1, IN, 8]);
+    let signals = node.call(child, Sysno::signalfd4, &[-1, IN, 8]);
     let epoll = node.call(child, Sysno::epoll_create1, &[]);
     node.put(IN, (libc::EPOLLIN, 0_u64));
     node.call(child, Sysno::epoll_ctl, &[epoll, libc::EPOLL_CTL_ADD.into(), signals, IN]);
-    assert_eq!(node.attempt(child, Sysno::epoll_wait, &[epoll, OUT, 1, -1]), Outcome::Waits);
+    assert_eq!(node.attempt(child, Sysno::epoll_pwait, &[epoll, OUT, 1, -1]), Outcome::Waits);
     node.kill(parent, pid, SIGUSR1);
     assert_eq!(node.runnable(), [child]);
-    assert_eq!(node.call(child, Sysno::epoll_wait, &[epoll, OUT, 1, -1]), 1);
+    assert_eq!(node.call(child, Sysno::epoll_pwait, &[epoll, OUT, 1, -1]), 1);
     assert_eq!(node.call(child, Sysno::read, &[signals, OUT, 256]), 128);
     assert_eq!(node.get::<[i32; 4]>(OUT), [SIGUSR1, 0, 0, 100]);
 }
@@ -343,7 +343,7 @@ fn a_thread_that_only_polls_lets_time_pass() {
     let loops: [(_, &[i64]); 5] = [
         (Sysno::sched_yield, &[]),
         (Sysno::nanosleep, &[IN]),
-        (Sysno::poll, &[]),
+        (Sysno::ppoll, &[0, 0, IN]),
         (Sysno::clock_gettime, &[libc::CLOCK_MONOTONIC.into(), OUT]),
         (Sysno::getppid, &[]),
     ];
@@ -366,7 +366,8 @@ fn a_thread_that_only_polls_lets_time_pass() {
 fn timers_without_an_effect_set_no_deadline() {
     let (mut node, parent) = Node::new();
     let (child, _) = node.fork(parent);
-    node.call(child, Sysno::alarm, &[5]);
+    node.put(IN, [0_u64, 0, 5, 0]);
+    assert_eq!(node.call(child, Sysno::setitimer, &[libc::ITIMER_REAL.into(), IN]), 0);
     node.exit(child, 0);
     assert_eq!(node.kernel.deadline(), None);
 

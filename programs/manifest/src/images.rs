@@ -57,9 +57,13 @@ impl Images<'_> {
         {
             let earlier = store.earlier(name, folder, &id, digest.as_deref().filter(|_| pulls));
             let image = earlier.map_or_else(|| Images(None).get(name, folder, pulls), Ok)?;
-            return match pinned == Pinned::All && image.id() != id {
-                false => Ok(image),
-                true => Err(format!(
+            return match (pinned == Pinned::All && image.id() != id, log.other_processor()) {
+                (false, _) => Ok(image),
+                (true, Some(other)) => Err(format!(
+                    "{name}: the image of the log is for the processor {}; remove --images",
+                    excerpt(&other, 40)
+                )),
+                (true, None) => Err(format!(
                     "{name}: the log needs {}; add it with `stormglass images load FILE`, or remove --images",
                     excerpt(&id, 71)
                 )),

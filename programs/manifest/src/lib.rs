@@ -10,8 +10,12 @@
 //! # Ok::<(), stormglass_manifest::Error>(())
 //! ```
 //!
-//! The simulation is no sandbox for hostile code. The crate is empty except on x86-64 Linux with glibc.
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+//! The simulation is no sandbox for hostile code. The crate is empty except on Linux with glibc, for x86-64 or ARM64.
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 #![forbid(unsafe_code)]
 
 mod antithesis;

@@ -1,5 +1,9 @@
 //! Tests of manifests.
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 
 mod antithesis;
 mod baseline;
@@ -16,6 +20,7 @@ mod expensive;
 mod failovers;
 mod file_times;
 mod flows;
+#[cfg(target_arch = "x86_64")]
 mod guide;
 mod http;
 mod images;

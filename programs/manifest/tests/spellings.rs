@@ -146,7 +146,14 @@ fn a_program_outside_of_the_folder_runs_alike_in_each_checkout() {
 #[test]
 fn a_file_that_linux_cannot_start_is_named_before_the_first_run() {
     for (content, problem) in [
-        (&b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0\x03\0\xb7\0"[..], "is built for ARM"),
+        match cfg!(target_arch = "x86_64") {
+            true => {
+                (&b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0\x03\0\xb7\0"[..], "is built for ARM64")
+            }
+            false => {
+                (&b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0\x03\0\x3e\0"[..], "is built for x86-64")
+            }
+        },
         (b"\xcf\xfa\xed\xfe", "is built for macOS"),
         (b"\xef\xbb\xbf#!/bin/sh\n", "begins with a byte order mark"),
         (b"echo a\n", "does not begin with `#!`"),

@@ -8,42 +8,68 @@
 //! All threads of all processes take turns on the thread that calls [`Process::run`]. One runs until it
 //! waits: for a descriptor, another thread, or a time.
 //!
-//! The crate is empty except on x86-64 Linux with glibc.
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+//! Functions run only on x86-64. On ARM64 the crate only copies real processes. It is empty on other processors, and
+//! without Linux and glibc.
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 #![allow(unsafe_code, reason = "defines C functions, and switches between the stacks of threads")]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
 
+#[cfg(target_arch = "aarch64")]
+mod aarch64;
+#[cfg(target_arch = "x86_64")]
 mod calls;
 mod copies;
+mod ends;
+#[cfg(target_arch = "x86_64")]
 mod fibers;
+#[cfg(target_arch = "x86_64")]
 mod inspection;
+#[cfg(target_arch = "x86_64")]
 mod library;
+#[cfg(target_arch = "x86_64")]
 mod memory;
+#[cfg(target_arch = "x86_64")]
 mod node;
+#[cfg(target_arch = "x86_64")]
 mod preemption;
+#[cfg(target_arch = "x86_64")]
 mod process;
 mod system;
 
+#[cfg(target_arch = "aarch64")]
+use aarch64::process;
+#[cfg(target_arch = "aarch64")]
+pub use aarch64::{simulates_direct_calls, trap_counter};
+#[cfg(target_arch = "x86_64")]
 pub use calls::traps::{simulates_direct_calls, trap_counter};
 pub use copies::fork::{fix_addresses, fork, try_to_fix_addresses};
-pub use node::ends::{Ended, Panic};
-pub use process::{Process, fault, new_files, publish};
-pub use system::caller::portable_path;
+pub use ends::{Ended, Panic};
+pub use process::{Process, fault, publish};
+pub use system::paths::{new_files, portable_path};
 
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    #[cfg(target_arch = "aarch64")]
+    pub use crate::aarch64::{import, repeat};
     pub use crate::copies::fork::fork_until;
+    #[cfg(target_arch = "x86_64")]
     pub use crate::copies::rewind::repeat;
     pub use crate::copies::snapshot::{Server, serve, split};
-    pub use crate::library::temporary::temporary_folders;
+    #[cfg(target_arch = "x86_64")]
     pub use crate::node::references::import;
-    pub use crate::preemption::instructions::OWN_EXECUTABLE;
     pub use crate::process::{is_stopping, last_published};
     pub use crate::system::forked::has_other_threads;
+    pub use crate::system::paths::OWN_EXECUTABLE;
+    pub use crate::system::temporary::temporary_folders;
 }
 
 /// Private parts that the tests need. Unit tests would compile the library a second time.
+#[cfg(target_arch = "x86_64")]
 #[doc(hidden)]
 pub mod tested {
     pub use crate::memory::statics::{BLOCK, Block, GROUP, Segment};

@@ -7,17 +7,17 @@ use std::ptr::{null, null_mut};
 use std::sync::PoisonError;
 
 use stormglass_kernel::Kernel;
-use stormglass_kernel::files::{Files, Layout};
+use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::Reason;
 use stormglass_machine::FaultFamily;
 use stormglass_machine::internal::Point;
 
 use crate::calls::traps;
+use crate::ends::{Ended, Panic, exit_status};
 use crate::fibers::fiber::Fiber;
 use crate::library::{fast, start};
 use crate::memory::heap;
 use crate::node::access::{ask, suspend, with};
-use crate::node::ends::{Ended, Panic, exit_status};
 use crate::node::panics::{keep_panics, message_of, watch_hook};
 use crate::node::references;
 use crate::node::state::{State, Work};
@@ -28,12 +28,6 @@ use crate::system::forked::TURN;
 ///
 /// Dropping it ends the program as a crash does: no destructor runs.
 pub struct Process(pub(crate) *mut State);
-
-/// The file system of a new node. It has an empty folder `/tmp`. System folders and the real working
-/// folder can be read.
-pub fn new_files() -> Files {
-    Layout::system().package(std::env::current_dir().unwrap_or_default()).files()
-}
 
 /// Shows a value to the properties of a simulation. It replaces an earlier one of the same type. Outside
 /// of a simulation, nothing happens.

@@ -6,6 +6,7 @@ pub(crate) mod format;
 pub(crate) mod hosts;
 pub(crate) mod inputs;
 pub(crate) mod name;
+pub(crate) mod processor;
 pub(crate) mod read;
 pub(crate) mod requests;
 pub(crate) mod write;

@@ -16,6 +16,7 @@ use crate::files::read::{LOG, check_kind, decode, read_bounded};
 use crate::log::compact::{self, MAGIC};
 use crate::log::format::{FORMAT, Head, Log, LogOf, Misfit};
 use crate::log::inputs::{HOSTS, inputs_in};
+use crate::log::processor::{FIRST_PROCESSOR, PROCESSOR};
 use crate::log::requests::try_map_requests;
 use crate::text::escape::misleads;
 
@@ -134,6 +135,15 @@ impl RawLog {
             false => self.json::<Maker>()?.made_by,
         };
         Ok(inputs_in(&made_by).find(|(other, _)| other == name).map(|(_, value)| value))
+    }
+
+    /// The processor on which its programs have run, if this computer has another one.
+    #[doc(hidden)]
+    pub fn other_processor(&self) -> Option<String> {
+        let input = |name| self.input(name).ok().flatten();
+        let of_older_log =
+            || input("manifest").or(input(HOSTS)).map(|_| FIRST_PROCESSOR.to_owned());
+        input(PROCESSOR).or_else(of_older_log).filter(|it| it != std::env::consts::ARCH)
     }
 
     /// True if its nodes are programs with host names.

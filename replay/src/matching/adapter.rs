@@ -5,6 +5,7 @@
 //!   the beginnings, the ends, and both.
 //! * If the smallest cluster has another size now, the old number of nodes is tried, and the old difference.
 //! * Other seeds for the machines' own random numbers are tried.
+//! * A log from another processor first gets this processor's names for its system calls.
 //! * Finally, the faults get [margins].
 
 use std::collections::{BTreeSet, VecDeque};
@@ -61,8 +62,16 @@ pub(crate) fn adapt(
         .min(MOST_EVENTS / events)
         .min(MOST_COST / world.cost(events))
         .clamp(LEAST_RUNS, MOST_RUNS);
-    let mut adapter = Adapter { announce, ..Adapter::new(world, log, context, keep_going) };
-    (adapter.search(most_runs), adapter.runs)
+    let mut runs = 0;
+    // Some runtimes make the same calls on all processors, so the names as written get their turn, too.
+    let found = log.with_own_calls().iter().chain([log]).find_map(|log| {
+        let mut adapter =
+            Adapter { announce, runs, ..Adapter::new(world, log, context, keep_going) };
+        let found = adapter.search(most_runs);
+        runs = adapter.runs;
+        found
+    });
+    (found, runs)
 }
 
 /// Adapts a log in several ways.

@@ -9,6 +9,7 @@ use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::log::inputs::inputs_in;
 use crate::log::name::Sort;
+use crate::log::processor::PROCESSOR;
 use crate::matching::margins::shifted;
 use crate::matching::places::about;
 use crate::story::deviations::in_words;
@@ -81,7 +82,13 @@ pub struct Unmatched {
 impl Drift {
     /// Adds the inputs that both runs have, with different values.
     pub(crate) fn compare_inputs(&mut self, log: &Log, inputs: &[(String, String)]) {
-        for (name, then) in inputs_in(&log.made_by) {
+        let then = log.processor();
+        if let Some((_, now)) = inputs.iter().find(|(name, now)| name == PROCESSOR && *now != then)
+        {
+            let now = format!("{then} then, {now} now");
+            self.moved.push(Moved { then: format!("{INPUT}{PROCESSOR}"), now });
+        }
+        for (name, then) in inputs_in(&log.made_by).filter(|(name, _)| name != PROCESSOR) {
             if inputs.iter().any(|(other, now)| *other == name && *now != then) {
                 self.moved
                     .push(Moved { then: format!("{INPUT}{name}"), now: "changed".to_owned() });
@@ -91,7 +98,10 @@ impl Drift {
 
     /// A line that names the inputs that have changed since the log was written, if there are any.
     pub fn changed_inputs(&self) -> Option<String> {
-        let names: Vec<_> = self.moved.iter().filter_map(Moved::input).collect();
+        let names = Vec::from_iter(self.moved.iter().filter_map(|moved| match moved.input()? {
+            PROCESSOR => Some(format!("the processor ({})", moved.now)),
+            name => Some(name.to_owned()),
+        }));
         (!names.is_empty())
             .then(|| format!("changed since the log was written: {}", names.join(", ")))
     }

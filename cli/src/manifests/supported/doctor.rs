@@ -1,4 +1,4 @@
-//! The findings of `doctor` on x86-64 Linux.
+//! The findings of `doctor` in a build that runs executables.
 
 use std::io;
 use std::path::Path;
@@ -16,12 +16,18 @@ pub(crate) fn findings() -> Vec<Finding> {
     let interception = probe();
     let executables = match &interception {
         Ok(Interception::Dispatch) => Finding::ok("executables", "through syscall user dispatch"),
+        Ok(Interception::Seccomp) if cfg!(target_arch = "aarch64") => {
+            Finding::ok("executables", "through seccomp")
+        }
         Ok(Interception::Seccomp) => {
             Finding::ok("executables", "through seccomp, since syscall user dispatch is refused")
         }
         Err(error) => Finding::lacks(Failed, "executables", "cannot start", error.to_string()),
     };
-    vec![executables, protection_keys(), functions(interception.ok()), cache(), engine()]
+    // No other processor has visits, so no setting would help there.
+    let keys = cfg!(target_arch = "x86_64").then(protection_keys);
+    let others = [functions(interception.ok()), cache(), engine()];
+    [executables].into_iter().chain(keys).chain(others).collect()
 }
 
 fn protection_keys() -> Finding {
@@ -40,7 +46,12 @@ fn protection_keys() -> Finding {
 fn functions(interception: Option<Interception>) -> Finding {
     const SUBJECT: &str = "Rust functions as nodes";
     if interception != Some(Interception::Dispatch) {
-        let remedy = "They need Linux 5.11 or later, without a sandbox or a setting that refuses syscall user dispatch.";
+        let remedy = match cfg!(target_arch = "x86_64") {
+            true => {
+                "They need Linux 5.11 or later, without a sandbox or a setting that refuses syscall user dispatch."
+            }
+            false => "They need x86-64. Build such a program as an executable.",
+        };
         return Finding::lacks(Limited, SUBJECT, "cannot run; manifests do not use them", remedy);
     }
     match try_to_fix_addresses() {

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 
+use stormglass_images::is_own_architecture;
+
 use crate::Error;
 use crate::tree::Tree;
 
@@ -53,8 +55,8 @@ fn unsimulated(key: &str, value: &Tree) -> Option<&'static str> {
         "network_mode" if text == "host" || text.contains(':') => "a shared network stack",
         "ipc" if text.contains(':') => "memory that services share",
         "dns" if text.parse().is_ok_and(is_local) => "a name server of your own",
-        "platform" if text != "linux" && !text.contains("amd64") && !text.contains("x86_64") => {
-            "a platform other than linux/amd64"
+        "platform" if text != "linux" && !text.split('/').any(is_own_architecture) => {
+            "a platform other than this computer's"
         }
         _ if has(REFUSED, key) => "this key",
         _ => return None,

@@ -5,10 +5,10 @@ use std::ffi::CStr;
 use stormglass_kernel::calls::{Outcome, Sysno};
 use stormglass_kernel::{Errno, Result};
 
+use crate::ends::Ended;
 use crate::fibers::fiber::Fiber;
 use crate::memory::mappings::Own;
 use crate::node::access::{stop, suspend, with, within};
-use crate::node::ends::Ended;
 use crate::node::guard::Guard;
 use crate::node::state::State;
 use crate::node::{signals, threads};

@@ -10,8 +10,6 @@ use std::process::ExitStatus;
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
-use crate::memory::streams;
-use crate::node::panics::keep_panics;
 use crate::system::coverage;
 use crate::system::forked::{LOCKED, MAY_GIVE_UP, THREADS, TURN, can_give_up, give_up};
 
@@ -124,7 +122,8 @@ impl<R> Child<R> {
         may_give_up: bool,
     ) -> io::Result<Self> {
         // While another thread panics, the new process could not set the hook.
-        keep_panics();
+        #[cfg(target_arch = "x86_64")]
+        crate::node::panics::keep_panics();
         // No other simulation of this process is in the middle of a program, or of a fork: its child would keep
         // an end of this pipe.
         let turn = TURN.lock().unwrap_or_else(PoisonError::into_inner);
@@ -138,7 +137,8 @@ impl<R> Child<R> {
                 drop((turn, output));
                 THREADS.set(ManuallyDrop::new(Some(Arc::default())));
                 MAY_GIVE_UP.set(may_give_up);
-                streams::stop_buffering();
+                #[cfg(target_arch = "x86_64")]
+                crate::memory::streams::stop_buffering();
                 coverage::reset();
                 stormglass_kernel::reset_descriptor_numbers();
                 set_limits();

@@ -6,10 +6,12 @@ use std::os::unix::net::UnixStream;
 
 use stormglass_kernel::calls::Sysno;
 
-use crate::calls::traps;
+#[cfg(target_arch = "aarch64")]
+use crate::aarch64::on_linux;
 use crate::copies::fork::Child;
 use crate::system::coverage;
 use crate::system::forked::has_other_threads;
+#[cfg(target_arch = "x86_64")]
 use crate::system::linux::on_linux;
 
 /// A child process, and a stream in both directions to it. Dropping it closes the stream, and waits for the child.
@@ -79,8 +81,8 @@ pub fn split() -> io::Result<bool> {
     unsafe {
         let _ = on_linux(Sysno::getitimer, [timer, &raw mut period as u64]);
         let original = on_linux(Sysno::getpid, []);
-        let copy =
-            on_linux(Sysno::fork, []).map_err(|error| io::Error::from_raw_os_error(error.0))?;
+        let copy = on_linux(Sysno::clone, [libc::SIGCHLD as u64])
+            .map_err(|error| io::Error::from_raw_os_error(error.0))?;
         if copy != 0 {
             return wait_for(copy as libc::pid_t).map(|()| false);
         }
@@ -90,7 +92,8 @@ pub fn split() -> io::Result<bool> {
         }
         let _ = on_linux(Sysno::setitimer, [timer, &raw const period as u64]);
     }
-    traps::after_split();
+    #[cfg(target_arch = "x86_64")]
+    crate::calls::traps::after_split();
     coverage::reset();
     Ok(true)
 }

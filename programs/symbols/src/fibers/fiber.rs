@@ -18,10 +18,9 @@ use stormglass_kernel::calls::Sysno;
 
 use crate::fibers::context::{Context, switch};
 use crate::fibers::stack::Stack;
-use crate::system::glibc::{
-    RSEQ, Routine, TID_MARK, end_of, find_pthread_create, local_storage, tid_of,
-};
+use crate::system::glibc::{RSEQ, TID_MARK, end_of, local_storage, tid_of};
 use crate::system::linux::{PAGE, on_linux, value_of};
+use crate::system::real::{Routine, find_pthread_create};
 use crate::system::switches;
 use crate::system::switches::{Switches, UNDERLYING, switches};
 

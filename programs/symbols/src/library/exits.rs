@@ -3,10 +3,10 @@
 use std::ffi::{c_int, c_void};
 use std::thread;
 
+use crate::ends::{Ended, killed_by};
 use crate::library::define::symbols;
 use crate::library::streams;
 use crate::node::access::{end_after_panic_of_system, stop, with};
-use crate::node::ends::{Ended, killed_by};
 use crate::system::objects;
 use crate::system::real::real;
 use crate::system::switches::{is_outside, is_simulated};

@@ -9,9 +9,8 @@ use crate::node::access::{ask, stop, with};
 use crate::node::guard::Guard;
 use crate::node::state::State;
 use crate::preemption::places::pass_call;
-use crate::system::glibc::Routine;
 use crate::system::linux::PAGE;
-use crate::system::real::real;
+use crate::system::real::{Routine, real};
 use crate::system::switches::is_simulated;
 use crate::system::{forked, objects};
 

@@ -7,8 +7,8 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use stormglass_kernel::Kernel;
 
+use crate::ends::{Ended, Panic};
 use crate::fibers::fiber::Fiber;
-use crate::node::ends::{Ended, Panic};
 use crate::node::guard::Guard;
 use crate::node::state::{Inspection, OWNER, State};
 use crate::system::switches::{UNDERLYING, is_simulated, return_inside};

@@ -1,7 +1,6 @@
 //! The state of a node, and its threads, panics and signals.
 
 pub(crate) mod access;
-pub(crate) mod ends;
 pub(crate) mod guard;
 pub(crate) mod panics;
 pub(crate) mod references;

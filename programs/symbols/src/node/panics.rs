@@ -11,8 +11,8 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Once, OnceLock};
 use std::thread;
 
+use crate::ends::Panic;
 use crate::node::access::{IN_SYSTEM, stop, with};
-use crate::node::ends::Panic;
 use crate::system::objects::words_with;
 use crate::system::switches::{is_outside, is_simulated};
 

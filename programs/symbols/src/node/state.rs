@@ -10,13 +10,13 @@ use std::rc::Rc;
 use stormglass_kernel::{Kernel, ThreadId};
 use stormglass_machine::internal::Point;
 
+use crate::ends::{Ended, Panic};
 use crate::fibers::fiber::Fiber;
 use crate::memory::breakpoints::Wanted;
 use crate::memory::environment::Environment;
 use crate::memory::heap;
 use crate::memory::mappings::Shared;
 use crate::memory::statics::Statics;
-use crate::node::ends::{Ended, Panic};
 
 /// Work for a thread of a process.
 pub(crate) type Work = Box<dyn FnOnce()>;

@@ -7,7 +7,7 @@ use crate::fibers::fiber::Fiber;
 use crate::node::access::{ask, inspect, stop};
 use crate::node::signals;
 use crate::node::state::{OWNER, State};
-use crate::system::glibc::Routine;
+use crate::system::real::Routine;
 
 unsafe extern "C" {
     fn pthread_attr_getdetachstate(attributes: *const pthread_attr_t, state: *mut c_int) -> c_int;

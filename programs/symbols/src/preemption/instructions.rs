@@ -6,17 +6,15 @@ use std::path::Path;
 use libc::{REG_RIP, siginfo_t, ucontext_t};
 use stormglass_kernel::internal::preemption::{INVALID, PreemptionPoint};
 
+use crate::ends::{Ended, Panic};
 use crate::fibers::fiber::Fiber;
 use crate::memory::breakpoints::{INT3, Sample, Wanted, step_over};
 use crate::node::access::{ask, suspend, with};
-use crate::node::ends::{Ended, Panic};
 use crate::node::guard::Guard;
 use crate::node::state::State;
 use crate::preemption::places::preempt;
+use crate::system::paths::OWN_EXECUTABLE;
 use crate::system::switches::is_simulated;
-
-/// The file with the code of all functions.
-pub const OWN_EXECUTABLE: &str = "/proc/self/exe";
 
 impl State {
     /// Plants the breakpoints of the node, if their time has come.

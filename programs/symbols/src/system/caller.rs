@@ -2,6 +2,8 @@
 
 use std::backtrace::Backtrace;
 
+use crate::system::paths::portable_path;
+
 /// The functions that call the first function of a thread. Optimised, they may contain all of its code.
 const ENTRIES: [&str; 3] = [
     "::__rust_begin_short_backtrace",
@@ -43,12 +45,6 @@ pub fn frames(backtrace: &str) -> Vec<String> {
         None => (*function).to_owned(),
     });
     called.map(|(function, _)| (*function).to_owned()).into_iter().chain(own).collect()
-}
-
-/// The path of a published crate's file without the folder of its registry. Returns other paths as they are.
-pub fn portable_path(path: &str) -> &str {
-    let published = path.split_once("/registry/src/").and_then(|(_, rest)| rest.split_once('/'));
-    published.map_or(path, |(_, rest)| rest)
 }
 
 /// True for the functions between the system call and the backtrace.

@@ -1,7 +1,6 @@
 //! The counters of `-C instrument-coverage`. Without that flag, nothing here has an effect.
 
 use std::arch::global_asm;
-use std::ops::Range;
 
 /// The addresses of symbols of LLVM's runtime, or 0 for each that the executable lacks.
 #[repr(C)]
@@ -32,7 +31,8 @@ unsafe extern "C" {
 }
 
 /// The addresses of the counters. They are statics that all nodes share.
-pub(crate) fn counters() -> Range<usize> {
+#[cfg(target_arch = "x86_64")]
+pub(crate) fn counters() -> std::ops::Range<usize> {
     RUNTIME.counters_start..RUNTIME.counters_end
 }
 

@@ -6,7 +6,7 @@ use std::mem::ManuallyDrop;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
-use crate::system::glibc::{Routine, real_pthread_create};
+use crate::system::real::{Routine, real_pthread_create};
 
 /// Held by the simulation whose programs run.
 pub(crate) static TURN: Mutex<()> = Mutex::new(());
@@ -50,6 +50,7 @@ pub(crate) fn give_up() -> ! {
 }
 
 /// True for the first thread of a process of `fork`.
+#[cfg(target_arch = "x86_64")]
 pub(crate) fn is_child() -> bool {
     THREADS.with_borrow(|threads| threads.is_some())
 }

@@ -2,14 +2,11 @@
 
 use std::sync::atomic::{AtomicBool, AtomicIsize, AtomicU32, AtomicUsize, Ordering};
 
-use libc::{c_int, c_void, pthread_attr_t, pthread_t};
+use libc::pthread_t;
 use stormglass_kernel::calls::Sysno;
 
 use crate::system::linux::{PAGE, on_linux};
-use crate::system::real::real;
-
-/// The start routine of a thread.
-pub(crate) type Routine = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
+use crate::system::real::find_pthread_create;
 
 /// Position of the tid in glibc's descriptor of a thread.
 const TID: usize = 0x2d0;
@@ -82,32 +79,6 @@ pub(crate) unsafe fn tid_of<'a>(thread: pthread_t) -> &'a AtomicU32 {
 pub(crate) unsafe fn end_of<'a>(thread: pthread_t) -> &'a AtomicU32 {
     // SAFETY: the caller's.
     unsafe { AtomicU32::from_ptr((thread as usize + END.load(Ordering::Relaxed)) as *mut u32) }
-}
-
-type Create = unsafe extern "C-unwind" fn(
-    *mut pthread_t,
-    *const pthread_attr_t,
-    Routine,
-    *mut c_void,
-) -> c_int;
-
-pub(crate) fn find_pthread_create() -> Create {
-    real!(
-        pthread_create as fn(*mut pthread_t, *const pthread_attr_t, Routine, *mut c_void) -> c_int
-    )
-}
-
-/// # Safety
-///
-/// As for `pthread_create(3)`.
-pub(crate) unsafe fn real_pthread_create(
-    thread: *mut pthread_t,
-    attributes: *const pthread_attr_t,
-    routine: Routine,
-    argument: *mut c_void,
-) -> c_int {
-    // SAFETY: the caller's.
-    unsafe { find_pthread_create()(thread, attributes, routine, argument) }
 }
 
 /// Bit of `AT_HWCAP2`: the instructions for segment bases are enabled.

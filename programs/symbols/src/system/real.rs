@@ -1,8 +1,9 @@
 //! Finds the functions of the C library behind those of this crate.
 
-use std::ffi::{c_char, c_void};
-use std::ops::Range;
+use std::ffi::{c_char, c_int, c_void};
 use std::sync::atomic::{AtomicPtr, Ordering};
+
+use libc::{pthread_attr_t, pthread_t};
 
 /// Finds a function behind the one of this crate, once.
 ///
@@ -27,7 +28,8 @@ macro_rules! real {
 pub(crate) use real;
 
 /// The addresses of the statics with the functions that were found. They need no exchange.
-pub(crate) fn found() -> Range<usize> {
+#[cfg(target_arch = "x86_64")]
+pub(crate) fn found() -> std::ops::Range<usize> {
     unsafe extern "C" {
         static __start_stormglass_found: u8;
         static __stop_stormglass_found: u8;
@@ -48,4 +50,33 @@ pub(crate) fn find(found: &AtomicPtr<c_void>, name: *const c_char) -> *mut c_voi
     assert!(!address.is_null(), "the C library defines all functions that are simulated");
     found.store(address, Ordering::Relaxed);
     address
+}
+
+/// The start routine of a thread.
+pub(crate) type Routine = extern "C-unwind" fn(*mut c_void) -> *mut c_void;
+
+type Create = unsafe extern "C-unwind" fn(
+    *mut pthread_t,
+    *const pthread_attr_t,
+    Routine,
+    *mut c_void,
+) -> c_int;
+
+pub(crate) fn find_pthread_create() -> Create {
+    real!(
+        pthread_create as fn(*mut pthread_t, *const pthread_attr_t, Routine, *mut c_void) -> c_int
+    )
+}
+
+/// # Safety
+///
+/// As for `pthread_create(3)`.
+pub(crate) unsafe fn real_pthread_create(
+    thread: *mut pthread_t,
+    attributes: *const pthread_attr_t,
+    routine: Routine,
+    argument: *mut c_void,
+) -> c_int {
+    // SAFETY: the caller's.
+    unsafe { find_pthread_create()(thread, attributes, routine, argument) }
 }

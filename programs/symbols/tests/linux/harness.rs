@@ -5,22 +5,21 @@ use std::io::{Read, Write};
 use std::ops::Range;
 use std::os::unix::fs::PermissionsExt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, mpsc};
 use std::time::Duration;
 
-use stormglass_kernel::Action;
+use stormglass_kernel::{Action, Kernel};
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_symbols::Process;
 
-use crate::{FORKING, start};
+use super::executable;
+use crate::FORKING;
 
 /// The real time after which a child process is killed.
 const PATIENCE: Duration = Duration::from_secs(60);
 /// The virtual time after which a node counts as stuck.
 const DAY: Duration = Duration::from_secs(86_400);
 /// The wall clock of a node at its start.
-const DATE: Duration = Duration::from_secs(1_750_000_000);
+pub(super) const DATE: Duration = Duration::from_secs(1_750_000_000);
 const NOBODY: u32 = 65_534;
 /// The last line of a test that has returned.
 const END: &str = "returns";
@@ -32,6 +31,10 @@ pub(crate) struct Seen(Arc<Mutex<String>>);
 impl Seen {
     pub(crate) fn note(&self, name: &str, value: impl Debug) {
         self.line(format_args!("{} = {value:?}", name.replace('\n', " ")));
+    }
+
+    pub(super) fn text(&self) -> String {
+        self.0.lock().unwrap().clone()
     }
 
     fn line(&self, line: impl std::fmt::Display) {
@@ -47,9 +50,32 @@ pub(crate) fn or_errno(result: impl TryInto<i64, Error: Debug>) -> i64 {
     }
 }
 
+/// Makes a call such as `SYS_read`. For one that only x86-64 has, it calls the C function, as programs do.
+///
+/// # Safety
+///
+/// As for the call.
+#[cfg(target_arch = "aarch64")]
+pub(crate) unsafe fn call_by_name<const N: usize>(name: &str, given: [usize; N]) -> i64 {
+    type Function = unsafe extern "C" fn(usize, usize, usize, usize, usize) -> i64;
+    let name = name.trim_start_matches("SYS_").trim_start_matches("new");
+    let [a, b, c, d, e, f] = std::array::from_fn(|nth| given.get(nth).copied().unwrap_or(0));
+    if let Ok(call) = name.parse::<stormglass_kernel::calls::Sysno>() {
+        return unsafe { libc::syscall(call.id().into(), a, b, c, d, e, f) };
+    }
+    let function = unsafe { libc::dlsym(libc::RTLD_DEFAULT, format!("{name}\0").as_ptr().cast()) };
+    assert!(!function.is_null(), "{name}");
+    let value =
+        unsafe { std::mem::transmute::<*mut libc::c_void, Function>(function)(a, b, c, d, e) };
+    if name == "time" { value } else { (value as i32).into() }
+}
+
 /// Fails unless the test returns and observes the same on both sides.
 #[track_caller]
 pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
+    if executable::is_inside() {
+        return drop(as_node(test));
+    }
     let (linux, node) = (on_linux(test.clone()), as_node(test));
     assert_eq!(linux.lines().last(), Some(END), "on Linux:\n{linux}");
     let mut differences = String::new();
@@ -78,47 +104,80 @@ pub(crate) fn compare(seeds: Range<u64>, sequence: fn(&Seen, &str, &mut Rng)) {
 }
 
 fn on_linux(test: impl Fn(&Seen)) -> String {
-    in_child(|seen| match catch_unwind(AssertUnwindSafe(|| test(seen))) {
+    in_child(|seen| observe(&test, seen))
+}
+
+/// Calls a test, and notes its end.
+pub(super) fn observe(test: &impl Fn(&Seen), seen: &Seen) {
+    match catch_unwind(AssertUnwindSafe(|| test(seen))) {
         Ok(()) => seen.line(END),
         Err(payload) => {
             let text = payload.downcast_ref::<String>().map(String::as_str);
             seen.note("panic", text.or(payload.downcast_ref::<&str>().copied()));
         }
-    })
+    }
 }
 
 /// The observations of a test as a node. The last line tells how it has ended.
 pub(crate) fn as_node(test: impl Fn(&Seen) + Clone + 'static) -> String {
+    #[cfg(target_arch = "x86_64")]
+    if !executable::is_wanted() {
+        return as_function(test);
+    }
+    executable::as_executable(test)
+}
+
+/// Like [`as_node`], for a test that needs a function.
+#[cfg(target_arch = "x86_64")]
+pub(crate) fn as_function(test: impl Fn(&Seen) + Clone + 'static) -> String {
+    use std::sync::atomic::{AtomicBool, Ordering};
     in_child(|seen| {
         let (test, inside) = (test.clone(), seen.clone());
         let has_returned = Arc::new(AtomicBool::new(false));
         let flag = has_returned.clone();
-        let process = start(move || {
+        let process = crate::start(move || {
             std::env::set_current_dir("/tmp").unwrap();
             test(&inside);
             flag.store(true, Ordering::Relaxed);
             // The end of the thread would unblock its pending signals.
             std::thread::park();
         });
-        seen.line(run(process, &has_returned));
+        seen.line(run(process, || has_returned.load(Ordering::Relaxed)));
     })
 }
 
+/// A function or an executable.
+pub(super) trait Node {
+    fn kernel(&mut self) -> &mut Kernel;
+    /// Lets its threads run until each waits. The error describes its end.
+    fn run(&mut self) -> Result<(), String>;
+}
+
+impl Node for stormglass_symbols::Process {
+    fn kernel(&mut self) -> &mut Kernel {
+        Self::kernel(self)
+    }
+
+    fn run(&mut self) -> Result<(), String> {
+        Self::run(self).map_err(|ended| format!("{ended:?}"))
+    }
+}
+
 /// Runs a node without faults. Describes its end.
-fn run(mut process: Process, has_returned: &AtomicBool) -> String {
+pub(super) fn run(mut process: impl Node, has_returned: impl Fn() -> bool) -> String {
     let (mut now, mut packets) = (Time::ZERO, Vec::new());
     while now < Time::ZERO + DAY {
         process.kernel().begin_step(now, now + DATE);
         packets.drain(..).for_each(|packet| process.kernel().deliver(NodeId(0), packet));
         loop {
             if let Err(ended) = process.run() {
-                return format!("{ended:?}");
+                return ended;
             }
             if !process.kernel().resume_disk_call(|_| false) {
                 break;
             }
         }
-        if has_returned.load(Ordering::Relaxed) {
+        if has_returned() {
             return END.to_owned();
         }
         for action in process.kernel().actions() {
@@ -147,7 +206,7 @@ fn in_child(work: impl Fn(&Seen)) -> String {
         give_up_rights();
         let seen = Seen::default();
         work(&seen);
-        out.write_all(seen.0.lock().unwrap().as_bytes()).unwrap();
+        out.write_all(seen.text().as_bytes()).unwrap();
     };
     let mut parent = |from: &mut dyn Read| {
         alone.take();

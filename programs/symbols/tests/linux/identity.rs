@@ -67,6 +67,15 @@ fn settings_read_back() {
 }
 
 #[test]
+fn the_processor_has_its_name() {
+    same(|seen| {
+        let mut names = [[0_u8; 65]; 6];
+        sys!(SYS_uname, &raw mut names);
+        see!(seen, std::ffi::CStr::from_bytes_until_nul(&names[4]));
+    });
+}
+
+#[test]
 fn a_node_has_its_name_and_two_processors() {
     let seen = as_node(|seen| {
         let (mut names, mut allowed, mut processor) = ([[0_u8; 65]; 6], 0_u64, 0_u32);

@@ -1,7 +1,7 @@
 //! Functions of the C library that make their system calls by themselves.
 
 use std::ffi::{CStr, c_void};
-use std::ptr::{null, null_mut};
+use std::ptr::null_mut;
 use std::thread::{sleep, spawn};
 use std::time::Duration;
 
@@ -120,12 +120,13 @@ fn numeric_addresses_and_ports_are_converted() {
 }
 
 #[test]
+#[cfg(target_arch = "x86_64")]
 fn the_vdso_and_the_counter_of_the_processor_show_virtual_time() {
     unsafe extern "C" {
         /// It calls the vDSO.
         fn timespec_get(to: *mut libc::timespec, base: i32) -> i32;
     }
-    let seen = as_node(|seen| unsafe {
+    let seen = super::harness::as_function(|seen| unsafe {
         let read = || {
             let mut time = std::mem::zeroed();
             timespec_get(&mut time, 1);
@@ -140,16 +141,19 @@ fn the_vdso_and_the_counter_of_the_processor_show_virtual_time() {
 }
 
 #[test]
+#[cfg(target_arch = "x86_64")]
 fn new_processes_and_programs_are_refused_by_name() {
     const TRUE: &CStr = c"/bin/true";
     let starters: [(&str, fn()); 4] = [
         ("system", || _ = unsafe { libc::system(TRUE.as_ptr()) }),
         ("posix_spawnp", || _ = std::process::Command::new("true").status()),
-        ("execve", || _ = unsafe { libc::execv(TRUE.as_ptr(), [TRUE.as_ptr(), null()].as_ptr()) }),
+        ("execve", || {
+            _ = unsafe { libc::execv(TRUE.as_ptr(), [TRUE.as_ptr(), std::ptr::null()].as_ptr()) }
+        }),
         ("fork", || _ = sys!(SYS_fork)),
     ];
     for (name, start) in starters {
-        let seen = as_node(move |_| start());
+        let seen = super::harness::as_function(move |_| start());
         assert!(seen.starts_with(&format!("Escaped {{ call: {name:?}")), "{seen}");
     }
 }

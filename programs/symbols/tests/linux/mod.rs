@@ -1,7 +1,7 @@
 //! Each test here runs on real Linux and as a node, and both must observe the same.
 //!
 //! Both sides run in a child process with a session of its own and without the rights of root. Use relative
-//! paths, and loopback addresses with port 0.
+//! paths, and loopback addresses with port 0. The node is a function on x86-64, and an executable on ARM64.
 #![allow(unsafe_code, clippy::undocumented_unsafe_blocks, reason = "the tests make system calls")]
 #![allow(unused_must_use, reason = "`see!` notes a result, and also returns it")]
 
@@ -18,8 +18,12 @@ macro_rules! see {
 /// Makes a system call by its number: `sys!(SYS_close, file)`. Returns its value, or the negated error.
 macro_rules! sys {
     ($call:ident $(, $argument:expr)* $(,)?) => {{
+        #[cfg(target_arch = "x86_64")]
         #[allow(unused_unsafe, clippy::macro_metavars_in_unsafe)]
         let value = unsafe { libc::syscall(libc::$call $(, $argument as usize)*) };
+        #[cfg(target_arch = "aarch64")]
+        #[allow(unused_unsafe, clippy::macro_metavars_in_unsafe)]
+        let value = unsafe { $crate::linux::harness::call_by_name(stringify!($call), [$($argument as usize),*]) };
         $crate::linux::or_errno(value)
     }};
 }
@@ -31,6 +35,7 @@ macro_rules! shown {
     };
 }
 
+mod executable;
 mod harness;
 
 mod descriptors;

@@ -1,7 +1,5 @@
 //! The ways in which a program ends.
 
-use std::ffi::c_int;
-
 /// The end of a program by itself.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Ended {
@@ -29,11 +27,13 @@ pub struct Panic {
 }
 
 /// The exit status that a shell reports for a process that a signal has ended.
-pub(crate) fn killed_by(signal: c_int) -> c_int {
+#[cfg(target_arch = "x86_64")]
+pub(crate) fn killed_by(signal: i32) -> i32 {
     128 + signal
 }
 
 /// Converts a status of `wait4(2)` as a shell does.
+#[cfg(target_arch = "x86_64")]
 pub(crate) fn exit_status(status: i32) -> i32 {
     if libc::WIFSIGNALED(status) {
         killed_by(libc::WTERMSIG(status))
