@@ -1,7 +1,7 @@
-# The command stormglass in a container, for x86-64 computers that do not run Linux with glibc.
+# The command stormglass in a container, for computers that do not run Linux with glibc.
 #   docker build -t stormglass .
 #   docker run --rm -v "${PWD}:/project" -v stormglass:/cache stormglass campaign compose.yaml
-# It runs no executables on ARM, not even with --platform linux/amd64. See docs/reference/platforms.md.
+# Build it for the processor of your computer, without --platform. See docs/reference/platforms.md.
 
 # The development container uses this stage.
 FROM rust:1-bookworm AS build

@@ -28,6 +28,13 @@ jobs:
             ~/.cargo/bin/cargo-semver-checks
           key: ${{ matrix.part }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', '.ci/*') }}
       - run: .ci/run --part=${{ matrix.part }} ${{ github.event_name == 'schedule' && '--all' || '' }}
+  arm:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v4
+      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: .ci/arm test
   site:
     runs-on: ubuntu-latest
     timeout-minutes: 10

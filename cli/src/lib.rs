@@ -67,6 +67,10 @@ static INTERRUPT: Interrupt = Interrupt::new();
 /// Runs the command with the arguments of this process and these scenarios. Returns the exit code
 /// for `fn main`.
 pub fn main(registry: &Registry) -> ExitCode {
+    #[cfg(unix)]
+    if platform::Platform::THIS.needs_container() {
+        continue_in_container();
+    }
     if stormglass_campaign::is_worker() {
         // Ctrl-C reaches the worker, too, but the parent still waits for its answers.
         INTERRUPT.heed();
@@ -99,6 +103,21 @@ pub fn main(registry: &Registry) -> ExitCode {
     }
     let code = run();
     signals::exit(&INTERRUPT, code)
+}
+
+/// Replaces this process by a container if the command runs executables. Otherwise, or without a shell, it returns.
+#[cfg(unix)]
+fn continue_in_container() {
+    use std::os::unix::process::CommandExt as _;
+
+    use crate::arguments::Command::{Exec, Files, Images};
+
+    let arguments = Vec::from_iter(std::env::args_os());
+    let Ok(Arguments { command, .. }) = Arguments::read(&arguments) else { return };
+    // Such a build refuses each manifest.
+    if matches!(command, Exec(_) | Files(_) | Images(_)) || Manifests::of(&command).is_err() {
+        let _ = platform::in_container(&arguments[1..]).exec();
+    }
 }
 
 /// The manifests of a worker process, which has the arguments of its parent.
@@ -254,6 +273,11 @@ pub mod tested {
         let platform = crate::platform::Platform { system, processor, has_glibc: false };
         let (reason, remedy) = platform.refusal(arguments);
         crate::Problem::with_details(reason, &remedy).to_string()
+    }
+
+    #[cfg(unix)]
+    pub fn in_container(arguments: &[OsString]) -> std::process::Command {
+        crate::platform::in_container(arguments)
     }
 
     pub fn is_package_name(name: &str) -> bool {

@@ -1,9 +1,8 @@
-//! The advice for a build that cannot run executables.
+//! The container and the advice for a build that cannot run executables.
 
-/// The ways to run executables from a computer with an ARM processor.
+/// The advice if Linux refuses to catch system calls.
 pub(crate) const ON_ARM: &str = "\
-On ARM, run the tests in CI, or emulate a whole x86-64 computer, which is about 35 times slower:
-  qemu-system-x86_64 -accel tcg -cpu max,-smap,-la57 -m 4G -nographic -drive file=linux.qcow2
+Rosetta, QEMU's user mode and Docker's --platform cannot run executables; use the build for your own processor.
 `stormglass story LOG` shows a failure on any computer. See docs/reference/platforms.md.";
 
 /// The target of a build, with the names of [`std::env::consts`].
@@ -21,17 +20,19 @@ impl Platform {
         has_glibc: cfg!(all(target_os = "linux", target_env = "gnu")),
     };
 
-    pub(crate) fn is_x86_64(self) -> bool {
-        self.processor == "x86_64"
+    pub(crate) fn has_known_processor(self) -> bool {
+        matches!(self.processor, "x86_64" | "aarch64")
+    }
+
+    /// True if executables run on this computer, but only in a container.
+    pub(crate) fn needs_container(self) -> bool {
+        self.has_known_processor() && !self.has_glibc
     }
 
     /// The reason why executables do not run, and the lines that say how `stormglass ARGUMENTS` does run.
     pub(crate) fn refusal(self, arguments: &str) -> (&'static str, String) {
-        if !self.is_x86_64() {
-            let remedy = format!(
-                "Rosetta, QEMU's user mode and Docker's --platform linux/amd64 do not work either.\n{ON_ARM}"
-            );
-            return ("executables run only on x86-64 Linux, and ARM is not supported", remedy);
+        if !self.has_known_processor() {
+            return ("executables run only on x86-64 and ARM64 Linux", ON_ARM.to_owned());
         }
         if self.has_glibc {
             return (
@@ -45,4 +46,12 @@ impl Platform {
         );
         ("executables run only on Linux with glibc, so use a container", remedy)
     }
+}
+
+/// Runs `stormglass ARGUMENTS` in a container, or prints the line that does. The packages have the same script.
+#[cfg(unix)]
+pub(crate) fn in_container(arguments: &[std::ffi::OsString]) -> std::process::Command {
+    let mut command = std::process::Command::new("/bin/sh");
+    command.args(["-c", include_str!("container.sh"), "stormglass", ""]).args(arguments);
+    command
 }

@@ -2,6 +2,8 @@
 
 import os
 import subprocess
+import sys
+import sysconfig
 import tempfile
 from pathlib import Path
 
@@ -45,6 +47,12 @@ class Shell:
         self.folder = Path(self.variables["PWD"])
         assert ran.returncode == status, f"$ {line}\n{ran.stdout}"
         return ran.stdout
+
+    def install_wheel(self, pattern: str) -> None:
+        """Installs it in a new venv, which borrows pytest from this one."""
+        self.run(f"uv venv --python {sys.executable}; . .venv/bin/activate")
+        self.run(f"uv pip install --no-index ~/stormglass/target/dist/{pattern}")
+        self.run(f"echo {sysconfig.get_path('purelib')} >$(echo .venv/lib/*/site-packages)/tools.pth")
 
     def write(self, file: str, text: str) -> None:
         (self.folder / file).parent.mkdir(parents=True, exist_ok=True)

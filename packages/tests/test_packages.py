@@ -3,11 +3,10 @@
 import json
 import re
 import sys
-import sysconfig
 from pathlib import Path
 
 import pytest
-from shell import ROOT, SHORT, Shell
+from shell import SHORT, Shell
 
 pytestmark = SHORT
 
@@ -62,18 +61,11 @@ require("stormglass").serve({ read: ({ code }) => eval(code), write: ({ code }) 
 }
 
 
-def install_wheel(shell: Shell, pattern: str) -> None:
-    """Installs it in a new venv, which borrows pytest from this one."""
-    shell.run(f"uv venv --python {sys.executable}; . .venv/bin/activate")
-    shell.run(f"uv pip install --no-index ~/stormglass/target/dist/{pattern}")
-    shell.run(f"echo {sysconfig.get_path('purelib')} >$(echo .venv/lib/*/site-packages)/tools.pth")
-
-
 @pytest.fixture(scope="module")
 def installed(checkout: Path, tmp_path_factory: pytest.TempPathFactory) -> Shell:
     """A project with both packages."""
     shell = Shell(tmp_path_factory.mktemp("project"), checkout)
-    install_wheel(shell, "*manylinux*.whl")
+    shell.install_wheel("*manylinux*.whl")
     shell.run("echo {} >package.json; npm install ~/stormglass/target/dist/*.tgz; export STORMGLASS_SEEDS=1")
     return shell
 
@@ -200,16 +192,6 @@ def test_a_result_keeps_its_meaning_or_is_refused(installed: Shell, language: st
     assert "`read` does not fit JSON" in evaluate(installed, language, "read", unfit, status=1)[1]
     values, errors = evaluate(installed, language, "write", unfit)
     assert (values, errors.count("`write` does not fit JSON")) == ([None, None], 2)
-
-
-def test_other_platforms_get_their_choices(installed: Shell, shell: Shell) -> None:
-    choices = (ROOT / "packages/unsupported.txt").read_text()
-    installed.write("arm.js", "Object.defineProperty(process, 'arch', { value: 'arm64' })")
-    assert installed.run("node -r ./arm.js node_modules/.bin/stormglass", status=2) == choices
-    install_wheel(shell, "*-any.whl")
-    assert shell.run("stormglass", status=2) == choices
-    shell.write("stormglass.toml", MANIFEST)
-    assert "1 skipped" in shell.run("python -m pytest")
 
 
 def test_nodes_do_not_get_the_python_of_uvx(shell: Shell) -> None:

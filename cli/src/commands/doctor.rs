@@ -65,9 +65,14 @@ pub(crate) fn doctor(session: &mut Session) -> Exit {
 
 fn processor() -> Finding {
     let processor = Platform::THIS.processor;
-    match Platform::THIS.is_x86_64() {
+    match Platform::THIS.has_known_processor() {
         true => Finding::ok("processor", processor),
-        false => Finding::lacks(State::Failed, "processor", processor, "Executables need x86_64."),
+        false => Finding::lacks(
+            State::Failed,
+            "processor",
+            processor,
+            "Executables need x86_64 or aarch64.",
+        ),
     }
 }
 

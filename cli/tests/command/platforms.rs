@@ -153,17 +153,36 @@ fn another_computer_gets_the_line_that_works_there() {
     let refusal = |system, processor| {
         stormglass_cli::tested::refusal(system, processor, "campaign compose.yaml")
     };
-    for system in ["macos", "linux"] {
-        let arm = refusal(system, "aarch64");
+    for (system, processor) in [("macos", "aarch64"), ("linux", "aarch64"), ("windows", "x86_64")] {
+        let text = refusal(system, processor);
         assert!(
-            arm.contains("ARM is not supported") && arm.contains("qemu-system-x86_64"),
-            "{arm}"
-        );
-        assert!(!arm.contains("docker run"), "{arm}");
-        let intel = refusal(system, "x86_64");
-        assert!(
-            intel.contains("docker run") && intel.ends_with(" stormglass campaign compose.yaml"),
-            "{intel}"
+            text.contains("docker run") && text.ends_with(" stormglass campaign compose.yaml"),
+            "{text}"
         );
     }
+    let other = refusal("linux", "riscv64");
+    assert!(other.contains("only on x86-64 and ARM64") && !other.contains("docker run"), "{other}");
+}
+
+#[test]
+fn a_build_for_a_mac_runs_the_image_of_the_checkout() {
+    let folder = tempdir().unwrap();
+    let script =
+        "#!/bin/sh\ncase $1 in run) printf '[%s]' \"$@\"; exit 1;; *) test -e \"$1\";; esac\n";
+    let mut write = Command::new("sh");
+    write.args(["-c", "printf %s \"$0\" | tee docker >podman; chmod +x docker podman", script]);
+    assert!(write.current_dir(&folder).status().unwrap().success());
+    let run = || {
+        let mut command = stormglass_cli::tested::in_container(&["run".into(), "$(a) 'b".into()]);
+        command.env_clear().env("PATH", format!("{}:/usr/bin:/bin", folder.path().display()));
+        Ran::of(command.current_dir(&folder))
+    };
+    let ran = run();
+    assert!(ran.code == 2 && ran.errors.ends_with(" stormglass run '$(a) '\\''b'\n"), "{ran:?}");
+    fs::write(folder.path().join("version"), "").unwrap();
+    let ran = run();
+    assert!(ran.code == 2 && ran.errors.contains("docker build -t stormglass ."), "{ran:?}");
+    fs::write(folder.path().join("image"), "").unwrap();
+    let ran = run();
+    assert!(ran.code == 1 && ran.out.ends_with("[stormglass][run][$(a) 'b]"), "{ran:?}");
 }

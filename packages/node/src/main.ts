@@ -3,15 +3,18 @@ import { spawn } from "node:child_process";
 import { constants } from "node:os";
 import { isatty } from "node:tty";
 
-import { EXECUTABLE, nameIn, unsupported, variables } from "./command";
+import { CONTAINER, EXECUTABLE, nameIn, unsupported, variables } from "./command";
 
 function refuse(problem: string): never {
   console.error(problem);
   process.exit(2);
 }
 
-if (unsupported) refuse(unsupported);
-const child = spawn(EXECUTABLE, process.argv.slice(2), { argv0: nameIn("."), env: variables(), stdio: "inherit" });
+if (unsupported && !CONTAINER) refuse(unsupported);
+const args = process.argv.slice(2);
+const child = CONTAINER
+  ? spawn("/bin/sh", [...CONTAINER, ...args], { stdio: "inherit" })
+  : spawn(EXECUTABLE, args, { argv0: nameIn("."), env: variables(), stdio: "inherit" });
 child.on("error", (error) => refuse(`${error.message}; install the package stormglass again`));
 child.on("exit", (status, signal) => process.exit(signal ? 128 + constants.signals[signal] : (status ?? 2)));
 for (const signal of ["SIGHUP", "SIGINT", "SIGTERM"] as const) {

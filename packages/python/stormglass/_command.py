@@ -11,7 +11,7 @@ NAME = "stormglass"
 
 
 def unsupported() -> str | None:
-    """The reason why this computer cannot run the command. Only the wheel without the command has one."""
+    """The reason why this computer cannot run the command. Only the wheel for other systems has one."""
     reason = Path(__file__).with_name("unsupported.txt")
     return reason.read_text("utf-8").strip() if reason.exists() else None
 
@@ -27,8 +27,11 @@ def executable() -> Path:
 
 
 def main() -> None:
-    """Replaces this process by the command."""
+    """Replaces this process by the command, which runs in a container on other systems than Linux with glibc."""
     if reason := unsupported():
+        if os.name == "posix":
+            here = Path(__file__).resolve().parent
+            os.execv("/bin/sh", ["sh", str(here / "container.sh"), str(here / "bin"), *sys.argv[1:]])
         print(reason, file=sys.stderr)
         sys.exit(2)
     command = str(executable())
