@@ -17,7 +17,8 @@ mod voidstar;
 
 fn main() {
     println!("cargo::rerun-if-changed=stub");
-    if variable("CARGO_CFG_TARGET_OS") != "linux" || variable("CARGO_CFG_TARGET_ARCH") != "x86_64" {
+    let processor = variable("CARGO_CFG_TARGET_ARCH");
+    if variable("CARGO_CFG_TARGET_OS") != "linux" || !["x86_64", "aarch64"].contains(&&*processor) {
         return;
     }
     // The code is position-independent because its fixed address does not fit in 32 bits.
@@ -48,6 +49,10 @@ fn compile(name: &str, arguments: &[&str]) {
     rustc.args(["-Copt-level=2", "-Cpanic=abort", "-Clto", "-Cstrip=symbols"]);
     rustc.args((variable("CARGO_CFG_TARGET_ENV") == "musl").then_some("-Clink-self-contained=no"));
     rustc.arg("-Clink-args=-nostdlib -Wl,--build-id=none");
+    if variable("CARGO_CFG_TARGET_ARCH") == "aarch64" {
+        // The functions for atomic operations need a C library. Only pages of 4 KiB are supported.
+        rustc.args(["-Ctarget-feature=-outline-atomics", "-Clink-args=-Wl,-z,max-page-size=4096"]);
+    }
     rustc.args(env::var("RUSTC_LINKER").map(|linker| format!("-Clinker={linker}")));
     rustc.arg("-o").arg(Path::new(&variable("OUT_DIR")).join(name));
     assert!(rustc.status().expect("the compiler starts").success(), "{name} does not compile");

@@ -6,12 +6,26 @@
 
 use std::time::Duration;
 
+use stormglass_kernel::Kernel;
 use stormglass_kernel::calls::Sysno;
 
 use crate::processes::Next;
+use crate::processor::instructions::CLOCK_CALL;
 use crate::protocol::{FREE_READINGS, READING, Trap, Unlocks};
 use crate::thread::Thread;
 use crate::{End, Processes};
+
+/// The counter of a node's processors. It counts nanoseconds, and no two readings are equal.
+#[derive(Default)]
+pub(crate) struct Counter(u64);
+
+impl Counter {
+    pub(crate) fn read(&mut self, kernel: &mut Kernel) -> u64 {
+        let [monotonic, _] = kernel.clocks();
+        self.0 = (monotonic.as_nanos() as u64).max(self.0 + 1);
+        self.0
+    }
+}
 
 impl Processes {
     /// Runs the code of a thread until its next trap. `None` if it waits in a loop.
@@ -38,14 +52,25 @@ impl Processes {
     pub(crate) fn account_for_call(&mut self, thread: &mut Thread, name: Option<Sysno>) -> Next {
         use Sysno::{
             brk, clock_gettime, getcpu, getitimer, getrusage, gettimeofday, madvise, mmap,
-            mprotect, mremap, munmap, time, timer_gettime, times,
+            mprotect, mremap, munmap, timer_gettime, times,
         };
         thread.turns.restart();
         let has_computed = thread.streak > FREE_READINGS;
         match name {
-            Some(
-                clock_gettime | gettimeofday | time | times | getrusage | getitimer | timer_gettime,
-            ) => self.extend_streak(thread, thread.streak + 1),
+            Some(name)
+                if name == CLOCK_CALL
+                    || matches!(
+                        name,
+                        clock_gettime
+                            | gettimeofday
+                            | times
+                            | getrusage
+                            | getitimer
+                            | timer_gettime
+                    ) =>
+            {
+                self.extend_streak(thread, thread.streak + 1)
+            }
             // These belong to the computation.
             Some(getcpu | brk | mmap | munmap | mremap | mprotect | madvise) => {}
             _ => thread.streak = 0,

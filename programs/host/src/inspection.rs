@@ -10,7 +10,8 @@ use stormglass_kernel::calls::Memory;
 use crate::Processes;
 use crate::code::elf::Elf;
 use crate::memory::Space;
-use crate::registers::{RIP, Registers};
+use crate::processor::registers::{DIALECT, DWARF, RETURN_ADDRESS, STACK_POINTER};
+use crate::protocol::Registers;
 
 /// Gets the id of a real process, the address of its next instruction, and its files with their relocations.
 pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
@@ -18,12 +19,8 @@ pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
 /// Most frames that are unwound.
 const MOST_FRAMES: usize = 24;
 
-/// The indices of [`Registers::general`] in the order of DWARF.
-const DWARF: [usize; 17] = [13, 12, 14, 11, 9, 8, 10, 15, 0, 1, 2, 3, 4, 5, 6, 7, RIP];
-const STACK_POINTER: usize = 7;
-const RETURN_ADDRESS: usize = 16;
-
 type Frame = [u64; DWARF.len()];
+const PROGRAM_COUNTER: usize = DWARF.len() - 1;
 
 impl Processes {
     /// Describes each thread, with the functions on its stack from the innermost one on. A stack ends at code without
@@ -48,7 +45,7 @@ fn stack(space: &mut Space, registers: &Registers) -> Vec<String> {
     let (mut names, mut next) = (Vec::new(), Some(DWARF.map(|index| registers.general[index])));
     // Each address follows a call or a system call, which may be the end of its function.
     while let Some(frame) = next.filter(|_| names.len() < MOST_FRAMES)
-        && let Some((path, elf, address)) = space.code_at(frame[RETURN_ADDRESS].wrapping_sub(1))
+        && let Some((path, elf, address)) = space.code_at(frame[PROGRAM_COUNTER].wrapping_sub(1))
     {
         names.push(match elf.symbol_at(address) {
             Some(name) => format!("{:#}", rustc_demangle::demangle(&name)),
@@ -63,17 +60,18 @@ fn stack(space: &mut Space, registers: &Registers) -> Vec<String> {
 fn caller(space: &mut Space, elf: &Elf, address: u64, frame: &Frame) -> Option<Frame> {
     let section = elf.section(b".eh_frame")?;
     let (bytes, mut context) = (elf.read(&section)?, UnwindContext::new());
-    let (tables, bases) = (
+    let (mut tables, bases) = (
         EhFrame::new(&bytes, LittleEndian),
         BaseAddresses::default().set_eh_frame(section.address),
     );
+    tables.set_vendor(DIALECT);
     let row =
         tables.unwind_info_for_address(&bases, &mut context, address, EhFrame::cie_from_offset);
     let row = row.ok()?;
     let CfaRule::RegisterAndOffset { register, offset } = *row.cfa() else { return None };
     let (base, mut caller) =
         (frame.get(usize::from(register.0))?.wrapping_add_signed(offset), *frame);
-    (caller[STACK_POINTER], caller[RETURN_ADDRESS]) = (base, 0);
+    (caller[STACK_POINTER], caller[PROGRAM_COUNTER]) = (base, 0);
     for (register, rule) in row.registers() {
         if let (Some(value), RegisterRule::Offset(offset)) =
             (caller.get_mut(usize::from(register.0)), rule)
@@ -83,5 +81,7 @@ fn caller(space: &mut Space, elf: &Elf, address: u64, frame: &Frame) -> Option<F
             *value = u64::from_le_bytes(word);
         }
     }
-    Some(caller)
+    caller[PROGRAM_COUNTER] = caller[RETURN_ADDRESS];
+    // The outermost function has no rule for a register with the return address.
+    Some(caller).filter(|caller| caller != frame)
 }

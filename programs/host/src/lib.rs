@@ -4,7 +4,7 @@
 //! and receives the program's system calls as signals, by syscall user dispatch or else by seccomp. It passes them
 //! through shared memory to the node's [`Kernel`](stormglass_kernel::Kernel), which stays in the simulator.
 //!
-//! In a busy process, frequent calls become jumps to the stub, and the simulator's thread moves into that process. A call
+//! On x86-64, the frequent calls of a busy process become jumps to the stub, and the simulator's thread moves into that process. A call
 //! then needs neither a signal nor a switch of processes.
 //!
 //! The simulator loads executables and chooses all addresses. A thread is a saved set of registers, so the host
@@ -12,14 +12,14 @@
 //!
 //! This needs Linux 5.11, and neither root nor `ptrace`. It is no sandbox: hostile code can reach the stub.
 //!
-//! The crate is empty except on x86-64 Linux.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+//! The crate is empty except on Linux for x86-64 and ARM64.
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
 mod code;
 mod computation;
 mod end;
 mod forks;
-mod frames;
+mod handlers;
 mod inspection;
 mod memory;
 mod mutexes;
@@ -27,11 +27,11 @@ mod native;
 mod preemption;
 mod probe;
 mod processes;
+mod processor;
 #[path = "../stub/protocol.rs"]
 #[allow(dead_code, reason = "the stub uses the rest")]
 mod protocol;
 mod real;
-mod registers;
 mod sanitizers;
 mod spins;
 mod stub;
@@ -52,10 +52,8 @@ pub mod internal {
         source::{Frame, Source},
     };
     pub use crate::probe::{Interception, probe};
-    pub use crate::real::{
-        Fallback, VisitCounts, allow_visits, can_protect_visits, count_visit, end_visits,
-        visit_counts,
-    };
+    pub use crate::processor::visits::{allow_visits, can_protect_visits, end_visits};
+    pub use crate::real::{Fallback, VisitCounts, count_visit, visit_counts};
 
     /// The shared library that the SDKs of Antithesis look for.
     pub static SDK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/voidstar"));

@@ -9,7 +9,7 @@ use std::time::Duration;
 use stormglass_kernel::internal::Reason;
 
 use crate::Processes;
-use crate::registers::RIP;
+use crate::protocol::{PC, Unit};
 use crate::thread::Thread;
 
 /// Number of unlocks in a turn, and the time that they take. That is about the speed of a real processor.
@@ -46,7 +46,7 @@ impl Turns {
 impl Processes {
     /// Lets a thread sleep that has trapped in the wrapper.
     pub(crate) fn end_turn(&mut self, thread: &mut Thread) {
-        thread.registers.general[RIP] += 1;
+        thread.registers.general[PC] += size_of::<Unit>() as u64;
         thread.turns.ended += 1;
         thread.turns.begin(thread.turns.in_a_row + 1);
         self.kernel.use_processor(thread.id, PAUSE);

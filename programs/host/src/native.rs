@@ -8,19 +8,20 @@ use libc::{
 };
 use libc::{CLONE_FILES, CLONE_FS, CLONE_SIGHAND, CLONE_THREAD, CLONE_VFORK, CLONE_VM, SIGCHLD};
 use stormglass_kernel::calls::{Memory, Sysno};
-use stormglass_kernel::internal::Reason;
+use stormglass_kernel::internal::{Reason, clone_arguments};
 use stormglass_kernel::{Errno, ThreadId};
 
 use crate::code::loader::{MOST_TEXT, Program};
 use crate::memory::{Space, USABLE};
 use crate::processes::{Next, text};
-use crate::registers::{RAX, RSP};
+use crate::processor::frames;
+use crate::protocol::{RESULT, SP};
 use crate::stub::Stub;
 use crate::thread::Thread;
-use crate::{End, Error, Processes, frames};
+use crate::{End, Error, Processes};
 
 const THREAD: i32 = CLONE_VM | CLONE_FS | CLONE_FILES | CLONE_SIGHAND | CLONE_THREAD;
-const VFORK: i32 = CLONE_VM | CLONE_VFORK | SIGCHLD;
+pub(crate) const VFORK: i32 = CLONE_VM | CLONE_VFORK | SIGCHLD;
 /// With `CLONE_UNTRACED`: the tracer of LeakSanitizer. It needs only a copy of the descriptors.
 const TRACER: i32 = CLONE_VM | CLONE_FS | CLONE_FILES;
 /// The flags of `clone` that any kind of child may have.
@@ -41,8 +42,8 @@ const NAMESPACES: i32 = libc::CLONE_NEWNS
     | libc::CLONE_NEWPID
     | libc::CLONE_NEWNET;
 
-fn set_result(thread: &mut Thread, result: Result<u64, Errno>) -> Next {
-    thread.registers.general[RAX] =
+pub(crate) fn set_result(thread: &mut Thread, result: Result<u64, Errno>) -> Next {
+    thread.registers.general[RESULT] =
         result.unwrap_or_else(|Errno(number)| -i64::from(number) as u64);
     Next::Runs
 }
@@ -56,12 +57,9 @@ impl Processes {
     ) -> Result<Next, End> {
         let [a, b, c, d, e, _] = arguments;
         match name {
-            Sysno::clone => self.clone_task(thread, a as i32, [b, c, d, e]),
-            Sysno::fork => self.clone_task(thread, SIGCHLD, [0; 4]),
-            Sysno::vfork => self.clone_task(thread, VFORK, [0; 4]),
+            Sysno::clone => self.clone_task(thread, a as i32, clone_arguments(arguments)),
             Sysno::execve => self.execveat(thread, libc::AT_FDCWD, [a, b, c], 0),
             Sysno::execveat => self.execveat(thread, a as i32, [b, c, d], e as i32),
-            Sysno::arch_prctl => self.arch_prctl(thread, a as u32, b),
             Sysno::ptrace => {
                 let result = self.read_registers(thread, [a, b, c, d]);
                 Ok(set_result(thread, result.map(|()| 0)))
@@ -73,17 +71,19 @@ impl Processes {
                 }
                 Ok(Next::Runs)
             }
-            _ => Err(self.refusal(name.name().to_owned())),
+            _ => self
+                .own_call(thread, name)
+                .unwrap_or_else(|| Err(self.refusal(name.name().to_owned()))),
         }
     }
 
     /// Ends the run at a call that is not simulated, unless the test lets it fail.
-    fn refuse(&mut self, thread: &mut Thread, call: String) -> Result<Next, End> {
+    pub(crate) fn refuse(&mut self, thread: &mut Thread, call: String) -> Result<Next, End> {
         let value = self.kernel.fail_unsimulated(&call).ok_or_else(|| self.refusal(call))?;
         Ok(set_result(thread, Ok(value as u64)))
     }
 
-    fn clone_task(
+    pub(crate) fn clone_task(
         &mut self,
         parent: &mut Thread,
         flags: i32,
@@ -128,12 +128,12 @@ impl Processes {
             _ => return self.refuse(parent, format!("clone({flags:#x})")),
         };
         let mut child = Thread::new(id, space, parent.registers.clone());
-        child.registers.general[RAX] = 0;
+        child.registers.general[RESULT] = 0;
         if stack != 0 {
-            child.registers.general[RSP] = stack;
+            child.registers.general[SP] = stack;
         }
         if has(CLONE_SETTLS) {
-            child.registers.fs = storage;
+            child.registers.storage = storage;
         }
         if has(CLONE_CHILD_CLEARTID) {
             self.kernel.set_clear_tid(id, child_tid);
@@ -209,32 +209,6 @@ impl Processes {
         self.kernel.exec(id, program.path, program.arguments, program.environment);
         self.kernel.set_dynamic(program.interpreter.is_some());
         Ok(Some(Thread::new(id, Rc::new(RefCell::new(space)), registers)))
-    }
-
-    fn arch_prctl(
-        &mut self,
-        thread: &mut Thread,
-        operation: u32,
-        address: u64,
-    ) -> Result<Next, End> {
-        const SET_GS: u32 = 0x1001;
-        const SET_FS: u32 = 0x1002;
-        const GET_FS: u32 = 0x1003;
-        const GET_GS: u32 = 0x1004;
-        let result = match operation {
-            SET_FS if address >= USABLE.end => Err(Errno::EPERM),
-            SET_FS => {
-                thread.registers.fs = address;
-                Ok(())
-            }
-            GET_FS => thread.space.borrow_mut().write(address, &thread.registers.fs.to_le_bytes()),
-            SET_GS | GET_GS => {
-                return self.refuse(thread, "arch_prctl for the segment GS".to_owned());
-            }
-            // The others concern features that the simulated processor lacks.
-            _ => Err(Errno::EINVAL),
-        };
-        Ok(set_result(thread, result.map(|()| 0)))
     }
 }
 

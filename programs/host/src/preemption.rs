@@ -5,11 +5,11 @@
 use libc::SIGILL;
 use stormglass_kernel::internal::preemption::PreemptionPoint;
 
+use crate::End;
 use crate::processes::Processes;
-use crate::protocol::Trap;
-use crate::registers::{RIP, RSP};
+use crate::processor::steps::Stepper;
+use crate::protocol::{PC, SP, Trap};
 use crate::thread::Thread;
-use crate::{End, spins};
 
 /// The stacks of threads and goroutines lie at multiples of this, so equal callers have equal remainders.
 const STACK_ALIGNMENT: u64 = 2048;
@@ -30,7 +30,7 @@ impl Processes {
         call: u64,
         is_after: bool,
     ) -> bool {
-        let depth = thread.registers.general[RSP] % STACK_ALIGNMENT;
+        let depth = thread.registers.general[SP] % STACK_ALIGNMENT;
         let due = self.kernel.pass_call(thread.id, call, is_after, depth);
         due.map(|preemption| self.kernel.preempt(preemption, Vec::new())).is_some()
     }
@@ -45,7 +45,7 @@ impl Processes {
                 return Ok(Stop::Trapped(trap));
             }
             let Some(trap) = self.execute(thread)? else { return Ok(Stop::Spins) };
-            let address = thread.registers.general[RIP];
+            let address = thread.registers.general[PC];
             if trap.signal != SIGILL {
                 return Ok(Stop::Trapped(trap));
             }
@@ -73,7 +73,7 @@ impl Processes {
     /// Runs the instruction of the breakpoint that a thread has passed, or removes that. Returns its own trap.
     fn leave_breakpoint(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
         // The handler of a signal may have begun instead.
-        let passed = thread.breakpoint.take().filter(|it| *it == thread.registers.general[RIP]);
+        let passed = thread.breakpoint.take().filter(|it| *it == thread.registers.general[PC]);
         let Some(address) = passed else { return Ok(None) };
         let space = &mut *thread.space.borrow_mut();
         if space
@@ -84,7 +84,7 @@ impl Processes {
             return Ok(None);
         }
         space.set_breakpoint(address, false);
-        let trap = spins::step(space, &mut thread.registers)?;
+        let trap = Stepper::default().step(space, &mut thread.registers)?;
         space.set_breakpoint(address, true);
         Ok(trap)
     }

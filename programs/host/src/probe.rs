@@ -7,14 +7,11 @@ use stormglass_kernel::calls::Sysno;
 
 use crate::Error;
 use crate::memory::PAGE;
-use crate::protocol::BY_DISPATCH;
-use crate::real::{Channels, check_processor};
-use crate::registers::{RAX, Registers};
+use crate::processor::code::SYSTEM_CALL;
+use crate::processor::computer::{self, OTHER_COMPUTER};
+use crate::protocol::{BY_DISPATCH, NUMBER, Registers, Unit};
+use crate::real::Channels;
 use crate::stub::{Stub, cannot_start};
-
-/// The remedy for a computer that lacks a feature of x86-64 Linux.
-pub(crate) const OTHER_COMPUTER: &str = "use x86-64 Linux 5.11 or later, on hardware or in a virtual machine. \
-    ARM is not supported, and Rosetta, QEMU's user mode and gVisor do not work";
 
 /// The mechanism by which Linux reports the system calls of executables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -31,18 +28,19 @@ pub enum Interception {
 /// If this computer cannot run executables.
 pub fn probe() -> Result<Interception, Error> {
     const PROGRAM: u64 = 0x1000_0000;
-    const SYSCALL: [u8; 2] = [0x0f, 0x05];
-    check_processor()?;
+    computer::check()?;
     let channels = Channels::new().map_err(cannot_start)?;
     // The program maps no file, so any descriptor serves as the node's memory.
     let mut stub = Stub::spawn(&channels, channels.file.as_fd())?;
     let protection = (PROT_READ | PROT_WRITE | PROT_EXEC) as u64;
     let flags = (MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED) as u64;
     stub.call(Sysno::mmap, [PROGRAM, PAGE, protection, flags]);
-    stub.write(PROGRAM, &SYSCALL);
+    for (address, unit) in (PROGRAM..).step_by(size_of::<Unit>()).zip(SYSTEM_CALL) {
+        stub.patch(address, unit);
+    }
     let mechanism = stub.mechanism()?;
     let mut registers = Registers::at(PROGRAM, PROGRAM + PAGE);
-    registers.general[RAX] = Sysno::exit_group.id() as u64;
+    registers.general[NUMBER] = Sysno::exit_group.id() as u64;
     stub.message().registers.copy_from(&registers);
     stub.resume()?;
     match stub.message().trap.signal {

@@ -11,20 +11,22 @@ use stormglass_kernel::calls::{Outcome, Sysno};
 use stormglass_kernel::internal::Reason;
 use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
 
-use crate::code::instructions::{self, Counter};
 use crate::code::loader::Program;
+use crate::computation::Counter;
 use crate::forks::Forks;
 use crate::inspection::Pause;
 use crate::memory::{NodeMemory, Space, frees_memory};
 use crate::preemption::Stop;
-use crate::protocol::{ARCHITECTURE, END_OF_TURN, Trap};
-use crate::real::{Channels, Pin, check_processor};
-use crate::registers::{RAX, RIP, RSP, Registers};
+use crate::processor::code::SYSTEM_CALL;
+use crate::processor::instructions::{self, CLOCK_CALL};
+use crate::processor::{computer, frames};
+use crate::protocol::{ARCHITECTURE, END_OF_TURN, NUMBER, PC, RESULT, Registers, SP, Trap};
+use crate::real::{Channels, Pin};
 use crate::spins::{self, Finding};
 use crate::stub::TICK;
 use crate::thread::Thread;
 use crate::trace::Trace;
-use crate::{End, Error, frames};
+use crate::{End, Error};
 
 /// Every so many readings of the vDSO's clocks, one is a system call. So time passes for a thread that polls.
 const READINGS: u64 = 100;
@@ -83,7 +85,7 @@ impl Processes {
     /// Creates those of a node that runs only [commands](Self::start_command).
     #[doc(hidden)]
     pub fn without_program(kernel: Kernel) -> Result<Processes, Error> {
-        check_processor()?;
+        computer::check()?;
         let kernel = kernel.with_low_descriptors();
         let channels = Channels::new();
         Ok(Processes {
@@ -263,7 +265,7 @@ impl Processes {
             swap(&mut thread.space.borrow_mut().fetched, &mut thread.fetched);
         }
         loop {
-            let number = thread.registers.general[RAX];
+            let number = thread.registers.general[NUMBER];
             if thread.is_in_call
                 && (self.call(thread)? == Next::Stops
                     || self.is_preempted_at_call(thread, number, true))
@@ -283,7 +285,7 @@ impl Processes {
             thread.spun = Duration::ZERO;
             if trap.signal == SIGSYS {
                 self.begin_call(thread, trap)?;
-                let number = thread.registers.general[RAX];
+                let number = thread.registers.general[NUMBER];
                 if self.account_for_call(thread, Sysno::new(number as usize)) == Next::Stops
                     || self.is_preempted_at_call(thread, number, false)
                 {
@@ -291,7 +293,7 @@ impl Processes {
                     thread.fetched.clear();
                     return Ok(());
                 }
-            } else if thread.registers.general[RIP] == END_OF_TURN {
+            } else if thread.registers.general[PC] == END_OF_TURN {
                 self.end_turn(thread);
                 return Ok(());
             } else if self.fault(thread, trap) == Next::Stops {
@@ -320,7 +322,7 @@ impl Processes {
             // A debugger needs the code in memory, and must not meet that of the simulator.
             space.stub.bar_visits(crate::real::Fallback::Debugger);
             space.stub.flush();
-            pause(space.stub.id(), registers.general[RIP], space.code_files());
+            pause(space.stub.id(), registers.general[PC], space.code_files());
         }
         let clocks = &mut space.stub.message().clocks;
         let [monotonic, wall] = self.kernel.clocks();
@@ -328,7 +330,7 @@ impl Processes {
         clocks.wall = [wall.as_secs(), wall.subsec_nanos().into()];
         let mut steps = if thread.spun.is_zero() { 0 } else { thread.loop_length };
         let mut interruptions = 0_u64;
-        let start = registers.general[RIP];
+        let start = registers.general[PC];
         let predicted =
             space.approaches.predict(start).inspect(|_| space.stub.set_alarm(spins::SOON));
         loop {
@@ -369,7 +371,7 @@ impl Processes {
     }
 
     fn endless_loop(&self, space: &Space, registers: &Registers) -> End {
-        End::Loops { executable: self.executable(), place: space.describe(registers.general[RIP]) }
+        End::Loops { executable: self.executable(), place: space.describe(registers.general[PC]) }
     }
 
     fn executable(&self) -> String {
@@ -399,7 +401,8 @@ impl Processes {
         thread.is_in_call = true;
         let space = &mut *thread.space.borrow_mut();
         self.calls += 1;
-        if self.calls.is_multiple_of(UNCHECKED_CALLS) || frees_memory(thread.registers.general[RAX])
+        if self.calls.is_multiple_of(UNCHECKED_CALLS)
+            || frees_memory(thread.registers.general[NUMBER])
         {
             self.check_limits(space)?;
         }
@@ -420,24 +423,24 @@ impl Processes {
 
     /// Makes one attempt of the system call of a thread.
     fn call(&mut self, thread: &mut Thread) -> Result<Next, End> {
-        let (number, arguments) = (thread.registers.general[RAX], thread.registers.arguments());
+        let (number, arguments) = (thread.registers.general[NUMBER], thread.registers.arguments());
         let tid = self.kernel.tid(thread.id);
         let outcome = {
             let space = &mut *thread.space.borrow_mut();
-            space.stack_pointer = thread.registers.general[RSP];
+            space.stack_pointer = thread.registers.general[SP];
             self.kernel.call(thread.id, number, &arguments, space)
         };
         thread.is_in_call = outcome == Outcome::Waits;
         let next = match &outcome {
             Outcome::Returned(value) => {
-                thread.registers.general[RAX] = *value as u64;
-                if matches!(number as i64, libc::SYS_setrlimit | libc::SYS_prlimit64) {
+                thread.registers.general[RESULT] = *value as u64;
+                if number == Sysno::setrlimit as u64 || number == Sysno::prlimit64 as u64 {
                     thread.space.borrow_mut().grow_stack(self.kernel.stack_limit());
                 }
                 Next::Runs
             }
             Outcome::Restarts => {
-                thread.registers.general[RIP] -= 2;
+                thread.registers.general[PC] -= size_of_val(&SYSTEM_CALL) as u64;
                 Next::Runs
             }
             Outcome::Waits => {
@@ -452,7 +455,7 @@ impl Processes {
             _ => Next::Stops,
         };
         if let Some(trace) = &mut self.trace {
-            let result = thread.registers.general[RAX] as i64;
+            let result = thread.registers.general[RESULT] as i64;
             trace.conclude((thread.id, tid), &outcome, result, &mut *thread.space.borrow_mut());
         }
         match outcome {
@@ -466,11 +469,11 @@ impl Processes {
         let space = thread.space.clone();
         let space = &mut *space.borrow_mut();
         if trap.signal == SIGILL || (trap.signal, trap.code) == (SIGSEGV, libc::SI_KERNEL) {
-            let instruction = instructions::decode(space, thread.registers.general[RIP]);
+            let instruction = instructions::decode(space, thread.registers.general[PC]);
             // The kernel pauses a thread that polls a clock. The instruction then traps again.
             if instructions::reads_clock(&instruction)
-                && (self.account_for_call(thread, Some(Sysno::time)) == Next::Stops
-                    || self.kernel.call(thread.id, Sysno::time.id() as u64, &[0; 6], space)
+                && (self.account_for_call(thread, Some(CLOCK_CALL)) == Next::Stops
+                    || self.kernel.call(thread.id, CLOCK_CALL.id() as u64, &[0; 6], space)
                         == Outcome::Waits)
             {
                 return Next::Stops;
@@ -485,12 +488,10 @@ impl Processes {
             }
         }
         if let Some(trace) = &mut self.trace {
-            let place = space.describe(thread.registers.general[RIP]);
+            let place = space.describe(thread.registers.general[PC]);
             trace.fault(self.kernel.tid(thread.id), &trap, &place);
         }
-        // The lowest bit of a page fault's code says whether the host had loaded the page.
-        let [error, number] = trap.exception;
-        thread.exception = [if number == 14 { error & !1 } else { error }, number, trap.address];
+        thread.exception = frames::exception(&trap);
         self.kernel.raise_fault(thread.id, trap.signal, trap.code, trap.address);
         Next::Runs
     }

@@ -35,28 +35,15 @@ impl Processes {
         tracer: &Thread,
         [request, tid, set, to]: [u64; 4],
     ) -> Result<(), Errno> {
+        const GET_REGISTERS: u64 = 12;
         const GENERAL: u64 = 1;
-        const FLOATING_POINT: u64 = 2;
-        /// The size of `user_fpregs_struct`, with the registers of SSE.
-        const FLOATING_POINT_SIZE: usize = 512;
         let traced = self.kernel.traced_thread(tid as i32).and_then(|id| self.threads.get(&id));
         let registers = &traced.ok_or(Errno::ESRCH)?.registers;
-        let [r8, r9, r10, r11, r12, r13, r14, r15, di, si, bp, bx, dx, ax, cx, sp, ip, flags] =
-            registers.general;
-        let (fs, memory): (_, &mut dyn Memory) = (registers.fs, &mut *tracer.space.borrow_mut());
-        let general = [
-            r15, r14, r13, r12, bp, bx, r11, r10, r9, r8, ax, cx, dx, si, di, ax, ip, 0, flags, sp,
-            0, fs, 0, 0, 0, 0, 0,
-        ];
-        let general = general.map(u64::to_le_bytes);
-        let bytes = match set {
-            _ if request == u64::from(libc::PTRACE_GETREGS) => {
-                return memory.write(to, general.as_flattened());
-            }
-            GENERAL => general.as_flattened(),
-            FLOATING_POINT => &registers.vectors[..FLOATING_POINT_SIZE],
-            _ => return Err(Errno::ENODEV),
-        };
+        let memory: &mut dyn Memory = &mut *tracer.space.borrow_mut();
+        if request == GET_REGISTERS {
+            return memory.write(to, &registers.set(GENERAL).ok_or(Errno::EIO)?);
+        }
+        let bytes = registers.set(set).ok_or(Errno::ENODEV)?;
         let [address, room]: [u64; 2] = memory.get(to)?;
         let length = room.min(bytes.len() as u64);
         memory.write(address, &bytes[..length as usize])?;

@@ -6,15 +6,12 @@
 
 use std::collections::BTreeMap;
 
-use iced_x86::{Instruction, Mnemonic, OpKind, Register};
-use libc::{SIGALRM, SIGTRAP, SIGVTALRM, TRAP_TRACE};
 use stormglass_kernel::calls::Memory;
 
 use crate::Error;
-use crate::code::instructions::{decode, locate};
 use crate::memory::Space;
-use crate::protocol::Trap;
-use crate::registers::{FLAGS, RIP, Registers, SINGLE_STEP};
+use crate::processor::steps::Stepper;
+use crate::protocol::{Registers, Trap};
 
 /// Number of instructions of the longest loop that is recognized.
 pub(crate) const LONGEST: usize = 500;
@@ -58,8 +55,7 @@ pub(crate) enum Finding {
 /// All that decides the effect of the next instruction.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 struct State {
-    general: [u64; 18],
-    /// The registers of x87, SSE and AVX.
+    general: Vec<u64>,
     vectors: Vec<u8>,
     /// The first bytes of its operand in memory. A counter may be nowhere else.
     operand: [u8; 8],
@@ -71,75 +67,47 @@ pub(crate) fn examine(
     registers: &mut Registers,
     length: usize,
 ) -> Result<Finding, Error> {
-    let first = registers.general;
+    let (first, mut stepper) = (registers.general, Stepper::default());
     for _ in 0..length {
-        if shows_single_steps(&decode(space, registers.general[RIP])) {
+        if !stepper.can_hide_step(space, registers) {
             break;
         }
-        if let Some(trap) = step(space, registers)? {
+        if let Some(trap) = stepper.step(space, registers)? {
             return Ok(Finding::Trapped(trap));
         }
         if registers.general == first {
-            return confirm(space, registers);
+            return confirm(&mut stepper, space, registers);
         }
     }
     Ok(Finding::Works)
 }
 
-/// True if the program could see from the instruction that it is single-stepped.
-fn shows_single_steps(instruction: &Instruction) -> bool {
-    matches!(instruction.mnemonic(), Mnemonic::Syscall | Mnemonic::Pushf | Mnemonic::Pushfq)
-}
-
 /// Compares whole states, for a thread whose general registers have repeated.
-fn confirm(space: &mut Space, registers: &mut Registers) -> Result<Finding, Error> {
+fn confirm(
+    stepper: &mut Stepper,
+    space: &mut Space,
+    registers: &mut Registers,
+) -> Result<Finding, Error> {
     let mut states = Vec::new();
-    while states.len() < 2 * LONGEST {
-        let instruction = decode(space, registers.general[RIP]);
-        if shows_single_steps(&instruction) {
-            break;
+    while states.len() < 2 * LONGEST && stepper.can_hide_step(space, registers) {
+        let mut operand = [0; 8];
+        if let Some(address) = stepper.operand(space, registers) {
+            // The operand may be shorter, and end with the readable memory.
+            let _ = space.read(address, &mut operand);
         }
-        states.push(state(&instruction, space, registers));
-        if let Some(trap) = step(space, registers)? {
+        let (general, vectors) = (registers.general.to_vec(), registers.vector_values());
+        states.push(State { general, vectors, operand });
+        if let Some(trap) = stepper.step(space, registers)? {
             return Ok(Finding::Trapped(trap));
         }
         let (first, second) = states.split_at(states.len() / 2);
         if first == second && first[0].general == registers.general {
             let least = (0..first.len()).min_by_key(|index| &first[*index]);
             for _ in 0..least.unwrap_or(0) {
-                step(space, registers)?;
+                stepper.step(space, registers)?;
             }
             return Ok(Finding::Spins(first.len()));
         }
     }
     Ok(Finding::Works)
-}
-
-/// Runs one instruction. Returns its trap, if it has one.
-pub(crate) fn step(space: &mut Space, registers: &mut Registers) -> Result<Option<Trap>, Error> {
-    registers.general[FLAGS] |= SINGLE_STEP;
-    let trap = space.run(registers)?;
-    registers.general[FLAGS] &= !SINGLE_STEP;
-    // After `POPF`, only the timer may stop the thread.
-    let is_step =
-        matches!((trap.signal, trap.code), (SIGTRAP, TRAP_TRACE) | (SIGVTALRM | SIGALRM, _));
-    Ok((!is_step).then_some(trap))
-}
-
-fn state(instruction: &Instruction, space: &mut Space, registers: &Registers) -> State {
-    let value = |register, _, _| match locate(register) {
-        Some((index, mask)) => Some(registers.general[index] & mask),
-        None => Some(if register == Register::FS { registers.fs } else { 0 }),
-    };
-    let mut operand = [0; 8];
-    let index =
-        (0..instruction.op_count()).find(|index| instruction.op_kind(*index) == OpKind::Memory);
-    if let Some(address) = index.and_then(|index| instruction.virtual_address(index, 0, value))
-        && !matches!(instruction.mnemonic(), Mnemonic::Lea | Mnemonic::Nop)
-    {
-        // The operand may be shorter, and end with the readable memory.
-        let _ = space.read(address, &mut operand);
-    }
-    let vectors = [&registers.vectors[32..416], &registers.vectors[576..832]].concat();
-    State { general: registers.general, vectors, operand }
 }

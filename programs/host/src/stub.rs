@@ -9,9 +9,10 @@ use std::rc::Rc;
 use stormglass_kernel::calls::Sysno;
 
 use crate::Error;
-use crate::probe::OTHER_COMPUTER;
-use crate::protocol::{self, CHANNEL, Command, DATA, Message, VDSO};
-use crate::real::{Channel, Channels, RealProcess, Visited};
+use crate::processor::computer::{self, OTHER_COMPUTER, OTHER_DEATHS};
+use crate::processor::visits::Visited;
+use crate::protocol::{self, CHANNEL, Command, DATA, Message, Unit, VDSO};
+use crate::real::{Channel, Channels, RealProcess};
 
 /// The stub's descriptor of the node's memory file.
 pub(crate) const MEMORY_FILE: u64 = 1;
@@ -51,7 +52,7 @@ impl Stub {
         let mut stub = Stub::armed(process, channel);
         stub.call(Sysno::close_range, [MEMORY_FILE + 1, u32::MAX.into()]);
         stub.call(Sysno::munmap, [0, VDSO]);
-        stub.call(Sysno::prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]);
+        computer::prepare(&mut stub);
         // `ps` shows this name once a visit has removed the arguments.
         let name = stub.bytes(b"stormglass-stub\0");
         stub.call(Sysno::prctl, [libc::PR_SET_NAME as u64, name]);
@@ -113,8 +114,9 @@ impl Stub {
         if self.folder_in_proc.is_none() {
             const OWN: &[u8] = b"/proc/self\0";
             let offset = self.store(OWN);
-            let arguments = [address_of(offset), address_of(offset), OWN.len() as u64];
-            let length = self.try_call(Sysno::readlink, arguments).ok()? as usize;
+            let (here, path) = (libc::AT_FDCWD as u64, address_of(offset));
+            let arguments = [here, path, path, OWN.len() as u64];
+            let length = self.try_call(Sysno::readlinkat, arguments).ok()? as usize;
             let id = self.message().data[offset..][..length].escape_ascii();
             self.folder_in_proc = Some(format!("/proc/{id}"));
         }
@@ -209,6 +211,11 @@ impl Stub {
         }
     }
 
+    /// Queues a change of writable code.
+    pub(crate) fn patch(&mut self, address: u64, unit: Unit) {
+        self.queue(Command::Patch { address, unit });
+    }
+
     /// Reads the program's memory. False if a part is unreadable.
     pub(crate) fn read(&mut self, mut address: u64, into: &mut [u8]) -> bool {
         !self.visited.may_have(address)
@@ -257,8 +264,7 @@ impl Stub {
         if !visit.unwrap_or_else(|| self.channel.exchange(|| self.process.end().is_none())) {
             let status = self.process.end().expect("it has died");
             self.failure = Some(Error(format!(
-                "the real process of an executable has died ({status}); the computer may be out of memory, \
-                 or be a guest of QEMU that needs `-cpu max,-smap,-la57`"
+                "the real process of an executable has died ({status}); the computer may be out of memory{OTHER_DEATHS}"
             )));
         } else if self.message().count < required {
             self.failure = Some(describe_failure(self.message()));

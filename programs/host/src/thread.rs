@@ -8,7 +8,15 @@ use stormglass_kernel::ThreadId;
 
 use crate::memory::{Fetched, Space};
 use crate::mutexes::Turns;
-use crate::registers::Registers;
+use crate::protocol::{ARGUMENTS, Registers};
+
+impl Registers {
+    /// The arguments of a system call.
+    pub(crate) fn arguments(&self) -> [u64; 6] {
+        let ([a, b, c, d, e, f], all) = (ARGUMENTS, &self.general);
+        [all[a], all[b], all[c], all[d], all[e], all[f]]
+    }
+}
 
 /// A saved set of registers. The threads of a process take turns on its one real thread.
 pub(crate) struct Thread {
@@ -20,7 +28,7 @@ pub(crate) struct Thread {
     pub(crate) is_in_call: bool,
     /// The arguments of that call in memory, while it waits.
     pub(crate) fetched: Fetched,
-    /// The error code, number and address of the exception whose signal is pending.
+    /// The description of the fault whose signal is pending.
     pub(crate) exception: [u64; 3],
     /// Time for which it has waited in a loop, since its last trap.
     pub(crate) spun: Duration,

@@ -8,8 +8,7 @@ use stormglass_kernel::calls::{Memory, Outcome, Sysno};
 use stormglass_kernel::internal::{Argument, CallRow};
 use stormglass_kernel::{Errno, ThreadId};
 
-use crate::protocol::Trap;
-use crate::registers::{RAX, Registers};
+use crate::protocol::{NUMBER, Registers, Trap};
 
 /// Number of bytes of data that are shown.
 const SHOWN: u64 = 64;
@@ -40,7 +39,7 @@ impl Trace {
         registers: &Registers,
         memory: &mut dyn Memory,
     ) {
-        let (number, arguments) = (registers.general[RAX], registers.arguments());
+        let (number, arguments) = (registers.general[NUMBER], registers.arguments());
         let known = Sysno::new(number as usize);
         let name = known.map_or_else(|| format!("syscall_{number}"), |it| it.to_string());
         let row = known.map_or(CallRow::UNKNOWN, CallRow::of);

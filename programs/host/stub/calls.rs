@@ -6,32 +6,36 @@
 use core::sync::atomic::AtomicBool;
 use core::sync::atomic::Ordering::Relaxed;
 
-use crate::PRCTL;
-use crate::context::system_call;
+use crate::processor::TRAP_CALL;
 use crate::protocol::{BY_DISPATCH, BY_SECCOMP, CODE};
-
-const SECCOMP: u64 = 317;
+use crate::system::{PRCTL, SECCOMP, system_call};
 
 /// A copy of the process inherits the filter and this flag. A second filter would only slow each call down.
 static HAS_FILTER: AtomicBool = AtomicBool::new(false);
 
 /// `struct sock_filter`: the operation, the instructions to skip if a test holds and if it fails, and the operand.
 #[repr(C)]
-struct Instruction(u16, u8, u8, u32);
+pub struct Instruction(pub u16, pub u8, pub u8, pub u32);
 
-const LOAD: u16 = 0x20;
-const IF_EQUAL: u16 = 0x15;
+pub const LOAD: u16 = 0x20;
+pub const IF_EQUAL: u16 = 0x15;
 const IF_AT_LEAST: u16 = 0x35;
-const RETURN: u16 = 0x06;
+pub const RETURN: u16 = 0x06;
 /// Offsets of the halves of the instruction pointer in `struct seccomp_data`.
 const LOW: u32 = 8;
 const HIGH: u32 = 12;
-const TRAP: u32 = 0x3_0000;
+pub const TRAP: u32 = 0x3_0000;
 const ALLOW: u32 = 0x7fff_0000;
 
 const _: () = assert!(CODE.start >> 32 == CODE.end >> 32, "the filter compares one high half");
 
-static FILTER: [Instruction; 8] = [
+/// Allows the calls of the stub. The others continue in the second part.
+#[repr(C)]
+struct Filter([Instruction; 7], [Instruction; TRAP_CALL.len()]);
+
+static FILTER: Filter = Filter(ALLOW_STUB, TRAP_CALL);
+
+const ALLOW_STUB: [Instruction; 7] = [
     Instruction(LOAD, 0, 0, HIGH),
     // Dispatch does not see the calls of the `vsyscall` page either.
     Instruction(IF_EQUAL, 4, 0, u32::MAX),
@@ -40,7 +44,6 @@ static FILTER: [Instruction; 8] = [
     Instruction(IF_AT_LEAST, 0, 2, CODE.start as u32),
     Instruction(IF_AT_LEAST, 1, 0, CODE.end as u32),
     Instruction(RETURN, 0, 0, ALLOW),
-    Instruction(RETURN, 0, 0, TRAP),
 ];
 
 /// Returns the mechanism, or the negated error number of seccomp.
@@ -62,7 +65,8 @@ pub fn trap() -> i64 {
 fn install_filter() -> i64 {
     let (set_no_new_privileges, set_seccomp, filter_mode) = (38, 22, 2);
     let (set_filter, allow_speculation) = (1, 4);
-    let program = [FILTER.len() as u64, FILTER.as_ptr() as u64];
+    let program =
+        [(size_of::<Filter>() / size_of::<Instruction>()) as u64, &raw const FILTER as u64];
     // SAFETY: The array has the layout of `struct sock_fprog`, and the calls only read.
     unsafe {
         system_call(PRCTL, [set_no_new_privileges, 1]);

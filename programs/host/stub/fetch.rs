@@ -1,7 +1,41 @@
 //! Sends the memory along that the simulator will read for a trap. Each omission costs a round trip.
 
-use crate::processor::copy;
-use crate::protocol::{ARGUMENTS, DATA, Message, Part, RAX, RIP, RSP};
+use crate::processor::{EPOLL_EVENT, SIGNAL_FRAME, copy, shape};
+use crate::protocol::{ARGUMENTS, DATA, Message, NUMBER, PC, Part, SP};
+
+/// The calls whose arguments lie in memory. Each stands for all that have their arguments in the same places.
+#[allow(dead_code, reason = "not each processor has all calls")]
+pub enum Shape {
+    Write,
+    SendTo,
+    Connect,
+    SetSocketOption,
+    Accept,
+    ReceiveFrom,
+    GetSocketOption,
+    ReadVector,
+    WriteVector,
+    SendMessage,
+    ReceiveMessage,
+    Open,
+    Rename,
+    OpenAt,
+    RenameAt,
+    Fcntl,
+    SignalAction,
+    SignalMask,
+    SignalStack,
+    SignalReturn,
+    Sleep,
+    ClockSleep,
+    Futex,
+    EpollControl,
+    EpollWait,
+    Poll,
+    PollWithMask,
+    Select,
+    Other,
+}
 
 struct Fetch<'a> {
     message: &'a mut Message,
@@ -62,46 +96,39 @@ pub fn fetch(message: &mut Message, is_call: bool) {
     let [a, b, c, d, e, f] = ARGUMENTS.map(|index| general[index]);
     let mut fetch = Fetch { message, parts: 0, used: 0 };
     let set = (a & 0xffff).div_ceil(64) * 8;
-    match general[RAX] {
+    match shape(general[NUMBER]) {
         // The instruction.
-        _ if !is_call => fetch.each([(general[RIP], 15)]),
-        // write, pwrite64; sendto; connect, bind; setsockopt
-        1 | 18 => fetch.each([(b, c)]),
-        44 => fetch.each([(e, f & 0xff), (b, c)]),
-        42 | 49 => fetch.each([(b, c & 0xff)]),
-        54 => fetch.each([(d, e & 0xff)]),
-        // accept, getsockname, getpeername, accept4; recvfrom; getsockopt
-        43 | 51 | 52 | 288 => fetch.each([(c, 4)]),
-        45 => fetch.each([(f, 4)]),
-        55 => fetch.each([(e, 4)]),
-        // readv, preadv; writev, pwritev; sendmsg; recvmsg
-        19 | 295 => fetch.vector(b, c, false),
-        20 | 296 => fetch.vector(b, c, true),
-        46 => fetch.header(b, true),
-        47 => fetch.header(b, false),
-        // open, stat, lstat, access, mkdir, rmdir, unlink, readlink; rename
-        2 | 4 | 6 | 21 | 83 | 84 | 87 | 89 => fetch.each([path(a)]),
-        82 => fetch.each([path(a), path(b)]),
-        // openat, mkdirat, newfstatat, unlinkat, readlinkat, faccessat, statx, faccessat2
-        257 | 258 | 262 | 263 | 267 | 269 | 332 | 439 => fetch.each([path(b)]),
-        // fcntl with a lock
-        72 if matches!(b as u32, 5..=7 | 36..=38) => fetch.each([(c, 32)]),
-        // rt_sigaction, setitimer; rt_sigprocmask; sigaltstack
-        13 | 38 => fetch.each([(b, 32)]),
-        14 => fetch.each([(b, 8)]),
-        131 => fetch.each([(a, 24)]),
-        // rt_sigreturn: the frame, and the vector registers above it
-        15 => fetch.each([(general[RSP], 3200)]),
-        // nanosleep; clock_nanosleep; futex with FUTEX_WAIT or FUTEX_WAIT_BITSET
-        35 => fetch.each([(a, 16)]),
-        230 => fetch.each([(c, 16)]),
-        202 if matches!(b & 0x7f, 0 | 9) => fetch.each([(a, 4), (d, 16)]),
-        // epoll_ctl; epoll_pwait; poll; ppoll; select, pselect6
-        233 => fetch.each([(d, 12)]),
-        281 => fetch.each([(e, 8)]),
-        7 => fetch.each([(a, 8 * (b & 0xffff))]),
-        271 => fetch.each([(a, 8 * (b & 0xffff)), (c, 16), (d, 8)]),
-        23 | 270 => fetch.each([(b, set), (c, set), (d, set), (e, 16)]),
+        _ if !is_call => fetch.each([(general[PC], 15)]),
+        Shape::Write => fetch.each([(b, c)]),
+        Shape::SendTo => fetch.each([(e, f & 0xff), (b, c)]),
+        Shape::Connect => fetch.each([(b, c & 0xff)]),
+        Shape::SetSocketOption => fetch.each([(d, e & 0xff)]),
+        Shape::Accept => fetch.each([(c, 4)]),
+        Shape::ReceiveFrom => fetch.each([(f, 4)]),
+        Shape::GetSocketOption => fetch.each([(e, 4)]),
+        Shape::ReadVector => fetch.vector(b, c, false),
+        Shape::WriteVector => fetch.vector(b, c, true),
+        Shape::SendMessage => fetch.header(b, true),
+        Shape::ReceiveMessage => fetch.header(b, false),
+        Shape::Open => fetch.each([path(a)]),
+        Shape::Rename => fetch.each([path(a), path(b)]),
+        Shape::OpenAt => fetch.each([path(b)]),
+        Shape::RenameAt => fetch.each([path(b), path(d)]),
+        // With a lock.
+        Shape::Fcntl if matches!(b as u32, 5..=7 | 36..=38) => fetch.each([(c, 32)]),
+        Shape::SignalAction => fetch.each([(b, 32)]),
+        Shape::SignalMask => fetch.each([(b, 8)]),
+        Shape::SignalStack => fetch.each([(a, 24)]),
+        Shape::SignalReturn => fetch.each([(general[SP], SIGNAL_FRAME)]),
+        Shape::Sleep => fetch.each([(a, 16)]),
+        Shape::ClockSleep => fetch.each([(c, 16)]),
+        // FUTEX_WAIT and FUTEX_WAIT_BITSET.
+        Shape::Futex if matches!(b & 0x7f, 0 | 9) => fetch.each([(a, 4), (d, 16)]),
+        Shape::EpollControl => fetch.each([(d, EPOLL_EVENT)]),
+        Shape::EpollWait => fetch.each([(e, 8)]),
+        Shape::Poll => fetch.each([(a, 8 * (b & 0xffff))]),
+        Shape::PollWithMask => fetch.each([(a, 8 * (b & 0xffff)), (c, 16), (d, 8)]),
+        Shape::Select => fetch.each([(b, set), (c, set), (d, set), (e, 16)]),
         _ => {}
     }
     fetch.message.fetched[fetch.parts].length = 0;

@@ -1,43 +1,35 @@
 //! The stub: the part of the simulator that lives in the real process of an executable.
 //!
 //! The program's system calls and faults arrive here as signals or jumps. The stub reports them, and carries out the
-//! simulator's commands. It has no C library and no thread-local storage, since the register FS belongs to the
+//! simulator's commands. It has no C library and no thread-local storage, since that register belongs to the
 //! program.
 #![no_std]
 #![no_main]
 #![deny(unsafe_op_in_unsafe_fn, clippy::undocumented_unsafe_blocks)]
 
 mod calls;
-mod context;
 mod fetch;
-mod gate;
-mod keys;
+#[cfg_attr(target_arch = "aarch64", path = "aarch64/mod.rs")]
+#[cfg_attr(target_arch = "x86_64", path = "x86_64/mod.rs")]
 mod processor;
 #[allow(dead_code, reason = "the simulator uses the rest")]
 mod protocol;
+mod system;
+mod turn;
 mod vdso;
-mod visitor;
 
 use core::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use core::sync::atomic::{AtomicU32, AtomicU64};
 
-use context::{FUTEX, PROGRAM_FLAGS, give_turn, system_call};
-use processor::copy;
+use processor::{Context, copy};
 use protocol::{
-    CHANNEL, CHANNEL_SIZE, CHANNELS_FILE, CODE, Channel, Command, FLAGS, Gates, Message, RIP,
-    Registers, SIMULATOR, SLEEPER, STUB, Trap, VECTORS,
+    CHANNEL, CHANNEL_SIZE, CHANNELS_FILE, CODE, Channel, Command, Message, PC, SIMULATOR, SLEEPER,
+    STUB, Trap,
 };
-
-const OPEN: u64 = 2;
-const CLOSE: u64 = 3;
-const MMAP: u64 = 9;
-const SIGACTION: u64 = 13;
-const SIGPROCMASK: u64 = 14;
-const CLONE: u64 = 56;
-const GETPPID: u64 = 110;
-const SIGALTSTACK: u64 = 131;
-const PRCTL: u64 = 157;
-const EXIT_GROUP: u64 = 231;
+use system::{
+    CLONE, CLOSE, EXIT_GROUP, FUTEX, GETPPID, MMAP, OPENAT, PRCTL, SIGACTION, SIGALTSTACK,
+    SIGPROCMASK, system_call,
+};
 
 const SIGILL: i32 = 4;
 const SIGTRAP: i32 = 5;
@@ -47,8 +39,6 @@ const SIGSEGV: i32 = 11;
 const SIGALRM: i32 = 14;
 const SIGVTALRM: i32 = 26;
 const SIGSYS: i32 = 31;
-
-const SINGLE_STEP: u64 = 0x100;
 
 const STACK_SIZE: usize = 128 << 10;
 /// The stack of the signal handler. The start uses its lower half.
@@ -67,28 +57,6 @@ struct Info {
     address: u64,
     call: i32,
     architecture: u32,
-}
-
-/// The start of `ucontext_t`.
-#[repr(C)]
-struct Context {
-    header: [u64; 5],
-    general: [u64; 18],
-    segments: u64,
-    exception: [u64; 2],
-    unused: [u64; 2],
-    vectors: *const u8,
-}
-
-impl Context {
-    fn save(&self, registers: &mut Registers) {
-        registers.general = self.general;
-        // SAFETY: The kernel has saved the vector registers there, with their size at offset 480.
-        unsafe {
-            let size = self.vectors.add(480).cast::<u32>().read() as usize;
-            copy(registers.vectors.as_mut_ptr(), self.vectors, size.min(VECTORS));
-        }
-    }
 }
 
 #[panic_handler]
@@ -111,8 +79,7 @@ extern "C" fn main(argument: *const u8) -> ! {
     // SAFETY: The simulator writes this field once, before it starts the stub.
     PARENT.store(unsafe { (*(CHANNEL as *const Channel)).message.parent }, Relaxed);
     die_with_parent();
-    context::detect();
-    keys::detect();
+    processor::prepare();
     catch_signals();
     serve()
 }
@@ -159,66 +126,48 @@ fn catch_signals() {
 
 /// The handler of all signals. It returns only if the simulator need not know of the signal.
 extern "C" fn handle(signal: i32, info: &Info, context: &mut Context) {
-    let is_own = CODE.contains(&context.general[RIP]);
-    // The first tick may come right after the last trap.
-    if signal == SIGVTALRM && (is_own || visitor::is_running() || TICKS.fetch_add(1, Relaxed) == 0)
+    let is_own = CODE.contains(&context.general[PC]);
+    let is_outside = is_own || processor::has_visitor();
+    // The first tick may come right after the last trap, and an alarm may come late.
+    if signal == SIGVTALRM && (is_outside || TICKS.fetch_add(1, Relaxed) == 0)
+        || signal == SIGALRM && is_outside
+        || processor::absorbs(signal, context)
     {
-        return;
-    }
-    // An alarm may come late, and must not end a single step before its instruction.
-    if signal == SIGALRM
-        && (is_own || visitor::is_running() || context.general[FLAGS] & SINGLE_STEP != 0)
-    {
-        return;
-    }
-    // A single step into a system call ends with the report of that call.
-    if signal == SIGTRAP && context.general[RIP] == gate::call as *const () as u64 {
-        context.general[FLAGS] &= !SINGLE_STEP;
         return;
     }
     if is_own {
-        context.general[RIP] =
-            processor::after_copy(context.general[RIP]).unwrap_or_else(|| exit());
+        context.general[PC] = processor::after_copy(context.general[PC]).unwrap_or_else(|| exit());
         return;
     }
-    if visitor::is_running() {
-        visitor::send_home(info, context);
-    }
+    processor::take_trap(info, context);
     // SAFETY: The stub has the turn while the program runs. `serve` never returns to its earlier reference.
     let message = unsafe { &mut (*(CHANNEL as *mut Channel)).message };
     let Info { code, address, architecture, .. } = *info;
-    message.trap = Trap { signal, code, address, architecture, exception: context.exception };
+    message.trap = Trap { signal, code, address, architecture, exception: context.exception() };
     context.save(&mut message.registers);
     report(message)
 }
 
 /// Completes the report of a trap.
 fn report(message: &mut Message) -> ! {
-    message.registers.general[FLAGS] &= PROGRAM_FLAGS;
-    message.registers.fs = context::fs();
+    processor::complete(&mut message.registers);
     fetch::fetch(message, message.trap.signal == SIGSYS);
-    pass_turn(message, false);
+    processor::pass_turn(message, false);
     serve()
 }
 
-fn turn() -> &'static AtomicU32 {
+fn own_turn() -> &'static AtomicU32 {
     // SAFETY: The channel is mapped for the life of the process.
     unsafe { &(*(CHANNEL as *const Channel)).turn }
 }
 
-fn pass_turn(message: &mut Message, has_failed: bool) {
-    match core::mem::take(&mut message.home) {
-        0 => give_turn(turn(), SIMULATOR),
-        // SAFETY: The simulator has sent the address.
-        home => unsafe { visitor::unpark(home as _, has_failed) },
-    }
-}
-
 fn await_turn() {
-    while turn().load(Acquire) & STUB == 0 {
-        let _ = turn().compare_exchange(SIMULATOR, SIMULATOR | SLEEPER, AcqRel, Acquire);
+    while own_turn().load(Acquire) & STUB == 0 {
+        let _ = own_turn().compare_exchange(SIMULATOR, SIMULATOR | SLEEPER, AcqRel, Acquire);
         // SAFETY: FUTEX_WAIT only reads the word.
-        unsafe { system_call(FUTEX, [turn().as_ptr() as u64, 0, (SIMULATOR | SLEEPER).into()]) };
+        unsafe {
+            system_call(FUTEX, [own_turn().as_ptr() as u64, 0, (SIMULATOR | SLEEPER).into()])
+        };
     }
 }
 
@@ -228,8 +177,7 @@ fn serve() -> ! {
         await_turn();
         // SAFETY: The stub has the turn.
         let message = unsafe { &mut (*(CHANNEL as *mut Channel)).message };
-        let [call, visitor] = [gate::call, visitor::park].map(|it| it as *const () as u64);
-        message.gates = Gates { call, visitor };
+        message.gates = processor::gates();
         for index in 0..core::mem::take(&mut message.count) {
             let command = message.commands[index];
             // SAFETY: The simulator's commands leave the memory of the stub alone.
@@ -245,7 +193,7 @@ fn serve() -> ! {
             }
             message.count += 1;
         }
-        pass_turn(message, message.result < 0);
+        processor::pass_turn(message, message.result < 0);
     }
 }
 
@@ -262,9 +210,18 @@ unsafe fn carry_out(command: Command, message: &mut Message) -> i64 {
             Command::Write { address, offset, length } => {
                 copy(address as _, message.data[offset..][..length].as_ptr(), length) as i64
             }
+            Command::Patch { address, unit } => {
+                let unwritten = copy(address as _, unit.as_ptr(), unit.len());
+                if unwritten == 0 {
+                    processor::update_caches(address);
+                }
+                unwritten as i64
+            }
             Command::Call { number, arguments } => system_call(number, arguments),
             Command::MapFile { offset, mut arguments } => {
-                let file = system_call(OPEN, [message.data[offset..].as_ptr() as u64]);
+                // The path is absolute, or relative to the working directory.
+                let file =
+                    system_call(OPENAT, [-100_i64 as u64, message.data[offset..].as_ptr() as u64]);
                 if file < 0 {
                     return file;
                 }
@@ -279,8 +236,7 @@ unsafe fn carry_out(command: Command, message: &mut Message) -> i64 {
             Command::Resume => {
                 message.count += 1;
                 TICKS.store(0, Relaxed);
-                keys::lock();
-                context::resume(&mut message.registers)
+                processor::resume(&mut message.registers)
             }
         }
     }

@@ -3,8 +3,14 @@
 //! The simulator writes commands and passes the turn. The stub carries them out and passes it back. If the
 //! last command resumes the program, the stub passes the turn back at the program's next trap.
 
+#[cfg_attr(target_arch = "aarch64", path = "aarch64/protocol.rs")]
+#[cfg_attr(target_arch = "x86_64", path = "x86_64/protocol.rs")]
+mod processor;
+
 use core::ops::Range;
-use core::sync::atomic::{AtomicBool, AtomicU32, AtomicU64};
+use core::sync::atomic::{AtomicU32, AtomicU64};
+
+pub use self::processor::*;
 
 /// Address of the vDSO. Sanitizers take most addresses for themselves, but all leave these to executables.
 pub const VDSO: u64 = 0x567f_f000_0000;
@@ -29,10 +35,6 @@ pub const SLEEPER: u32 = 2;
 
 /// Size of [`Message::data`].
 pub const DATA: usize = 128 << 10;
-/// Size of the vector registers in the format of `XSAVE`, up to those of AVX-512.
-pub const VECTORS: usize = 2688;
-/// The parts of that format that belong to a thread: x87, SSE, AVX, AVX-512 and APX.
-pub const VECTOR_PARTS: u64 = 0x8_00e7;
 
 #[repr(C)]
 pub struct Channel {
@@ -43,35 +45,11 @@ pub struct Channel {
     pub message: Message,
 }
 
-/// The state of the simulator's thread, which may visit the processes of stubs.
-#[repr(C)]
-pub struct Home {
-    /// A futex like that of a channel. The stubs have the turn while the thread is away.
-    pub turn: AtomicU32,
-    /// Id of the process that it visits.
-    pub process: AtomicU32,
-    /// It waits for a stub, and continues with this stack pointer at this address.
-    pub is_parked: AtomicBool,
-    pub stack: u64,
-    pub next: u64,
-    /// Its registers, when a trap has sent it home.
-    pub registers: Registers,
-}
-
-/// The addresses at which other code enters the stub.
-#[repr(C)]
-pub struct Gates {
-    /// For a system call of the program.
-    pub call: u64,
-    /// For the simulator on a visit.
-    pub visitor: u64,
-}
-
 #[repr(C)]
 pub struct Message {
     /// Process id of the simulator.
     pub parent: u64,
-    /// The address of the [`Home`], if the simulator continues in the stub's process after the commands. Otherwise 0.
+    /// The address of its home, if the simulator continues in the stub's process after the commands. Otherwise 0.
     pub home: u64,
     pub gates: Gates,
     pub clocks: Clocks,
@@ -121,12 +99,9 @@ pub struct Trap {
     pub address: u64,
     /// `si_arch` of a system call.
     pub architecture: u32,
-    /// The processor's error code and exception number.
+    /// The processor's description of a fault.
     pub exception: [u64; 2],
 }
-
-/// The [`Trap::architecture`] of `SYSCALL`.
-pub const ARCHITECTURE: u32 = 0xc000_003e;
 
 /// A range of the program's memory. An empty one ends a list.
 #[derive(Clone, Copy)]
@@ -136,25 +111,6 @@ pub struct Part {
     pub length: usize,
 }
 
-/// The registers of a thread.
-#[derive(Clone)]
-#[repr(C, align(64))]
-pub struct Registers {
-    pub vectors: [u8; VECTORS],
-    /// In the order of `mcontext_t`.
-    pub general: [u64; 18],
-    /// Base of the segment with thread-local storage.
-    pub fs: u64,
-}
-
-/// Indices of [`Registers::general`].
-pub const RAX: usize = 13;
-pub const RSP: usize = 15;
-pub const RIP: usize = 16;
-pub const FLAGS: usize = 17;
-/// The registers with the arguments of a system call.
-pub const ARGUMENTS: [usize; 6] = [8, 9, 12, 2, 0, 1];
-
 /// An order for the stub. Each `offset` is a position in [`Message::data`].
 #[derive(Clone, Copy, Debug)]
 #[repr(u64)]
@@ -163,6 +119,8 @@ pub enum Command {
     Read { address: u64, offset: usize, length: usize },
     /// Copies to the program's memory, as far as it is writable.
     Write { address: u64, offset: usize, length: usize },
+    /// Replaces a unit of writable code, also in the processor's caches.
+    Patch { address: u64, unit: Unit },
     /// Makes a real system call.
     Call { number: u64, arguments: [u64; 6] },
     /// Calls `mmap` for the real file whose path is at `offset`.

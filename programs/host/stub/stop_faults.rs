@@ -6,34 +6,25 @@
 #![no_main]
 #![deny(clippy::undocumented_unsafe_blocks)]
 
-use core::arch::{asm, naked_asm};
+mod system;
 
-const WRITE: usize = 1;
-const NANOSLEEP: usize = 35;
-const PRCTL: usize = 157;
-const EXIT_GROUP: usize = 231;
+use system::{EXIT_GROUP, NANOSLEEP, PRCTL, WRITE, system_call};
+
 /// The option of `prctl` that takes a report.
 const REPORT: usize = 0x5347_0001;
 
 const USAGE: &[u8] =
     b"usage: $ANTITHESIS_STOP_FAULTS SECONDS, or $ANTITHESIS_FAULT_CONTROL --pause|--unpause\n";
 
-fn call(number: usize, [first, second, third]: [usize; 3]) {
+fn call(number: u64, arguments: [usize; 3]) {
     // SAFETY: None of these calls writes to memory.
-    unsafe {
-        asm!(
-            "syscall",
-            inlateout("rax") number => _, in("rdi") first, in("rsi") second, in("rdx") third,
-            out("rcx") _, out("r11") _,
-            options(nostack),
-        );
-    }
+    unsafe { system_call(number, arguments.map(|it| it as u64)) };
 }
 
 #[unsafe(no_mangle)]
 #[unsafe(naked)]
 extern "C" fn _start() {
-    naked_asm!("mov rdi, [rsp]", "mov rsi, [rsp + 16]", "call {}", sym main)
+    system::start!(main)
 }
 
 unsafe extern "C" fn main(words: usize, argument: *const u8) {
@@ -68,6 +59,5 @@ unsafe extern "C" fn main(words: usize, argument: *const u8) {
 
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
-    // SAFETY: It only raises `SIGILL`.
-    unsafe { asm!("ud2", options(noreturn)) }
+    system::crash()
 }

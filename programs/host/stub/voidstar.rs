@@ -4,11 +4,13 @@
 #![no_std]
 #![deny(clippy::undocumented_unsafe_blocks)]
 
-use core::arch::asm;
+mod system;
+
 use core::ptr;
 use core::sync::atomic::{AtomicU32, Ordering};
 
-const PRCTL: u64 = 157;
+use system::{PRCTL, system_call};
+
 /// The options of `prctl` that only the simulated kernel has.
 const REPORT: u64 = 0x5347_0001;
 const CHOOSE: u64 = 0x5347_0002;
@@ -17,14 +19,7 @@ const REACH: u64 = 0x5347_0004;
 
 fn prctl<T>(option: u64, argument: *mut T) {
     // SAFETY: These options write only to their argument, for which their callers pass a reference.
-    unsafe {
-        asm!(
-            "syscall",
-            inlateout("rax") PRCTL => _, in("rdi") option, in("rsi") argument,
-            out("rcx") _, out("r11") _,
-            options(nostack),
-        );
-    }
+    unsafe { system_call(PRCTL, [option, argument.expose_provenance() as u64]) };
 }
 
 #[unsafe(no_mangle)]
@@ -83,6 +78,5 @@ extern "C" fn __sanitizer_cov_trace_pc_guard_internal(guard: &AtomicU32, _caller
 
 #[panic_handler]
 fn panic(_: &core::panic::PanicInfo<'_>) -> ! {
-    // SAFETY: It only raises `SIGILL`.
-    unsafe { asm!("ud2", options(noreturn)) }
+    system::crash()
 }

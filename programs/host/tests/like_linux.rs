@@ -68,8 +68,14 @@ fn loops_that_poll_under_a_mutex() {
 }
 
 #[test]
-fn cpuinfo_agrees_with_cpuid() {
+fn cpuinfo_agrees_with_the_processor() {
     same("processor", &[]);
+}
+
+#[test]
+#[cfg(target_arch = "aarch64")]
+fn instructions_and_registers_of_arm() {
+    same("aarch64", &["-O2", "-mno-outline-atomics"]);
 }
 
 #[test]

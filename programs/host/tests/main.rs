@@ -1,6 +1,7 @@
 //! Executables on Linux and as nodes.
-#![cfg(all(target_os = "linux", target_arch = "x86_64"))]
+#![cfg(all(target_os = "linux", any(target_arch = "x86_64", target_arch = "aarch64")))]
 
+mod aarch64;
 mod cpython;
 mod ends;
 mod like_linux;

@@ -28,6 +28,14 @@ fn addresses_random_numbers_and_the_processor_depend_only_on_the_seed() {
         assert_eq!(first, again);
         let differing = first.lines().zip(other.lines()).filter(|(first, other)| first != other);
         assert_eq!(Vec::from_iter(differing.map(|(line, _)| &line[..6])), ["random"]);
+        #[cfg(target_arch = "aarch64")]
+        let fixed = [
+            "failed 0, signed 400000, model 413fd0c1",
+            "caches 40004, zeros 14, RNDR 0",
+            "constant d53be040, frequency 1000000000",
+            "1000 million ticks, time 1800000001",
+        ];
+        #[cfg(target_arch = "x86_64")]
         let fixed = [
             "carry 1, high bits 0, core 0",
             "Stormglass simulated processor, number 0, RDRAND 0",
@@ -88,20 +96,33 @@ fn calls_are_shown_with_paths_data_and_errors() {
     }
 }
 
+/// Plants a breakpoint at each atomic site, and at each other site of the program's own functions.
+fn with_breakpoints(mut processes: Processes) -> Processes {
+    let all = |path: &Path| {
+        let sites = Sites::find(path, false);
+        // Each sample is one half of the sites.
+        [0, 1 << 63].map(|from| sites.sample(from, [Some(2), None, Some(2)])).concat()
+    };
+    let plan = Plan { breakpoints: Some(Box::new(all)), ..Plan::default() };
+    processes.kernel().begin_preemptions(plan.into(), &mut Default::default(), Time::MAX);
+    processes
+}
+
+#[test]
+#[cfg(target_arch = "aarch64")]
+fn breakpoints_and_steps_keep_exclusive_loops_correct() {
+    for flags in [&["-O2", "-mno-outline-atomics"][..], &["-O0"]] {
+        let program = Compiled::new("aarch64", flags);
+        let [first, second] = [(); 2].map(|()| output(program.start(0, &["times"])));
+        assert_eq!(first, second);
+        assert_eq!(output(with_breakpoints(program.start(0, &[]))), output(program.start(0, &[])));
+    }
+}
+
 #[test]
 fn a_copy_of_code_with_breakpoints_runs_like_its_original() {
     let program = Compiled::new("copies", &[]);
-    let start = |arguments| {
-        let mut processes = program.start(0, arguments);
-        let all = |path: &Path| {
-            let sites = Sites::find(path, false);
-            // Each sample is one half of the sites.
-            [0, 1 << 63].map(|from| sites.sample(from, [Some(2), None, None])).concat()
-        };
-        let plan = Plan { breakpoints: Some(Box::new(all)), ..Plan::default() };
-        processes.kernel().begin_preemptions(plan.into(), &mut Default::default(), Time::MAX);
-        processes
-    };
+    let start = |arguments| with_breakpoints(program.start(0, arguments));
     assert_eq!(output(start(&[])), "1 28\n");
     assert_eq!(finish(&mut start(&["invalid"])).0, End::Killed(libc::SIGILL));
 }

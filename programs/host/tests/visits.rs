@@ -1,5 +1,5 @@
 //! Calls without signals and without switches of processes.
-#![cfg(target_env = "gnu")]
+#![cfg(all(target_env = "gnu", target_arch = "x86_64"))]
 
 use std::hint::black_box;
 use std::process::Command;

@@ -9,6 +9,7 @@ use std::os::unix::fs::FileExt;
 use std::path::Path;
 
 use stormglass_kernel::calls::Value;
+use stormglass_kernel::internal::ELF_MACHINE;
 
 /// The bytes of a file.
 pub(crate) enum Content {
@@ -76,7 +77,7 @@ pub(crate) struct Section {
 /// Size of a program header.
 pub(crate) const SEGMENT_SIZE: u64 = 56;
 
-/// An executable or a shared library for x86-64.
+/// An executable or a shared library for this processor.
 pub(crate) struct Elf {
     pub(crate) content: Content,
     pub(crate) is_relocatable: bool,
@@ -99,7 +100,7 @@ impl Elf {
             u64,
         ) = content.get(0)?;
         let [size, count]: [u16; 2] = content.get(54)?;
-        let is_program = matches!(kind, libc::ET_EXEC | libc::ET_DYN) && machine == libc::EM_X86_64;
+        let is_program = matches!(kind, libc::ET_EXEC | libc::ET_DYN) && machine == ELF_MACHINE;
         if magic != *b"\x7fELF\x02\x01" || !is_program || u64::from(size) != SEGMENT_SIZE {
             return None;
         }

@@ -8,11 +8,13 @@ use std::path::Path;
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE, PT_LOAD};
 use stormglass_kernel::calls::{Memory, Source};
 use stormglass_kernel::files::ImageContent;
+use stormglass_kernel::internal::MACHINE;
 use stormglass_kernel::{Errno, Kernel};
 
 use super::elf::{Content, Elf, SEGMENT_SIZE, Segment};
 use super::scan;
 use crate::memory::{PAGE, Space};
+use crate::processor::{code, instructions};
 use crate::protocol::{Registers, VDSO};
 
 /// Address of a relocatable executable. Its heap follows it. Linux loads the simulator far above.
@@ -149,7 +151,7 @@ impl Program {
         let [uid, euid, gid, egid, secure] = kernel.take_credentials_of(&self.path);
         let facts = [
             (libc::AT_SYSINFO_EHDR, VDSO),
-            (libc::AT_HWCAP, super::cpuid::cpuid(1, 0)[3].into()),
+            (libc::AT_HWCAP, instructions::capabilities()),
             (libc::AT_PAGESZ, PAGE),
             (libc::AT_CLKTCK, 100),
             (libc::AT_PHDR, base.wrapping_add(headers_address(&self.executable))),
@@ -175,7 +177,7 @@ impl Program {
 
     /// The top of the stack: the count of arguments, pointers, the auxiliary vector, and texts.
     fn first_stack(&self, end: u64, facts: &[(u64, u64)], random: [u8; 16]) -> Vec<u8> {
-        let platform = b"x86_64".to_vec();
+        let platform = MACHINE.as_bytes().to_vec();
         let texts = self.arguments.iter().chain(&self.environment).chain([&self.name, &platform]);
         let size = texts.clone().map(|text| text.len() + 1).sum::<usize>() + random.len();
         let start = end - size.next_multiple_of(16) as u64;
@@ -265,7 +267,9 @@ fn map_segment(
             space.map_zeros(start..mapped);
             space.write(start, &bytes[part.start as usize..part.end as usize])?;
             for opcode in opcodes.iter().filter(|opcode| part.contains(opcode)) {
-                space.write(start + (opcode - offset), &[scan::HLT])?;
+                if let Some(unit) = code::replacement(|| elf.content.get(*opcode)) {
+                    space.write(start + (opcode - offset), &unit)?;
+                }
             }
             space.protect(start..mapped, protection)?;
         }

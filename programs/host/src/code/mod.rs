@@ -1,11 +1,8 @@
 //! The machine code of programs: its files, and the instructions whose results depend on the host.
 
-mod cpuid;
 pub(crate) mod elf;
-pub(crate) mod instructions;
 pub(crate) mod loader;
 mod names;
-pub(crate) mod padding;
 pub(crate) mod scan;
 pub(crate) mod sites;
 pub(crate) mod source;

@@ -91,7 +91,14 @@ fn is_excluded(path: &[u8]) -> bool {
 pub(crate) fn synchronizes(name: &str) -> bool {
     let starts =
         ["std::sync::", "core::sync::", "tokio::sync::", "lock_api::", "std::mutex::", "sync."];
-    starts.iter().any(|start| name.starts_with(start))
+    // Compilers for ARM64 call functions for atomic operations.
+    let helpers = ["__aarch64_cas", "__aarch64_swp", "__aarch64_ld"];
+    starts.iter().chain(&helpers).any(|start| name.starts_with(start))
+}
+
+/// True for the function behind `spin_loop` in unoptimised Rust.
+pub(crate) fn is_pause(name: &str) -> bool {
+    name.ends_with("::_mm_pause") || name.ends_with("::__isb")
 }
 
 /// True for most symbols of excluded functions. It is much faster than [`name_of`].

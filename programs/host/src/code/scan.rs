@@ -1,7 +1,4 @@
-//! Finds `CPUID`, `RDRAND`, `RDSEED` and `RDPID` in files. Most processors cannot trap them.
-//!
-//! Their bytes also occur inside other instructions, and in tables. So each function that has these bytes is
-//! decoded from its start, which `.eh_frame` or Go's table of functions gives.
+//! Finds the instructions in files whose results would depend on the computer, and the functions around them.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -9,16 +6,10 @@ use std::ops::Range;
 use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
-use iced_x86::{Decoder, DecoderOptions, Mnemonic};
 use stormglass_kernel::calls::Value;
 
 use super::elf::{Content, Elf, Segment};
-use crate::real::occurrences;
-
-/// The first byte of the opcodes.
-pub(crate) const ESCAPE: u8 = 0x0f;
-/// Replaces that byte. The instruction is privileged, so it traps.
-pub(crate) const HLT: u8 = 0xf4;
+use crate::processor::code;
 
 /// Number of bytes that are searched at once.
 const CHUNK: u64 = 256 << 10;
@@ -54,15 +45,11 @@ pub(crate) fn opcodes(path: &Path) -> Vec<u64> {
 /// Like [`opcodes`], without the cache.
 pub(crate) fn scan(elf: &Elf) -> Vec<u64> {
     let code = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_X != 0);
-    let mut functions: Vec<Range<u64>> =
-        code.flat_map(|segment| candidates(elf, segment)).filter_map(functions(elf)).collect();
-    functions.sort_by_key(|function| function.start);
-    functions.dedup();
-    functions.into_iter().filter_map(|function| opcodes_in(elf, function)).flatten().collect()
+    code::confirm(elf, code.flat_map(|segment| candidates(elf, segment)))
 }
 
 /// Finds the function around an address.
-pub(super) fn functions(elf: &Elf) -> impl Fn(u64) -> Option<Range<u64>> {
+pub(crate) fn functions(elf: &Elf) -> impl Fn(u64) -> Option<Range<u64>> {
     let listed = listed_functions(elf).unwrap_or_default();
     move |address| {
         let listed = || listed.iter().find(|function| function.contains(&address)).cloned();
@@ -78,27 +65,10 @@ fn candidates(elf: &Elf, segment: &Segment) -> Vec<u64> {
         let Some(bytes) = elf.content.read(segment.offset.saturating_add(start), length) else {
             break;
         };
-        let has_register = |at: &usize| bytes.get(at + 2).is_some_and(|operand| *operand >= 0xf0);
-        let random = occurrences(&bytes, [ESCAPE, 0xc7]).filter(has_register);
-        let all = occurrences(&bytes, [ESCAPE, 0xa2]).chain(random);
+        let all = code::candidates(&bytes);
         found.extend(all.map(|at| segment.address.wrapping_add(start + at as u64)));
     }
     found
-}
-
-fn opcodes_in(elf: &Elf, function: Range<u64>) -> Option<Vec<u64>> {
-    let offset = elf.offset_of(function.start)?;
-    let bytes = elf.content.read(offset, function.end - function.start)?;
-    let decoder = Decoder::new(64, &bytes, DecoderOptions::NONE);
-    let found = decoder.into_iter().take_while(|it| !it.is_invalid()).filter_map(|instruction| {
-        use Mnemonic::{Cpuid, Rdpid, Rdrand, Rdseed};
-        match instruction.mnemonic() {
-            Cpuid => Some(offset + instruction.next_ip() - 2),
-            Rdrand | Rdseed | Rdpid => Some(offset + instruction.next_ip() - 3),
-            _ => None,
-        }
-    });
-    Some(found.collect())
 }
 
 /// The last index below `count` whose start is at most `address`.

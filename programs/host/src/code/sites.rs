@@ -7,12 +7,12 @@
 use std::ops::Range;
 use std::path::Path;
 
-use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
 use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_machine::internal::{hash_of_name, mix};
 
 use super::elf::{Content, Elf, Symbols};
-use super::names::{LastName, Origin, is_surely_excluded, name_of, synchronizes};
+use super::names::{LastName, Origin, is_pause, is_surely_excluded, name_of, synchronizes};
+use crate::processor::sites::sites_in;
 
 /// An encoded site: the key of its place, its address, the offset of its symbol, and its [`Numbers`]. A seed reads
 /// thousands, often without optimisation, so it decodes only the words that it needs.
@@ -42,7 +42,7 @@ impl Numbers {
 const PROGRAM: u8 = 0;
 const RUNTIME: u8 = 1;
 const ATOMIC: u8 = 2;
-/// The class of `PAUSE`, which is no site.
+/// The class of the instructions that mark busy loops, which are no sites.
 const PAUSE: u8 = 3;
 
 /// A sample has at least so many sites of a class, or half of them.
@@ -181,7 +181,7 @@ fn functions(symbols: &Symbols, is_shared: bool) -> (Vec<Function>, Vec<u64>) {
         });
         let (origin, name, symbol) = named.max().expect("a function has a symbol");
         synchronizing.extend(synchronizes(&name).then_some(addresses.start));
-        if origin != Origin::Excluded || name.ends_with("::_mm_pause") {
+        if origin != Origin::Excluded || is_pause(&name) {
             functions.push(Function { addresses, symbol, hash: hash_of_name(&name), origin });
         }
     }
@@ -225,49 +225,4 @@ fn find(elf: &Elf, is_shared: bool) -> Option<Vec<Site>> {
         }
     }
     Some(sites)
-}
-
-/// The addresses and lengths of the pauses, plain sites and atomic sites of a function. None if it contains data. A call
-/// of a `synchronizing` function counts as atomic.
-fn sites_in(code: &[u8], start: u64, statics: u64, synchronizing: &[u64]) -> [Vec<(u64, u8)>; 3] {
-    let mut decoder = Decoder::with_ip(64, code, start, DecoderOptions::NONE);
-    let (mut instruction, mut before_call) = (Instruction::default(), None);
-    let [mut pauses, mut plain, mut atomic] = [Vec::new(), Vec::new(), Vec::new()];
-    while decoder.can_decode() {
-        decoder.decode_out(&mut instruction);
-        let site = (instruction.ip(), instruction.len() as u8);
-        match instruction.mnemonic() {
-            Mnemonic::INVALID => return Default::default(),
-            Mnemonic::Call => {
-                match synchronizing.binary_search(&instruction.near_branch_target()) {
-                    Ok(_) => atomic.extend(before_call.take()),
-                    Err(_) => plain.extend(before_call.take()),
-                }
-            }
-            Mnemonic::Jmp | Mnemonic::Ret => before_call = None,
-            Mnemonic::Nop | Mnemonic::Ud0 | Mnemonic::Ud1 => {}
-            Mnemonic::Pause => pauses.push(site),
-            Mnemonic::Lea => before_call = Some(site),
-            _ if instruction.has_lock_prefix() => atomic.push(site),
-            Mnemonic::Xchg if may_be_shared(&instruction, statics) => atomic.push(site),
-            _ if may_be_shared(&instruction, statics) => plain.push(site),
-            Mnemonic::Mov | Mnemonic::Movzx | Mnemonic::Xor => before_call = Some(site),
-            _ => {}
-        }
-    }
-    [pauses, plain, atomic]
-}
-
-/// True if an instruction accesses memory, except for the stack, constants and thread-local storage.
-fn may_be_shared(instruction: &Instruction, statics: u64) -> bool {
-    let has_memory = instruction.op0_kind() == OpKind::Memory
-        || instruction.op1_kind() == OpKind::Memory
-        || instruction.op2_kind() == OpKind::Memory;
-    has_memory
-        && instruction.segment_prefix() == Register::None
-        && match instruction.memory_base() {
-            Register::RSP => false,
-            Register::RIP => instruction.memory_displacement64() >= statics,
-            _ => true,
-        }
 }

@@ -33,7 +33,7 @@ impl Space {
     }
 
     fn release(&mut self, range: Range<u64>) {
-        self.remove_jumps(&range);
+        self.release_code(&range);
         if !self.regions.remove(&range).is_empty() {
             self.stub.call(Sysno::munmap, [range.start, range.end - range.start]);
         }
@@ -104,7 +104,7 @@ impl Space {
             _ if flags == MREMAP_MAYMOVE => self.place(0, length, 0)?,
             _ => return Err(Errno::ENOMEM),
         };
-        self.remove_jumps(&new);
+        self.release_code(&new);
         self.stub.make_room(&new);
         let moves = is_fixed || new.start != old.start;
         let flags = if moves { MREMAP_MAYMOVE | MREMAP_FIXED } else { 0 };

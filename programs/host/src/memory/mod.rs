@@ -6,7 +6,6 @@
 mod breakpoints;
 mod changes;
 mod fetched;
-mod jumps;
 mod regions;
 mod unlock;
 mod usage;
@@ -24,14 +23,16 @@ use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 
 use self::breakpoints::Planted;
 pub(crate) use self::fetched::Fetched;
-use self::jumps::Jumps;
-use self::regions::{Region, Regions};
+pub(crate) use self::regions::Region;
+use self::regions::Regions;
 use self::usage::Usage;
 pub(crate) use self::usage::{NodeMemory, frees_memory};
 use crate::Error;
 use crate::code::elf::{Content, Elf};
 use crate::code::scan;
-use crate::protocol::{RAX, RIP, Registers, Trap, VDSO};
+use crate::processor::code;
+use crate::processor::space::{CodeState, MAP_LOW};
+use crate::protocol::{Registers, Trap, VDSO};
 use crate::spins::Approaches;
 use crate::stub::{MEMORY_FILE, Stub};
 
@@ -46,15 +47,11 @@ const TOP: u64 = 0x6000_0000_0000;
 /// The addresses of mappings with `MAP_32BIT`.
 const LOW_MAPPINGS: Range<u64> = 1 << 30..1 << 31;
 
-/// Number of system calls for which `CPUID` traps after a process has first generated code. Java asks it there,
-/// at its start. For longer it would cost too much: each call takes twice as long.
-const WATCHED_CALLS: u32 = 1000;
-
 /// The memory of one real process.
 pub(crate) struct Space {
     pub(crate) stub: Stub,
     pub(crate) fetched: Fetched,
-    regions: Regions,
+    pub(crate) regions: Regions,
     usage: Usage,
     /// From the end of the executable to the program break.
     pub(crate) heap: Range<u64>,
@@ -66,12 +63,10 @@ pub(crate) struct Space {
     pub(crate) loaded: Vec<PathBuf>,
     /// The stack pointer of the thread that makes a call.
     pub(crate) stack_pointer: u64,
-    /// Once it has code that was not scanned: the number of further calls during which `CPUID` traps.
-    watched_calls: Option<u32>,
     pub(crate) planted: Planted,
     /// The address of the C library's own `pthread_mutex_unlock`, or 0.
     pub(crate) unlock: u64,
-    jumps: Jumps,
+    pub(crate) code: CodeState,
     pub(crate) approaches: Approaches,
 }
 
@@ -108,7 +103,7 @@ fn is_large_block(map: &Map<'_>) -> bool {
 impl Space {
     /// Creates an empty space, which adds its usage to that of its node.
     pub(crate) fn new(stub: Stub, node: Rc<NodeMemory>) -> Space {
-        let (fetched, regions, loaded, watched_calls, planted) = Default::default();
+        let (fetched, regions, loaded, code, planted) = Default::default();
         Space {
             stub,
             fetched,
@@ -119,10 +114,9 @@ impl Space {
             stack_start: 0,
             loaded,
             stack_pointer: 0,
-            watched_calls,
             planted,
             unlock: 0,
-            jumps: Jumps::default(),
+            code,
             approaches: Approaches::default(),
         }
     }
@@ -140,7 +134,7 @@ impl Space {
     }
 
     /// The addresses of mappings, which begin at the top.
-    fn mappings(&self) -> Range<u64> {
+    pub(crate) fn mappings(&self) -> Range<u64> {
         1 << 32..self.top - (1 << 30)
     }
 
@@ -154,10 +148,9 @@ impl Space {
             heap: self.heap.clone(),
             top: self.top,
             stack_start: self.stack_start,
-            watched_calls: self.watched_calls,
             planted: self.planted.clone(),
             unlock: self.unlock,
-            jumps: self.jumps.clone(),
+            code: self.code.clone(),
             ..Space::new(stub, self.usage.node.clone())
         })
     }
@@ -224,7 +217,7 @@ impl Space {
         {
             return Ok(range);
         }
-        let within = if flags & libc::MAP_32BIT == 0 { self.mappings() } else { LOW_MAPPINGS };
+        let within = if flags & MAP_LOW == 0 { self.mappings() } else { LOW_MAPPINGS };
         let start = self.regions.find_free(pages(0, length)?.end, within);
         pages(start.ok_or(Errno::ENOMEM)?, length)
     }
@@ -238,7 +231,7 @@ impl Space {
         offset: u64,
         is_shared: bool,
     ) {
-        self.remove_jumps(&range);
+        self.release_code(&range);
         self.stub.make_room(&range);
         let protection = protection & (PROT_READ | PROT_WRITE | PROT_EXEC);
         let arguments = |flags: i32, file, offset| {
@@ -288,43 +281,20 @@ impl Space {
         self.regions.insert(range, region);
     }
 
-    /// Only some processors can do this.
-    fn trap_cpuid(&mut self, traps: bool) {
-        const ARCH_SET_CPUID: u64 = 0x1012;
-        let _ = self.stub.try_call(Sysno::arch_prctl, [ARCH_SET_CPUID, (!traps).into()]);
-    }
-
-    /// Notes that the process makes a system call.
-    pub(crate) fn count_call(&mut self, registers: &Registers) {
-        // Unwinders recognize the return from a signal handler by its instructions.
-        if registers.general[RAX] != Sysno::rt_sigreturn.id() as u64 {
-            self.count_call_at(registers.general[RIP]);
-        }
-        if let Some(left @ 1..) = self.watched_calls {
-            self.watched_calls = Some(left - 1);
-            if left == 1 {
-                self.trap_cpuid(false);
-            }
-        }
-    }
-
     /// Lets those instructions in new code trap whose results depend on the host.
     fn replace_instructions(&mut self, range: &Range<u64>, region: &Region) {
-        let Some((path, base)) = &region.file else {
-            if self.watched_calls.is_none() {
-                self.watched_calls = Some(WATCHED_CALLS);
-                self.trap_cpuid(true);
-            }
-            return;
-        };
+        let Some((path, base)) = &region.file else { return self.note_generated_code() };
         self.loaded.push(path.to_path_buf());
-        let offsets = scan::opcodes(path);
-        let addresses = offsets.iter().map(|offset| base.wrapping_add(*offset));
-        let addresses: Vec<u64> = addresses.filter(|address| range.contains(address)).collect();
-        for on_page in addresses.chunk_by(|a, b| a / PAGE == b / PAGE) {
-            let page = on_page[0] - on_page[0] % PAGE;
+        let mut file = None;
+        let replaced = scan::opcodes(path).into_iter().filter_map(|offset| {
+            let address = Some(base.wrapping_add(offset)).filter(|it| range.contains(it))?;
+            let original = || file.get_or_insert_with(|| Content::open(path)).as_ref()?.get(offset);
+            Some((address, code::replacement(original)?))
+        });
+        for on_page in Vec::from_iter(replaced).chunk_by(|a, b| a.0 / PAGE == b.0 / PAGE) {
+            let page = on_page[0].0 / PAGE * PAGE;
             self.stub.call(Sysno::mprotect, [page, PAGE, (PROT_READ | PROT_WRITE) as u64]);
-            on_page.iter().for_each(|address| self.stub.write(*address, &[scan::HLT]));
+            on_page.iter().for_each(|(address, unit)| self.stub.patch(*address, *unit));
             self.stub.call(Sysno::mprotect, [page, PAGE, region.protection as u64]);
         }
     }

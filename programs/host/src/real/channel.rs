@@ -7,14 +7,12 @@ use std::os::fd::AsRawFd;
 use std::ptr::{NonNull, null_mut};
 use std::rc::Rc;
 use std::sync::atomic::AtomicU32;
-use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed, Release};
+use std::sync::atomic::Ordering::{AcqRel, Acquire, Release};
 
-use super::context::give_turn;
-use super::{memory_file, visits};
+use super::turn::give_turn;
+use super::{PATIENCE, memory_file};
+use crate::processor::visits;
 use crate::protocol::{self, CHANNEL_SIZE, Message, SIMULATOR, SLEEPER, STUB};
-
-/// Time after which the simulator checks that the stub is alive.
-pub(super) const PATIENCE: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 100_000_000 };
 
 /// The memory file with the channels of a node. A forked stub finds its new channel in it.
 pub(crate) struct Channels {
@@ -67,12 +65,13 @@ impl Channel {
     }
 
     /// The last address that a visit has missed since the last call, or 0.
+    #[cfg(target_arch = "x86_64")]
     pub(crate) fn take_missed(&self) -> u64 {
         // SAFETY: The memory is mapped as long as `self` lives.
-        unsafe { (*self.shared.as_ptr()).missed.swap(0, Relaxed) }
+        unsafe { (*self.shared.as_ptr()).missed.swap(0, std::sync::atomic::Ordering::Relaxed) }
     }
 
-    pub(super) fn turn(&self) -> &AtomicU32 {
+    pub(crate) fn turn(&self) -> &AtomicU32 {
         // SAFETY: The memory is mapped as long as `self` lives.
         unsafe { &(*self.shared.as_ptr()).turn }
     }

@@ -1,36 +1,37 @@
-//! The real computer: processes, shared memory and cores. All `unsafe` code of the library is here.
+//! The real computer: processes, shared memory and cores.
 #![allow(unsafe_code, reason = "calls the C library, and shares memory with other processes")]
 #![deny(clippy::undocumented_unsafe_blocks)]
 
 mod channel;
-#[path = "../../stub/context.rs"]
-mod context;
 mod cores;
+mod fallback;
 mod process;
-mod visits;
+#[path = "../../stub/system.rs"]
+pub(crate) mod system;
+#[path = "../../stub/turn.rs"]
+pub(crate) mod turn;
 
 use std::ffi::CStr;
 use std::fs::File;
 use std::io;
 use std::os::fd::FromRawFd;
-use std::sync::atomic::Ordering::Relaxed;
 
 pub(crate) use channel::{Channel, Channels};
 pub(crate) use cores::Pin;
+pub use fallback::{Fallback, VisitCounts, count_visit, visit_counts};
+pub(crate) use process::RealProcess;
 pub use process::end_all;
-pub(crate) use process::{RealProcess, check_processor};
-pub(crate) use visits::Visited;
-pub use visits::{
-    Fallback, VisitCounts, allow_visits, can_protect_visits, count_visit, end_visits, visit_counts,
-};
 
-/// Number of bytes that the vector registers of this processor occupy. Most are those of AVX-512.
-pub(crate) fn used_vectors() -> usize {
-    const UP_TO_AVX: u64 = 7;
-    if context::PARTS.load(Relaxed) == UP_TO_AVX { 832 } else { crate::protocol::VECTORS }
+/// Time after which the simulator checks that a stub is alive.
+pub(crate) const PATIENCE: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 100_000_000 };
+
+/// An entry of the simulator's own auxiliary vector, or 0.
+pub(crate) fn auxiliary(kind: u64) -> u64 {
+    // SAFETY: The function has no preconditions.
+    unsafe { libc::getauxval(kind) }
 }
 
-fn memory_file(name: &CStr, flags: u32) -> io::Result<File> {
+pub(crate) fn memory_file(name: &CStr, flags: u32) -> io::Result<File> {
     // SAFETY: The name ends with a zero byte.
     match unsafe { libc::memfd_create(name.as_ptr(), libc::MFD_CLOEXEC | flags) } {
         -1 => Err(io::Error::last_os_error()),

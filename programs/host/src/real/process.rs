@@ -11,22 +11,6 @@ use std::rc::Rc;
 use std::sync::OnceLock;
 
 use super::{Channel, memory_file};
-use crate::Error;
-use crate::probe::OTHER_COMPUTER;
-
-/// Checks that the processor has the instructions of the stub, and finds its registers.
-pub(crate) fn check_processor() -> Result<(), Error> {
-    const HWCAP2_FSGSBASE: u64 = 2;
-    // SAFETY: The function has no preconditions.
-    let has_fs = unsafe { libc::getauxval(libc::AT_HWCAP2) } & HWCAP2_FSGSBASE != 0;
-    if has_fs && is_x86_feature_detected!("xsave") {
-        super::context::detect();
-        return Ok(());
-    }
-    Err(Error(format!(
-        "executables need the instructions FSGSBASE and XSAVE, which this computer does not offer; {OTHER_COMPUTER}"
-    )))
-}
 
 /// The stub's executable, as a memory file.
 fn stub_file() -> io::Result<&'static File> {

@@ -4,6 +4,12 @@
 #include <string.h>
 #include <sys/mman.h>
 
+#ifdef __x86_64__
+static const char breakpoint[] = {6};
+#else
+static const char breakpoint[] = {0x47, 0x53, 0, 0};
+#endif
+
 static long mix(long *numbers, int *count) {
     for (int at = 1; at < *count; at++) numbers[at] = numbers[at] * 3 + numbers[at - 1];
     return numbers[*count - 1];
@@ -18,9 +24,9 @@ int main(int arguments, char **argument) {
     unsigned char *copy = mmap(0, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
     memcpy(copy, mix, 512);
     int breakpoints = 0, count = 4;
-    for (int at = 0; at < 512; at++) breakpoints += copy[at] == 6;
+    for (int at = 0; at < 512; at++) breakpoints += !memcmp(copy + at, breakpoint, sizeof breakpoint);
     // An invalid instruction of its own.
-    if (arguments > 1) memcpy(copy, "\6 has no original", 17);
+    if (arguments > 1) strcpy(mempcpy(copy, breakpoint, sizeof breakpoint), " has no original");
     mprotect(copy, 4096, PROT_READ | PROT_EXEC);
     long numbers[] = {1, 2, 3, 4};
     printf("%d %ld\n", breakpoints > 3, ((typeof(mix) *)copy)(numbers, &count));

@@ -7,10 +7,11 @@
 #include "see.h"
 
 long call(long first, void *second, long third, long number);
-// Returns the bits that a call changes in the red zone, a vector register, the flags and the rounding, and the
-// unexpected ones of RCX and R11.
+// Returns the bits that a call changes in a vector register, the flags and the rounding.
 long changes(long value);
 extern const unsigned char in_call[], in_changes[], __ehdr_start[];
+#ifdef __x86_64__
+// Also those in the red zone, and the unexpected ones of RCX and R11.
 __asm__(".intel_syntax noprefix; .text; .p2align 8\n"
         "call: .cfi_startproc; mov rax, rcx; in_call: syscall; ret; .cfi_endproc; .p2align 4\n"
         "changes: .cfi_startproc\n"
@@ -22,6 +23,12 @@ __asm__(".intel_syntax noprefix; .text; .p2align 8\n"
         "stmxcsr [rsp - 16]; mov esi, [rsp - 16]; xor esi, 0x7f80; or rax, rsi\n"
         "mov dword ptr [rsp - 16], 0x1f80; ldmxcsr [rsp - 16]\n"
         "ret; .fill 5, 1, 0xcc; .cfi_endproc; .p2align 4; .att_syntax");
+#else
+__asm__(".text; call: mov x8, x3; in_call: svc 0; ret\n"
+        "changes: mov x9, x0; fmov d0, x0; mov x10, 0x400000; msr fpcr, x10; cmp x0, 700; mrs x11, nzcv; mov x8, 173\n"
+        "in_changes: svc 0; mrs x0, nzcv; eor x0, x0, x11; fmov x1, d0; eor x1, x1, x9; orr x0, x0, x1\n"
+        "mrs x1, fpcr; eor x1, x1, x10; orr x0, x0, x1; msr fpcr, xzr; ret");
+#endif
 
 static int ends[2];
 

@@ -75,6 +75,8 @@ int main(void) {
     dup2(creat("file", 0600), 30), write(30, "abc", 3);
     SEE(has_text("/proc/self/fdinfo/30", "pos:\t3"));
     mkdir("empty", 0700);
+#ifdef SYS_getdents
     SEE(syscall(SYS_getdents, open("empty", O_RDONLY), text, sizeof text));
+#endif
     SEE(text[18] + 1000 * text[23]);
 }

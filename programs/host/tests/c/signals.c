@@ -6,6 +6,41 @@
 #include <sys/time.h>
 #include <ucontext.h>
 
+#ifdef __x86_64__
+#define INVALID "movq %2, %%xmm3; ud2; movq %%xmm3, %1" : "=a"(general), "=r"(vector) : "r"(40L) : "xmm3"
+#define BREAKPOINT "int3"
+#define PRIVILEGED "hlt"
+
+static int is_write(mcontext_t *registers) { return registers->gregs[REG_ERR] & 2; }
+
+static void skip(int signal, siginfo_t *info, void *context) {
+    mcontext_t *registers = &((ucontext_t *)context)->uc_mcontext;
+    registers->gregs[REG_RIP] += 2;
+    registers->gregs[REG_RAX] = 77;
+    registers->fpregs->_xmm[3].element[0] += 1;
+}
+
+#else
+#define INVALID "fmov d3, %2; udf 1; mov %0, x9; fmov %1, d3" : "=r"(general), "=r"(vector) : "r"(40L) : "v3", "x9"
+#define BREAKPOINT "brk 0"
+#define PRIVILEGED "mrs xzr, sctlr_el1"
+
+static void *record(mcontext_t *registers, unsigned magic) {
+    struct _aarch64_ctx *next = (void *)registers->__reserved;
+    while (next->magic != magic) next = (void *)next + next->size;
+    return next;
+}
+
+static int is_write(mcontext_t *registers) { return ((struct esr_context *)record(registers, ESR_MAGIC))->esr & 64; }
+
+static void skip(int signal, siginfo_t *info, void *context) {
+    mcontext_t *registers = &((ucontext_t *)context)->uc_mcontext;
+    registers->pc += 4;
+    registers->regs[9] = 77;
+    ((struct fpsimd_context *)record(registers, FPSIMD_MAGIC))->vregs[3] += 1;
+}
+#endif
+
 static char alternate[1 << 16], *page;
 static sigjmp_buf back;
 static int ends[2];
@@ -29,15 +64,8 @@ static void describe(int signal, siginfo_t *info, void *context) {
 static void unprotect(int signal, siginfo_t *info, void *context) {
     SEE(info->si_code);
     SEE((char *)info->si_addr - page);
-    SEE(((ucontext_t *)context)->uc_mcontext.gregs[REG_ERR] & 2);
+    SEE(is_write(&((ucontext_t *)context)->uc_mcontext));
     mprotect(page, 4096, PROT_READ | PROT_WRITE);
-}
-
-static void skip(int signal, siginfo_t *info, void *context) {
-    mcontext_t *registers = &((ucontext_t *)context)->uc_mcontext;
-    registers->gregs[REG_RIP] += 2;
-    registers->gregs[REG_RAX] = 77;
-    registers->fpregs->_xmm[3].element[0] += 1;
 }
 
 static void leave(int signal, siginfo_t *info, void *context) { siglongjmp(back, signal); }
@@ -66,18 +94,19 @@ int main(void) {
 
     long general, vector;
     on(SIGILL, 0, skip);
-    asm volatile("movq %2, %%xmm3; ud2; movq %%xmm3, %1" : "=a"(general), "=r"(vector) : "r"(40L) : "xmm3");
+    asm volatile(INVALID);
     SEE(general * 100 + vector);
 
     volatile int zero = 0, seven = 7, caught;
     on(SIGFPE, 0, leave);
     on(SIGTRAP, 0, leave);
+    on(SIGILL, 0, leave);
     on(SIGSEGV, SA_ONSTACK, leave);
     if (!(caught = sigsetjmp(back, 1))) zero = seven / zero;
     SEE(caught);
-    if (!(caught = sigsetjmp(back, 1))) asm volatile("int3");
+    if (!(caught = sigsetjmp(back, 1))) asm volatile(BREAKPOINT);
     SEE(caught);
-    if (!(caught = sigsetjmp(back, 1))) asm volatile("hlt");
+    if (!(caught = sigsetjmp(back, 1))) asm volatile(PRIVILEGED);
     SEE(caught);
     if (!(caught = sigsetjmp(back, 1))) recurse(page);
     SEE(caught);

@@ -5,6 +5,14 @@
 #include <sys/time.h>
 #include <time.h>
 
+#ifdef __x86_64__
+#define PAUSE "pause"
+#define COUNT "1: incl %0; cmpl $40000000, %0; jb 1b" : "+m"(counter)
+#else
+#define PAUSE "isb"
+#define COUNT "1: ldr w0, %0; add w0, w0, 1; str w0, %0; lsr w0, w0, 25; cbz w0, 1b" : "+Q"(counter) : : "x0"
+#endif
+
 static volatile int *flags;
 static int shows_times;
 
@@ -28,7 +36,7 @@ int main(int count, char **arguments) {
     done("thread");
 
     if (!fork()) release((void *)1), _exit(0);
-    while (!flags[1]) for (volatile int round = 0; round < 5; round++) asm volatile("pause");
+    while (!flags[1]) for (volatile int round = 0; round < 5; round++) asm volatile(PAUSE);
     done("process");
 
     pthread_create(&thread, 0, release, (void *)2);
@@ -51,6 +59,6 @@ int main(int count, char **arguments) {
 
     // The registers repeat, but the counter in memory does not: this is work.
     static int counter;
-    asm volatile("1: incl %0; cmpl $40000000, %0; jb 1b" : "+m"(counter));
+    asm volatile(COUNT);
     done("counter");
 }

@@ -1,6 +1,7 @@
 #include "see.h"
 #include <elf.h>
 #include <sys/auxv.h>
+#include <sys/syscall.h>
 #include <sys/time.h>
 #include <time.h>
 
@@ -29,7 +30,7 @@ int main(int count, char **arguments, char **environment) {
     clock_gettime(CLOCK_REALTIME, &before);
     usleep(2000);
     gettimeofday(&middle, 0);
-    syscall(228, CLOCK_REALTIME, &after);
+    syscall(SYS_clock_gettime, CLOCK_REALTIME, &after);
     long micros = middle.tv_sec * 1000000 + middle.tv_usec;
     SEE(micros >= before.tv_sec * 1000000 + before.tv_nsec / 1000 + 2000);
     SEE(micros <= after.tv_sec * 1000000 + after.tv_nsec / 1000);

@@ -3,7 +3,7 @@
 use core::arch::naked_asm;
 use core::mem::offset_of;
 
-use crate::context::PARTS;
+use super::context::PARTS;
 use crate::protocol::{ARCHITECTURE, CHANNEL, Channel, RIP, Registers, Trap};
 
 /// RCX has the address after the call, and R11 is free. The program's stack stays untouched.

@@ -1,12 +1,13 @@
-//! Runs the simulator's thread in this process. `src/real/visits` describes such a visit.
+//! Runs the simulator's thread in this process. `src/processor/x86_64/visits` describes such a visit.
 
 use core::arch::{asm, naked_asm};
 use core::sync::atomic::Ordering::Relaxed;
 use core::sync::atomic::{AtomicPtr, AtomicU32};
 
-use crate::context::give_turn;
+use super::{Context, keys};
 use crate::protocol::{CHANNEL, Channel, Home, RIP, SIMULATOR, STUB};
-use crate::{Context, Info, SIGSEGV, SIGSYS, keys, serve, turn};
+use crate::turn::give_turn;
+use crate::{Info, SIGSEGV, SIGSYS, own_turn, serve};
 
 /// Null unless the simulator's code runs here.
 static HOME: AtomicPtr<Home> = AtomicPtr::new(core::ptr::null_mut());
@@ -22,7 +23,7 @@ pub fn is_running() -> bool {
 ///
 /// The simulator has sent this address with its commands.
 pub unsafe fn unpark(home: *mut Home, has_failed: bool) -> ! {
-    turn().store(SIMULATOR, Relaxed);
+    own_turn().store(SIMULATOR, Relaxed);
     keys::unlock();
     // SAFETY: The thread is in no other process, and has left its other registers on its stack.
     unsafe {
@@ -36,7 +37,7 @@ pub unsafe fn unpark(home: *mut Home, has_failed: bool) -> ! {
             "wrfsbase {fs}",
             "mov rsp, {stack}",
             "jmp {next}",
-            fs = in(reg) (*home).registers.fs,
+            fs = in(reg) (*home).registers.storage,
             stack = in(reg) (*home).stack,
             next = in(reg) (*home).next,
             in("eax") 1,

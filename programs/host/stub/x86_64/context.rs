@@ -2,46 +2,16 @@
 
 use core::arch::asm;
 use core::mem::offset_of;
-use core::sync::atomic::Ordering::{AcqRel, Relaxed};
-use core::sync::atomic::{AtomicU32, AtomicU64};
+use core::sync::atomic::AtomicU64;
+use core::sync::atomic::Ordering::Relaxed;
 
-use crate::protocol::{FLAGS, Registers, SLEEPER, VECTOR_PARTS};
-
-pub(crate) const FUTEX: u64 = 202;
+use crate::protocol::{FLAGS, Registers, VECTOR_PARTS};
 
 /// The flags that a program can change, and those that are always set.
 pub(crate) const PROGRAM_FLAGS: u64 = 0x24_0fd7;
 
 /// The parts of the vector registers that this processor has.
 pub(crate) static PARTS: AtomicU64 = AtomicU64::new(0);
-
-/// Gives the turn to one side, and wakes that if it sleeps.
-pub(crate) fn give_turn(turn: &AtomicU32, side: u32) {
-    if turn.swap(side, AcqRel) & SLEEPER != 0 {
-        // SAFETY: FUTEX_WAKE touches no memory.
-        unsafe { system_call(FUTEX, [turn.as_ptr() as u64, 1, 1]) };
-    }
-}
-
-/// # Safety
-///
-/// The call must not break the memory of the caller.
-pub(crate) unsafe fn system_call<const N: usize>(number: u64, arguments: [u64; N]) -> i64 {
-    let argument = |index| arguments.get(index).copied().unwrap_or(0);
-    let result;
-    // SAFETY: The caller answers for the effects of the call.
-    unsafe {
-        asm!(
-            "syscall",
-            inlateout("rax") number => result,
-            in("rdi") argument(0), in("rsi") argument(1), in("rdx") argument(2),
-            in("r10") argument(3), in("r8") argument(4), in("r9") argument(5),
-            out("rcx") _, out("r11") _,
-            options(nostack),
-        );
-    }
-    result
-}
 
 /// Finds out which vector registers exist.
 pub(crate) fn detect() {
@@ -109,7 +79,7 @@ pub(crate) unsafe fn resume(registers: &mut Registers) -> ! {
             "2:",
             "iretq",
             general = const offset_of!(Registers, general),
-            in("rsi") registers.fs,
+            in("rsi") registers.storage,
             in("rdi") registers,
             in("rax") parts,
             in("rdx") 0,

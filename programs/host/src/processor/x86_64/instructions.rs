@@ -2,12 +2,21 @@
 
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, Register};
 use stormglass_kernel::Kernel;
-use stormglass_kernel::calls::Memory;
+use stormglass_kernel::calls::{Memory, Sysno};
 
+use super::code::{ESCAPE, HLT};
 use super::cpuid::cpuid;
-use super::scan::{ESCAPE, HLT};
+use super::registers::{ARITHMETIC, CARRY, ENCODED, FLAGS, RAX, RBX, RCX, RDX, RIP, Registers};
+use crate::computation::Counter;
 use crate::memory::{PAGE, Space};
-use crate::registers::{ARITHMETIC, CARRY, ENCODED, FLAGS, RAX, RBX, RCX, RDX, RIP, Registers};
+
+/// The system call for which a reading of the counter counts. It takes zeros as arguments.
+pub(crate) const CLOCK_CALL: Sysno = Sysno::time;
+
+/// `AT_HWCAP`.
+pub(crate) fn capabilities() -> u64 {
+    cpuid(1, 0)[3].into()
+}
 
 /// The instruction at an address, as the program's file has it.
 pub(crate) fn decode(space: &mut Space, address: u64) -> Instruction {
@@ -33,10 +42,6 @@ pub(crate) fn reads_clock(instruction: &Instruction) -> bool {
     matches!(instruction.mnemonic(), Mnemonic::Rdtsc | Mnemonic::Rdtscp)
 }
 
-/// The time stamp counter of a node. It counts nanoseconds, and no two readings are equal.
-#[derive(Default)]
-pub(crate) struct Counter(u64);
-
 /// Carries out an instruction that has trapped. False if it is none of those that are emulated.
 pub(crate) fn emulate(
     instruction: &Instruction,
@@ -51,9 +56,8 @@ pub(crate) fn emulate(
             [general[RAX], general[RBX], general[RCX], general[RDX]] = values.map(u64::from);
         }
         mnemonic @ (Mnemonic::Rdtsc | Mnemonic::Rdtscp) => {
-            let [monotonic, _] = kernel.clocks();
-            counter.0 = (monotonic.as_nanos() as u64).max(counter.0 + 1);
-            (general[RAX], general[RDX]) = (counter.0 & 0xffff_ffff, counter.0 >> 32);
+            let count = counter.read(kernel);
+            (general[RAX], general[RDX]) = (count & 0xffff_ffff, count >> 32);
             if mnemonic == Mnemonic::Rdtscp {
                 general[RCX] = 0;
             }
@@ -72,7 +76,7 @@ pub(crate) fn emulate(
 }
 
 /// The index in [`Registers::general`] and the mask of a register with 16, 32 or 64 bits.
-pub(crate) fn locate(register: Register) -> Option<(usize, u64)> {
+pub(super) fn locate(register: Register) -> Option<(usize, u64)> {
     let number = (register as usize).checked_sub(Register::AX as usize)?;
     Some((ENCODED[number % 16], *[0xffff, 0xffff_ffff, u64::MAX].get(number / 16)?))
 }

@@ -4,8 +4,8 @@ use std::ops::Range;
 
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind};
 
-use super::elf::Elf;
-use super::scan;
+use crate::code::elf::Elf;
+use crate::code::scan;
 
 /// Longer functions take too long to decode.
 const LONGEST: u64 = 16 << 10;

@@ -13,8 +13,11 @@
 //! * The memory becomes private again before the simulator forks.
 //! * The executable cannot read or write that memory. Each mapping has a protection key, which the stub locks while the
 //!   executable runs. A wild pointer then faults as it does at an address without a mapping.
+#![allow(unsafe_code, reason = "shares memory with other processes")]
+#![deny(clippy::undocumented_unsafe_blocks)]
 
-mod fallback;
+#[path = "../../../../stub/x86_64/context.rs"]
+pub(super) mod context;
 mod layout;
 mod shared;
 mod travel;
@@ -28,13 +31,13 @@ use std::sync::atomic::Ordering::Relaxed;
 
 use stormglass_kernel::calls::Sysno;
 
-pub use self::fallback::{Fallback, VisitCounts, count_visit, visit_counts};
 use self::layout::{Layout, Pages, WRITABLE};
 use self::shared::{Shared, joined};
-use super::context::system_call;
-use super::{Channel, check_processor};
+use super::computer;
 use crate::memory::PAGE;
 use crate::protocol::{CHANNEL, CHANNEL_SIZE, Trap, VDSO};
+use crate::real::system::system_call;
+use crate::real::{Channel, Fallback, count_visit};
 use crate::stub::Stub;
 
 /// Numbers of traps that cost about as much as the first visits: to any process, and to each further one.
@@ -89,7 +92,7 @@ pub fn allow_visits(has_other_threads: fn() -> bool) {
     if with(|_| Some(())).is_some() {
         return;
     }
-    let Some(layout) = check_processor().ok().and_then(|_| Layout::fix()) else {
+    let Some(layout) = computer::check().ok().and_then(|_| Layout::fix()) else {
         return count_visit(Err(Fallback::Unsupported));
     };
     if layout.overlaps(&(VDSO..CHANNEL + CHANNEL_SIZE as u64)) {
@@ -114,11 +117,11 @@ pub fn end_visits() {
     });
 }
 
-pub(super) fn note_channel(address: u64, file: RawFd, position: u64) {
+pub(crate) fn note_channel(address: u64, file: RawFd, position: u64) {
     with(|it| it.channels.insert(address, (file, position, it.version.closed_channels)));
 }
 
-pub(super) fn forget_channel(address: u64) {
+pub(crate) fn forget_channel(address: u64) {
     with(|visits| {
         visits.version.closed_channels += 1;
         visits.channels.remove(&address)

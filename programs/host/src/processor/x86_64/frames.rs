@@ -1,10 +1,11 @@
 //! Signal frames: the registers of an interrupted thread, on its stack.
 
 use stormglass_kernel::calls::Memory;
-use stormglass_kernel::{Delivery, Errno, Result};
+use stormglass_kernel::{Delivery, Result};
 
-use crate::protocol::{VECTOR_PARTS, VECTORS};
-use crate::registers::{DIRECTION, FLAGS, RAX, RDI, RDX, RIP, RSI, RSP, Registers};
+use super::registers::{DIRECTION, FLAGS, RAX, RDI, RDX, RIP, RSI, RSP, Registers};
+use crate::handlers::HandlerStack;
+use crate::protocol::{Trap, VECTOR_PARTS, VECTORS};
 
 /// Bytes below the stack pointer that functions may use.
 const RED_ZONE: u64 = 128;
@@ -15,33 +16,24 @@ const CONTEXT_SIZE: u64 = 304;
 /// The return address, the context, and `siginfo_t`.
 const FRAME_SIZE: u64 = 8 + CONTEXT_SIZE + 128;
 
-/// Saves the registers on the stack, and sets them for the handler. `exception` describes a fault.
+/// Describes a fault without the details that depend on the computer.
+pub(crate) fn exception(trap: &Trap) -> [u64; 3] {
+    // The lowest bit of a page fault's code says whether the host had loaded the page.
+    let [error, number] = trap.exception;
+    [if number == 14 { error & !1 } else { error }, number, trap.address]
+}
+
+/// Saves the registers on the stack, and sets them for the handler.
 pub(crate) fn enter(
     registers: &mut Registers,
     delivery: &Delivery,
     [error, number, address]: [u64; 3],
     memory: &mut dyn Memory,
 ) -> Result<()> {
-    let (alternate, pointer) = (delivery.alternate_stack, registers.general[RSP]);
-    let was_on_it = alternate.contains(pointer);
-    let switches =
-        delivery.flags & libc::SA_ONSTACK as u64 != 0 && alternate.size > 0 && !was_on_it;
-    let top = if switches {
-        alternate.address.wrapping_add(alternate.size)
-    } else {
-        pointer.wrapping_sub(RED_ZONE)
-    };
-    let vectors = top.wrapping_sub(VECTORS as u64) & !63;
+    let stack = HandlerStack::choose(delivery, registers.general[RSP], RED_ZONE);
+    let vectors = stack.top.wrapping_sub(VECTORS as u64) & !63;
     let frame = (vectors.wrapping_sub(FRAME_SIZE) & !15).wrapping_sub(8);
-    if (switches || was_on_it) && !alternate.contains(frame) {
-        return Err(Errno::EFAULT);
-    }
-    let state = match alternate.size {
-        0 => libc::SS_DISABLE,
-        _ if was_on_it => libc::SS_ONSTACK,
-        _ => 0,
-    };
-    let stack = [alternate.address, state as u64, alternate.size];
+    let stack = stack.describe(frame)?;
     let (segments, mask) = (0x2b << 48 | 0x33, delivery.mask);
     let exception = [error, number, mask, address];
     let context: Context =

@@ -7,9 +7,11 @@ use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 
 use libc::{SYS_futex, SYS_getpid, SYS_kill, SYS_waitid};
 
+use super::context::resume;
 use crate::protocol::{Home, SLEEPER, STUB};
-use crate::real::channel::PATIENCE;
-use crate::real::context::{give_turn, resume, system_call};
+use crate::real::PATIENCE;
+use crate::real::system::system_call;
+use crate::real::turn::give_turn;
 
 /// Parks the thread and gives a stub the turn. Usually returns in that stub's process. False if that has died.
 ///

@@ -10,8 +10,8 @@ use std::ops::Range;
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::Sysno;
 
-use super::{PAGE, Region, Space};
-use crate::code::padding;
+use super::padding;
+use crate::memory::{PAGE, Region, Space};
 
 /// Number of signals that cost about as much as a replacement.
 const FREQUENT: u32 = 64;
@@ -46,10 +46,10 @@ impl Replaced {
 
 impl Space {
     /// Restores the calls whose trampolines the program is about to unmap or replace.
-    pub(super) fn remove_jumps(&mut self, range: &Range<u64>) {
-        let pages = self.jumps.pages.iter_mut().filter(|(page, _)| range.contains(page));
+    pub(crate) fn release_code(&mut self, range: &Range<u64>) {
+        let pages = self.code.jumps.pages.iter_mut().filter(|(page, _)| range.contains(page));
         pages.for_each(|(_, used)| *used = PAGE);
-        let lost = self.jumps.replaced.extract_if(.., |it| range.contains(&it.trampoline));
+        let lost = self.code.jumps.replaced.extract_if(.., |it| range.contains(&it.trampoline));
         for replaced @ Replaced { call, .. } in Vec::from_iter(lost) {
             let mut present = [0; 2];
             if self.regions.at(call).is_some_and(|it| it.protection == CODE && !it.is_shared)
@@ -63,7 +63,7 @@ impl Space {
 
     /// Counts a call of the instruction that ends at an address.
     pub(super) fn count_call_at(&mut self, next: u64) {
-        let calls = self.jumps.calls.entry(next).or_default();
+        let calls = self.code.jumps.calls.entry(next).or_default();
         *calls = calls.saturating_add(1);
         if *calls == FREQUENT {
             self.replace_call(next);
@@ -86,7 +86,12 @@ impl Space {
         at(call, SYSCALL.len()).filter(|bytes| **bytes == SYSCALL)?;
         let place = places.find(|place| {
             i8::try_from(place.wrapping_sub(next) as i64).is_ok()
-                && self.jumps.replaced.iter().all(|used| used.place.abs_diff(*place) >= LONG_JUMP)
+                && self
+                    .code
+                    .jumps
+                    .replaced
+                    .iter()
+                    .all(|used| used.place.abs_diff(*place) >= LONG_JUMP)
                 && at(*place, LONG_JUMP as usize).is_some_and(|bytes| {
                     elf.content.read(place.wrapping_sub(base), LONG_JUMP).as_deref() == Some(bytes)
                 })
@@ -98,7 +103,7 @@ impl Space {
         let trampoline = self.add_trampoline(near, next)?;
         let [a, b, c, d, ..] = trampoline.wrapping_sub(place + LONG_JUMP).to_le_bytes();
         let replaced = Replaced { call, place, trampoline };
-        self.jumps.replaced.push(replaced);
+        self.code.jumps.replaced.push(replaced);
         self.write_code(page, &[(place, &[0xe9, a, b, c, d]), (call, &replaced.short_jump())]);
         Some(())
     }
@@ -106,7 +111,7 @@ impl Space {
     /// Returns its address.
     fn add_trampoline(&mut self, page: u64, next: u64) -> Option<u64> {
         let region = Region { protection: CODE, ..Region::default() };
-        if !self.jumps.pages.contains_key(&page) {
+        if !self.code.jumps.pages.contains_key(&page) {
             let range = self.place(page, PAGE, libc::MAP_FIXED_NOREPLACE).ok()?;
             // The call that is under way still needs its memory.
             let fetched = std::mem::take(&mut self.fetched);
@@ -114,7 +119,8 @@ impl Space {
             self.fetched = fetched;
             self.regions.insert(range, region);
         }
-        let used = Some(self.jumps.pages.entry(page).or_default()).filter(|used| **used < PAGE)?;
+        let used =
+            Some(self.code.jumps.pages.entry(page).or_default()).filter(|used| **used < PAGE)?;
         let address = page + std::mem::replace(used, *used + TRAMPOLINE);
         let [next, gate] = [next, self.stub.message().gates.call].map(u64::to_le_bytes);
         // mov rcx, next; mov r11, gate; jmp r11

@@ -8,11 +8,12 @@ use std::os::fd::AsRawFd;
 
 use libc::{MAP_FIXED, MAP_PRIVATE, MAP_SHARED, PROT_WRITE, SYS_mmap, SYS_munmap, SYS_pwrite64};
 
+use super::context;
 use super::layout::{END, Layout, Pages, WRITABLE};
 use crate::memory::PAGE;
 use crate::protocol::Home;
-use crate::real::context::{self, system_call};
 use crate::real::memory_file;
+use crate::real::system::system_call;
 
 const CHUNK: u64 = 64 << 10;
 /// Linux limits the number of mappings of a process.
@@ -49,7 +50,7 @@ impl Shared {
         // SAFETY: Linux chooses unused addresses, and zeros are a valid home.
         let home = unsafe {
             let home = usize::try_from(system_call(SYS_mmap as u64, arguments)).ok()? as *mut Home;
-            (*home).registers.fs = context::fs();
+            (*home).registers.storage = context::fs();
             home
         };
         let (chunks, ends, misses) = Default::default();

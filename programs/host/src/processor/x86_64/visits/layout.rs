@@ -8,8 +8,8 @@ use std::os::unix::fs::FileExt;
 
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 
+use super::context;
 use crate::memory::PAGE;
-use crate::real::context;
 
 pub(super) const WRITABLE: i32 = PROT_READ | PROT_WRITE;
 /// The end of the addresses that Linux can map.

@@ -1,0 +1,20 @@
+//! Follows the code of a process. No call becomes a jump here, and no setting makes further instructions trap.
+
+use std::ops::Range;
+
+use crate::memory::Space;
+use crate::protocol::Registers;
+
+/// ARM64 has no flag of `mmap` for low addresses.
+pub(crate) const MAP_LOW: i32 = 0;
+
+#[derive(Clone, Default)]
+pub(crate) struct CodeState {}
+
+impl Space {
+    pub(crate) fn count_call(&mut self, _: &Registers) {}
+
+    pub(crate) fn note_generated_code(&mut self) {}
+
+    pub(crate) fn release_code(&mut self, _: &Range<u64>) {}
+}
