@@ -217,7 +217,8 @@ impl Space {
         {
             return Ok(range);
         }
-        let within = if flags & MAP_LOW == 0 { self.mappings() } else { LOW_MAPPINGS };
+        let is_low = MAP_LOW.is_some_and(|flag| flags & flag != 0);
+        let within = if is_low { LOW_MAPPINGS } else { self.mappings() };
         let start = self.regions.find_free(pages(0, length)?.end, within);
         pages(start.ok_or(Errno::ENOMEM)?, length)
     }

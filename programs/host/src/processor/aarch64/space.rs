@@ -6,7 +6,7 @@ use crate::memory::Space;
 use crate::protocol::Registers;
 
 /// ARM64 has no flag of `mmap` for low addresses.
-pub(crate) const MAP_LOW: i32 = 0;
+pub(crate) const MAP_LOW: Option<i32> = None;
 
 #[derive(Clone, Default)]
 pub(crate) struct CodeState {}

@@ -7,7 +7,7 @@ use super::registers::{RAX, RIP, Registers};
 use crate::memory::Space;
 
 /// The flag of `mmap` for low addresses.
-pub(crate) const MAP_LOW: i32 = libc::MAP_32BIT;
+pub(crate) const MAP_LOW: Option<i32> = Some(libc::MAP_32BIT);
 
 /// Number of system calls for which `CPUID` traps after a process has first generated code. Java asks it there,
 /// at its start. For longer it would cost too much: each call takes twice as long.
