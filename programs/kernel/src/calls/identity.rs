@@ -18,6 +18,7 @@ const MEMORY: u64 = 4 << 30;
 pub(crate) const RELEASE: &str = "6.1.0";
 const UNLIMITED: u64 = u64::MAX;
 const RESOURCES: u32 = 16;
+const PR_GET_SPECULATION_CTRL: i32 = 52;
 
 /// The `rusage` for so much processor time.
 pub(super) fn usage_of(time: Duration) -> ([u64; 2], [u64; 16]) {
@@ -145,7 +146,7 @@ pub(super) fn prctl(call: &mut Call<'_>, option: i32, value: u64) -> Done<u64> {
         libc::PR_GET_CHILD_SUBREAPER => call.memory.put(value, i32::from(process.is_subreaper))?,
         libc::PR_GET_SECCOMP
         | libc::PR_GET_TIMING
-        | libc::PR_GET_SPECULATION_CTRL
+        | PR_GET_SPECULATION_CTRL
         | libc::PR_TASK_PERF_EVENTS_DISABLE
         | libc::PR_TASK_PERF_EVENTS_ENABLE => {}
         libc::PR_SET_TIMING if value == 0 => {}
