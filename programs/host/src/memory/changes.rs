@@ -90,7 +90,11 @@ impl Space {
         to: u64,
     ) -> Result<u64> {
         let is_fixed = flags == MREMAP_MAYMOVE | MREMAP_FIXED;
-        if old.is_empty() || length == 0 || (flags & !MREMAP_MAYMOVE != 0 && !is_fixed) {
+        // An empty range asks for a second mapping of shared memory, which needs another address.
+        if old.is_empty() && flags == 0
+            || length == 0
+            || (flags & !MREMAP_MAYMOVE != 0 && !is_fixed)
+        {
             return Err(Errno::EINVAL);
         }
         let mut region = self.regions.at(old.start).ok_or(Errno::EFAULT)?.clone();
@@ -113,7 +117,9 @@ impl Space {
         if let Some((_, base)) = &mut region.file {
             *base = base.wrapping_add(new.start.wrapping_sub(old.start));
         }
-        self.regions.remove(&old);
+        if !old.is_empty() {
+            self.regions.remove(&old);
+        }
         self.regions.insert(new.clone(), region);
         Ok(new.start)
     }

@@ -52,7 +52,8 @@ fn start_again() -> String {
     for (nth, seen) in OBSERVED.with_borrow(Vec::clone).iter().enumerate() {
         fs::write(earlier.path().join(nth.to_string()), seen).unwrap();
     }
-    let (path, test) = (program.to_str().unwrap(), std::thread::current());
+    let path = format!("/app/{}", program.file_name().unwrap().display());
+    let (path, test) = (path.as_str(), std::thread::current());
     let mut launch = Launch::default();
     launch.executable = path.into();
     launch.arguments =
@@ -60,8 +61,7 @@ fn start_again() -> String {
     launch.environment = vec![format!("{INSIDE}=1").into()];
     launch.working_folder = b"/tmp".to_vec();
     let folder = program.parent().unwrap();
-    let layout =
-        Layout::system().mount(folder.to_str().unwrap(), folder).mount(EARLIER, earlier.path());
+    let layout = Layout::system().mount("/app", folder).mount(EARLIER, earlier.path());
     let kernel = crate::kernel(0, 1).with_files(layout.files()).with_launch(launch);
     let mut kernel = kernel.with_low_descriptors();
     kernel.begin_step(Time::ZERO, Time::ZERO + DATE);
