@@ -19,6 +19,7 @@ const INSIDE: &str = "STORMGLASS_TEST_IS_NODE";
 /// The node's folder with the observations of earlier nodes, and its file for its own.
 const EARLIER: &str = "/earlier";
 const RESULT: &str = "/tmp/.seen";
+const FOLDER: &str = "/tmp/.test";
 
 thread_local! {
     /// The observations of the nodes of the calling test.
@@ -52,8 +53,7 @@ fn start_again() -> String {
     for (nth, seen) in OBSERVED.with_borrow(Vec::clone).iter().enumerate() {
         fs::write(earlier.path().join(nth.to_string()), seen).unwrap();
     }
-    let path = format!("/app/{}", program.file_name().unwrap().display());
-    let (path, test) = (path.as_str(), std::thread::current());
+    let (path, test) = (program.to_str().unwrap(), std::thread::current());
     let mut launch = Launch::default();
     launch.executable = path.into();
     launch.arguments =
@@ -61,7 +61,8 @@ fn start_again() -> String {
     launch.environment = vec![format!("{INSIDE}=1").into()];
     launch.working_folder = b"/tmp".to_vec();
     let folder = program.parent().unwrap();
-    let layout = Layout::system().mount("/app", folder).mount(EARLIER, earlier.path());
+    let layout =
+        Layout::system().mount(folder.to_str().unwrap(), folder).mount(EARLIER, earlier.path());
     let kernel = crate::kernel(0, 1).with_files(layout.files()).with_launch(launch);
     let mut kernel = kernel.with_low_descriptors();
     kernel.begin_step(Time::ZERO, Time::ZERO + DATE);
@@ -97,6 +98,8 @@ fn run_inside(test: impl Fn(&Seen)) -> ! {
         if child == 0 {
             drop(from);
             libc::setsid();
+            // The test program may lie in `/tmp`, and a test begins in an empty folder.
+            fs::create_dir(FOLDER).and_then(|()| env::set_current_dir(FOLDER)).unwrap();
             let seen = Seen::default();
             observe(&test, &seen);
             to.write_all(seen.text().as_bytes()).unwrap();
