@@ -24,7 +24,7 @@ static void *release(void *unused) { return usleep(3000), flag = 1, (void *)0; }
 
 // Waits with each instruction that depends on its address. Returns 1 if one of them has a wrong effect.
 long wait_with_all(volatile long *flag);
-asm(".text; .type wait_with_all, %function; wait_with_all: mov x15, x30\n"
+asm(".text; .globl wait_with_all; .type wait_with_all, %function; wait_with_all: mov x15, x30\n"
     "1: ldr x1, 8f; adr x2, 8f; ldr x3, [x2]; cmp x1, x3; b.ne 7f\n"
     "adrp x4, 8f; add x4, x4, :lo12:8f; eor x4, x4, x2; cbnz x4, 7f\n"
     "ldrsw x5, 8f; tbz x5, 63, 7f; ldr w6, 8f; tbnz x6, 32, 7f; cmp w5, w6; b.hi 7f; b.lt 7f\n"

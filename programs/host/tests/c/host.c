@@ -36,7 +36,7 @@ static void show_processor(void) {
 // It has no entry in `.eh_frame`, and a table with the bytes of `MRS` follows it.
 long frequency(void);
 extern const unsigned table[];
-asm(".text; frequency: mrs x0, cntfrq_el0; ret; table: .long 0xd53be040; .fill 8, 4, 0");
+asm(".text; .globl frequency, table; frequency: mrs x0, cntfrq_el0; ret; table: .long 0xd53be040; .fill 8, 4, 0");
 
 static void show_processor(void) {
     unsigned long random, has_failed, pointer;
