@@ -9,6 +9,7 @@ use crate::internal::Reason;
 use crate::process::Process;
 use crate::process::credentials::Peer;
 use crate::process::signals::{CONTINUED, Info, STOPPED};
+use crate::processor::READS_REGISTERS;
 use crate::{Errno, ProcessId, Result};
 
 /// Flags that select children by their creator and their exit signal.
@@ -133,7 +134,7 @@ pub(super) fn ptrace(call: &mut Call<'_>, request: u32, tid: i32) -> Done {
     match request {
         libc::PTRACE_ATTACH => drop(call.kernel.processes[traced].stopped.get_or_insert_default()),
         libc::PTRACE_DETACH => call.kernel.detach(traced),
-        libc::PTRACE_GETREGS | libc::PTRACE_GETREGSET => {
+        _ if READS_REGISTERS.contains(&request) => {
             return Err(Stop::Other(Outcome::Native(Sysno::ptrace)));
         }
         _ => return call.lack("ptrace", Errno::EPERM),
