@@ -118,15 +118,27 @@ fn the_doctor_names_the_mechanism_or_the_refused_call() {
     for (calls, reason) in
         [(&[DISPATCH, SECCOMP[0], SECCOMP[1]][..], "refuses both"), (&[HIDE_COUNTER], "PR_SET_TSC")]
     {
+        if !IS_X86 && calls == [HIDE_COUNTER] {
+            continue;
+        }
         let ran = refusing(calls, || doctor(folder.path(), &[]));
         assert!(
             ran.code == 1 && ran.out.contains("FAILED   executables") && ran.out.contains(reason),
             "{ran:?}"
         );
     }
-    let project = project(MANIFEST);
-    let ran = refusing(&[HIDE_COUNTER], || stormglass(project.path(), "campaign stormglass.toml"));
-    assert!(ran.code == 2 && ran.errors.contains("PR_SET_TSC") && ran.out.is_empty(), "{ran:?}");
+    if IS_X86 {
+        let project = project(MANIFEST);
+        let ran =
+            refusing(&[HIDE_COUNTER], || stormglass(project.path(), "campaign stormglass.toml"));
+        assert!(
+            ran.code == 2 && ran.errors.contains("PR_SET_TSC") && ran.out.is_empty(),
+            "{ran:?}"
+        );
+    } else {
+        let ran = refusing(&[(PRCTL, 25)], json);
+        assert!(ran.code == 0 && finding(&ran, "counter").starts_with("limited"), "{ran:?}");
+    }
     // Some sandboxes know only the older of the two calls that install a filter.
     assert_eq!(refusing(&[DISPATCH, SECCOMP[1]], json).code, 0);
 }

@@ -90,9 +90,8 @@ impl Store {
         self.find(name, folder, false).map_err(|error| error.about(name))
     }
 
-    /// The image with this [ID](Image::id), if the cache has had it under this name. Otherwise the image of the name's
-    /// repository at this [digest](Image::registry_digest), which has another ID on another processor. So an untrusted ID
-    /// cannot select an unrelated image.
+    /// The image with this [ID](Image::id), if the cache has had it under this name, or if the name's repository has it
+    /// at this [digest](Image::registry_digest). So an untrusted ID cannot select an unrelated image.
     pub fn earlier(
         &self,
         name: &str,
@@ -105,11 +104,15 @@ impl Store {
             .into_iter()
             .find(|it| it.id.as_str() == id)
             .and_then(|it| self.open(name, it).ok());
-        cached.or_else(|| {
-            let pinned = Reference::parse(name).ok()?.at(Digest::parse(digest?)?);
-            let image = self.get(&pinned.to_string(), folder).ok()?;
-            Some(Image { name: name.to_owned(), ..image })
-        })
+        cached.or_else(|| self.at_digest(name, folder, digest?).filter(|it| it.id() == id))
+    }
+
+    /// The image for this processor that the name's repository has at this [digest](Image::registry_digest).
+    #[doc(hidden)]
+    pub fn at_digest(&self, name: &str, folder: &Path, digest: &str) -> Option<Image> {
+        let pinned = Reference::parse(name).ok()?.at(Digest::parse(digest)?);
+        let image = self.get(&pinned.to_string(), folder).ok()?;
+        Some(Image { name: name.to_owned(), ..image })
     }
 
     /// Renews a name from Docker or Podman, or else from its registry.

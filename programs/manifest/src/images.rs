@@ -55,9 +55,13 @@ impl Images<'_> {
             && (pinned == Pinned::All
                 || pinned == Pinned::Dependencies && pulls && digest.is_some())
         {
-            let earlier = store.earlier(name, folder, &id, digest.as_deref().filter(|_| pulls));
+            let (digest, other) = (digest.as_deref().filter(|_| pulls), log.other_processor());
+            let earlier = match other {
+                Some(_) => digest.and_then(|digest| store.at_digest(name, folder, digest)),
+                None => store.earlier(name, folder, &id, digest),
+            };
             let image = earlier.map_or_else(|| Images(None).get(name, folder, pulls), Ok)?;
-            return match (pinned == Pinned::All && image.id() != id, log.other_processor()) {
+            return match (pinned == Pinned::All && image.id() != id, other) {
                 (false, _) => Ok(image),
                 (true, Some(other)) => Err(format!(
                     "{name}: the image of the log is for the processor {}; remove --images",

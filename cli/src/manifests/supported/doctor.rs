@@ -24,10 +24,22 @@ pub(crate) fn findings() -> Vec<Finding> {
         }
         Err(error) => Finding::lacks(Failed, "executables", "cannot start", error.to_string()),
     };
-    // No other processor has visits, so no setting would help there.
-    let keys = cfg!(target_arch = "x86_64").then(protection_keys);
-    let others = [functions(interception.ok()), cache(), engine()];
-    [executables].into_iter().chain(keys).chain(others).collect()
+    let of_processor = if cfg!(target_arch = "x86_64") { protection_keys() } else { counter() };
+    vec![executables, of_processor, functions(interception.ok()), cache(), engine()]
+}
+
+/// On ARM64, older versions of Linux cannot trap the reads of the processor's counter.
+fn counter() -> Finding {
+    const SUBJECT: &str = "counter";
+    match rustix::process::time_stamp_counter_readability() {
+        Ok(_) => Finding::ok(SUBJECT, "simulated in all code"),
+        Err(_) => Finding::lacks(
+            Limited,
+            SUBJECT,
+            "code that programs generate reads the real one, so its runs may not repeat",
+            "Use Linux 6.12 or later.",
+        ),
+    }
 }
 
 fn protection_keys() -> Finding {

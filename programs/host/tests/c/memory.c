@@ -43,6 +43,12 @@ int main(void) {
     SEE(mremap(moved, PAGE, PAGE, MREMAP_MAYMOVE | MREMAP_FIXED, pages) == pages);
     SEE(pages[0]);
 
+    // An old size of 0 maps shared memory again, and no other.
+    char *shared = map(PAGE, MAP_SHARED), *again = mremap(shared, 0, PAGE, MREMAP_MAYMOVE);
+    shared[0] = 7;
+    SEE(again != shared && again[0] == 7);
+    SEE(mremap(pages, 0, PAGE, MREMAP_MAYMOVE));
+
     char *heap = sbrk(3 * PAGE);
     heap[2 * PAGE] = 1;
     sbrk(-3 * PAGE);
