@@ -32,6 +32,13 @@ pub(super) fn is_wanted() -> bool {
     env::var_os("STORMGLASS_TEST_EXECUTABLES").is_some() || is_inside()
 }
 
+/// Replaces the observations of a node that has differed from Linux. A test may catch that panic, and try again.
+pub(super) const DIFFERS: &str = "differs";
+
+pub(super) fn note_difference() {
+    OBSERVED.with_borrow_mut(|all| all.last_mut().map(|last| DIFFERS.clone_into(last)));
+}
+
 /// True in the test program that a node runs.
 pub(super) fn is_inside() -> bool {
     env::var_os(INSIDE).is_some()

@@ -74,7 +74,7 @@ pub(crate) unsafe fn call_by_name<const N: usize>(name: &str, given: [usize; N])
 #[track_caller]
 pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
     if executable::is_inside() {
-        return drop(as_node(test));
+        return assert_ne!(as_node(test), executable::DIFFERS);
     }
     let (linux, node) = (on_linux(test.clone()), as_node(test));
     assert_eq!(linux.lines().last(), Some(END), "on Linux:\n{linux}");
@@ -90,6 +90,9 @@ pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
         }
     }
     lines.for_each(|line| writeln!(differences, " node: {line}").unwrap());
+    if !differences.is_empty() {
+        executable::note_difference();
+    }
     assert!(differences.is_empty(), "the node differs:\n{differences}");
 }
 

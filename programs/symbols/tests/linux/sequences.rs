@@ -121,6 +121,12 @@ impl Sequence<'_> {
             }
             // Versions of Linux differ in whether an empty packet counts as unread.
             (0..4, Kind::Unix(SOCK_SEQPACKET)) if length == 0 => shown!(put(it, "packet")),
+            // They also differ in the error of a socket that is shut down and has lost its peer.
+            (0..4, Kind::Unix(SOCK_DGRAM)) => {
+                let sent = put(it, &"abcdefghijklmnopqrst"[..length]);
+                let is_closed = [libc::ENOTCONN, libc::EPIPE].contains(&(-sent as i32));
+                format!("put {length} = {:?}", (!is_closed).then_some(sent))
+            }
             (0..4, _) => shown!(put(it, &"abcdefghijklmnopqrst"[..length]), length),
             (4..7, _) => shown!(get(it, length), length),
             (7, _) => {
