@@ -20,8 +20,8 @@ use crate::{Info, SIGSYS, STACK, STACK_SIZE, exit, own_turn};
 
 /// The flag that lets loads overtake stores. Linux chooses it, and code is slower without it.
 const SSBS: u64 = 1 << 12;
-/// Its value at the last trap.
-static SPECULATION: AtomicU64 = AtomicU64::new(0);
+/// Its value at the last trap. Linux sets it for a new process by default.
+static SPECULATION: AtomicU64 = AtomicU64::new(SSBS);
 
 impl Context {
     fn records(&self) -> &[u8] {
