@@ -55,8 +55,14 @@ int main(void) {
     SEE(sbrk(3 * PAGE) == heap);
     SEE(heap[2 * PAGE]);
 
+#ifdef __x86_64__
     // mov eax, 39; syscall; ret
     memcpy(pages, "\xb8\x27\0\0\0\x0f\x05\xc3", 8);
+#else
+    // mov x8, 172; svc 0; ret
+    memcpy(pages, (unsigned[]){0xd2801588, 0xd4000001, 0xd65f03c0}, 12);
+    __builtin___clear_cache(pages, pages + 12);
+#endif
     mprotect(pages, PAGE, PROT_READ | PROT_EXEC);
     SEE(((int (*)(void))pages)() == getpid());
 
