@@ -1,7 +1,11 @@
 //! `doctor`, and computers that refuse some system calls.
 
 #![cfg(feature = "manifests")]
-#![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 
 use std::collections::BTreeMap;
 use std::fs::{self, Permissions};
@@ -21,9 +25,11 @@ use crate::manifests::{project, stormglass};
 
 /// System calls, each with its first argument.
 type Call = (i64, u64);
-const DISPATCH: Call = (157, 59);
-const SECCOMP: [Call; 2] = [(157, 22), (317, 1)];
-const HIDE_COUNTER: Call = (157, 26);
+const IS_X86: bool = cfg!(target_arch = "x86_64");
+const PRCTL: i64 = if IS_X86 { 157 } else { 167 };
+const DISPATCH: Call = (PRCTL, 59);
+const SECCOMP: [Call; 2] = [(PRCTL, 22), (if IS_X86 { 317 } else { 277 }, 1)];
+const HIDE_COUNTER: Call = (PRCTL, 26);
 
 /// Works in a thread whose child processes get `EINVAL` for these calls.
 fn refusing<T: Send>(calls: &[Call], work: impl FnOnce() -> T + Send) -> T {
@@ -36,7 +42,7 @@ fn refusing<T: Send>(calls: &[Call], work: impl FnOnce() -> T + Send) -> T {
         rules,
         SeccompAction::Allow,
         SeccompAction::Errno(22),
-        TargetArch::x86_64,
+        TargetArch::try_from(std::env::consts::ARCH).unwrap(),
     );
     let filter = BpfProgram::try_from(filter.unwrap()).unwrap();
     let filtered = || {
@@ -112,15 +118,27 @@ fn the_doctor_names_the_mechanism_or_the_refused_call() {
     for (calls, reason) in
         [(&[DISPATCH, SECCOMP[0], SECCOMP[1]][..], "refuses both"), (&[HIDE_COUNTER], "PR_SET_TSC")]
     {
+        if !IS_X86 && calls == [HIDE_COUNTER] {
+            continue;
+        }
         let ran = refusing(calls, || doctor(folder.path(), &[]));
         assert!(
             ran.code == 1 && ran.out.contains("FAILED   executables") && ran.out.contains(reason),
             "{ran:?}"
         );
     }
-    let project = project(MANIFEST);
-    let ran = refusing(&[HIDE_COUNTER], || stormglass(project.path(), "campaign stormglass.toml"));
-    assert!(ran.code == 2 && ran.errors.contains("PR_SET_TSC") && ran.out.is_empty(), "{ran:?}");
+    if IS_X86 {
+        let project = project(MANIFEST);
+        let ran =
+            refusing(&[HIDE_COUNTER], || stormglass(project.path(), "campaign stormglass.toml"));
+        assert!(
+            ran.code == 2 && ran.errors.contains("PR_SET_TSC") && ran.out.is_empty(),
+            "{ran:?}"
+        );
+    } else {
+        let ran = refusing(&[(PRCTL, 25)], json);
+        assert!(ran.code == 0 && finding(&ran, "counter").starts_with("limited"), "{ran:?}");
+    }
     // Some sandboxes know only the older of the two calls that install a filter.
     assert_eq!(refusing(&[DISPATCH, SECCOMP[1]], json).code, 0);
 }
@@ -153,17 +171,36 @@ fn another_computer_gets_the_line_that_works_there() {
     let refusal = |system, processor| {
         stormglass_cli::tested::refusal(system, processor, "campaign compose.yaml")
     };
-    for system in ["macos", "linux"] {
-        let arm = refusal(system, "aarch64");
+    for (system, processor) in [("macos", "aarch64"), ("linux", "aarch64"), ("windows", "x86_64")] {
+        let text = refusal(system, processor);
         assert!(
-            arm.contains("ARM is not supported") && arm.contains("qemu-system-x86_64"),
-            "{arm}"
-        );
-        assert!(!arm.contains("docker run"), "{arm}");
-        let intel = refusal(system, "x86_64");
-        assert!(
-            intel.contains("docker run") && intel.ends_with(" stormglass campaign compose.yaml"),
-            "{intel}"
+            text.contains("docker run") && text.ends_with(" stormglass campaign compose.yaml"),
+            "{text}"
         );
     }
+    let other = refusal("linux", "riscv64");
+    assert!(other.contains("only on x86-64 and ARM64") && !other.contains("docker run"), "{other}");
+}
+
+#[test]
+fn a_build_for_a_mac_runs_the_image_of_the_checkout() {
+    let folder = tempdir().unwrap();
+    let script =
+        "#!/bin/sh\ncase $1 in run) printf '[%s]' \"$@\"; exit 1;; *) test -e \"$1\";; esac\n";
+    let mut write = Command::new("sh");
+    write.args(["-c", "printf %s \"$0\" | tee docker >podman; chmod +x docker podman", script]);
+    assert!(write.current_dir(&folder).status().unwrap().success());
+    let run = || {
+        let mut command = stormglass_cli::tested::in_container(&["run".into(), "$(a) 'b".into()]);
+        command.env_clear().env("PATH", format!("{}:/usr/bin:/bin", folder.path().display()));
+        Ran::of(command.current_dir(&folder))
+    };
+    let ran = run();
+    assert!(ran.code == 2 && ran.errors.ends_with(" stormglass run '$(a) '\\''b'\n"), "{ran:?}");
+    fs::write(folder.path().join("version"), "").unwrap();
+    let ran = run();
+    assert!(ran.code == 2 && ran.errors.contains("docker build -t stormglass ."), "{ran:?}");
+    fs::write(folder.path().join("image"), "").unwrap();
+    let ran = run();
+    assert!(ran.code == 1 && ran.out.ends_with("[stormglass][run][$(a) 'b]"), "{ran:?}");
 }

@@ -43,14 +43,26 @@ int main(void) {
     SEE(mremap(moved, PAGE, PAGE, MREMAP_MAYMOVE | MREMAP_FIXED, pages) == pages);
     SEE(pages[0]);
 
+    // An old size of 0 maps shared memory again, and no other.
+    char *shared = map(PAGE, MAP_SHARED), *again = mremap(shared, 0, PAGE, MREMAP_MAYMOVE);
+    shared[0] = 7;
+    SEE(again != shared && again[0] == 7);
+    SEE(mremap(pages, 0, PAGE, MREMAP_MAYMOVE));
+
     char *heap = sbrk(3 * PAGE);
     heap[2 * PAGE] = 1;
     sbrk(-3 * PAGE);
     SEE(sbrk(3 * PAGE) == heap);
     SEE(heap[2 * PAGE]);
 
+#ifdef __x86_64__
     // mov eax, 39; syscall; ret
     memcpy(pages, "\xb8\x27\0\0\0\x0f\x05\xc3", 8);
+#else
+    // mov x8, 172; svc 0; ret
+    memcpy(pages, (unsigned[]){0xd2801588, 0xd4000001, 0xd65f03c0}, 12);
+    __builtin___clear_cache(pages, pages + 12);
+#endif
     mprotect(pages, PAGE, PROT_READ | PROT_EXEC);
     SEE(((int (*)(void))pages)() == getpid());
 

@@ -9,6 +9,7 @@ use super::{Call, Done, sdk, users};
 use crate::descriptors::tables::MOST;
 use crate::process::signals::LAST_SIGNAL;
 use crate::process::threads::name_of;
+use crate::processor::MACHINE;
 use crate::{Errno, Kernel, ProcessId};
 
 /// The least memory that programs see, in bytes.
@@ -17,6 +18,7 @@ const MEMORY: u64 = 4 << 30;
 pub(crate) const RELEASE: &str = "6.1.0";
 const UNLIMITED: u64 = u64::MAX;
 const RESOURCES: u32 = 16;
+const PR_GET_SPECULATION_CTRL: i32 = 52;
 
 /// The `rusage` for so much processor time.
 pub(super) fn usage_of(time: Duration) -> ([u64; 2], [u64; 16]) {
@@ -89,7 +91,7 @@ pub(super) fn getrusage(call: &mut Call<'_>, who: i32, to: u64) -> Done {
 
 pub(super) fn uname(call: &mut Call<'_>, to: u64) -> Done {
     let mut fields = [[0_u8; 65]; 6];
-    let texts = ["Linux", &call.kernel.launch().host_name, RELEASE, "#1 SMP", "x86_64", "(none)"];
+    let texts = ["Linux", &call.kernel.launch().host_name, RELEASE, "#1 SMP", MACHINE, "(none)"];
     for (field, text) in fields.iter_mut().zip(texts) {
         field[..64].iter_mut().zip(text.bytes()).for_each(|(to, byte)| *to = byte);
     }
@@ -144,7 +146,7 @@ pub(super) fn prctl(call: &mut Call<'_>, option: i32, value: u64) -> Done<u64> {
         libc::PR_GET_CHILD_SUBREAPER => call.memory.put(value, i32::from(process.is_subreaper))?,
         libc::PR_GET_SECCOMP
         | libc::PR_GET_TIMING
-        | libc::PR_GET_SPECULATION_CTRL
+        | PR_GET_SPECULATION_CTRL
         | libc::PR_TASK_PERF_EVENTS_DISABLE
         | libc::PR_TASK_PERF_EVENTS_ENABLE => {}
         libc::PR_SET_TIMING if value == 0 => {}
