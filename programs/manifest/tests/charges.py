@@ -1,12 +1,18 @@
 """A shop that charges for each request, and tries again after an error. Its argument may name a field with an id."""
-import contextlib, json, os, socket, ssl, sys, time
+import contextlib
+import json
+import os
+import socket
+import ssl
+import sys
+import time
 from urllib.request import Request, urlopen
 
 variant, context = sys.argv[1], ssl.create_default_context()
 
 
-def call(path, body=None, headers={}):
-    return urlopen(Request("https://pay.test" + path, body, headers), timeout=1, context=context).read()
+def call(path, body=None, headers=None):
+    return urlopen(Request("https://pay.test" + path, body, headers or {}), timeout=1, context=context).read()
 
 
 def charge():
