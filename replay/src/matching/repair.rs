@@ -1,7 +1,7 @@
 //! Looks for a log near one that no longer reproduces. Either the bug is gone, or the run has only
 //! shifted a little.
 //!
-//! If the replay is inconclusive, the requests of the log are [swept again](super::sweep), once no single replacement has helped.
+//! If the replay is inconclusive, the requests of the log are [swept again](super::sweep) first, with at most half of the runs.
 //!
 //! The search starts from the log as it is written and from each way to adapt it. It replaces one
 //! deviation after the other by a similar one, then two at a time, the most similar ones first.
@@ -91,6 +91,12 @@ impl Search<'_> {
             Verdict::Drifted => return Ok(Some((self.log.seed, as_written))),
             Verdict::Absent => {}
         }
+        let swept = sweep_again(self.world, self.log, &mut || {
+            if (self.keep_going)(2 * self.tried) { self.one_more() } else { Err(Stopped) }
+        });
+        if let Ok(Some(found)) = swept {
+            return Ok(Some(found));
+        }
         let (before, keep_going) = (self.tried, self.keep_going);
         let go_on = |runs| keep_going(before + runs);
         let (adapted, runs) = adapt(self.world, self.log, &go_on, None);
@@ -111,9 +117,6 @@ impl Search<'_> {
                     }
                 }
             }
-        }
-        if let Some(found) = sweep_again(self.world, self.log, &mut || self.one_more())? {
-            return Ok(Some(found));
         }
         // Two at a time, by the sum of their distances.
         for sum in 0..2 * farthest - 1 {
