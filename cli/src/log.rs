@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use stormglass_campaign::{Registry, Runnable, title};
+use stormglass_replay::internal::KeptStart;
 use stormglass_replay::{LogError, RawLog};
 
 use crate::problem::Problem;
@@ -14,6 +15,7 @@ use crate::session::Session;
 pub(crate) struct Opened {
     pub(crate) raw: RawLog,
     pub(crate) scenario: Box<dyn Runnable>,
+    _start: Option<KeptStart>,
 }
 
 impl Opened {
@@ -52,7 +54,7 @@ impl Opened {
                 project::advice(session, &raw)
             ))
         })?;
-        Ok(Opened { raw, scenario })
+        Ok(Opened { _start: scenario.keep_start(&raw), raw, scenario })
     }
 
     /// Name of the scenario, with its planted bug.

@@ -154,6 +154,10 @@ where
         },
         freeze: |program| program.running.iter_mut().for_each(Running::freeze),
         thaw: |program| program.running.as_mut().is_none_or(Running::thaw),
+        detach: |program| {
+            program.inspection.notes_activity.set(false);
+            program.running.as_mut().is_none_or(Running::detach)
+        },
     }
 }
 

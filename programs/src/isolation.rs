@@ -1,15 +1,16 @@
 //! The real processes in which the runs of programs take place.
 
+use std::any::Any;
 use std::env;
 use std::io::{self, Read, Write};
 use std::process::ExitStatus;
 
 use stormglass_host::internal::{
-    Fallback, allow_visits, can_protect_visits, count_visit, end_visits,
+    Fallback, allow_visits, can_protect_visits, count_visit, end_visits, move_to_free_core, release_core,
 };
 use stormglass_simulator::Isolation;
-use stormglass_simulator::internal::{Link, Snapshots, Split, cancel};
-use stormglass_symbols::internal::{fork_until, has_other_threads, repeat, serve, split};
+use stormglass_simulator::internal::{Copies, Link, Snapshots, Split, cancel};
+use stormglass_symbols::internal::{Connection, ForkServer, fork_until, has_other_threads, repeat, serve, split};
 use stormglass_symbols::try_to_fix_addresses;
 
 /// Calls `child` in a new process, and `parent` with its output. It polls `is_cancelled`, which may kill the process
@@ -114,6 +115,27 @@ impl Snapshots for Forked {
             Ok(false) => Split::CopyHasEnded,
             Err(_) => Split::Failed,
         }
+    }
+
+    fn listen(&self, name: &str, child: &mut dyn FnMut(&mut Copies<'_>)) -> Option<Box<dyn Any>> {
+        let server = ForkServer::start(name, &mut |listener| {
+            self.mix.prepare_process();
+            child(&mut |detach| {
+                end_visits();
+                release_core();
+                let link = listener.fork_for_each(&|| {
+                    move_to_free_core();
+                    detach()
+                });
+                Some(Box::new(link?))
+            });
+            stormglass_host::end_all();
+        });
+        Some(Box::new(server.ok()?))
+    }
+
+    fn connect(&self, name: &str) -> Option<Box<dyn Link>> {
+        Some(Box::new(Connection::open(name, cancel::is_due)?))
     }
 
     fn rewinds(&self) -> bool {

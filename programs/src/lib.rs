@@ -49,6 +49,7 @@ mod installations;
 mod installed;
 mod isolation;
 mod last;
+mod learning;
 mod node;
 mod output;
 mod outside;

@@ -191,6 +191,19 @@ impl Running {
         }
     }
 
+    /// Like [`thaw`](Running::thaw), for a copy that runs at the same time as other copies.
+    pub(crate) fn detach(&mut self) -> bool {
+        let renewed = stormglass_host::internal::renew_memory_file(self.kernel().memory_file());
+        let Ok(former_inode) = renewed else { return false };
+        self.kernel().thaw();
+        self.kernel().stop_noting();
+        match self {
+            Running::Executable(processes) => processes.detach(former_inode).is_ok(),
+            Running::Waiting(..) => true,
+            Running::Function(_) => false,
+        }
+    }
+
     /// False for a function that shares its statics, and so its locks, with the test.
     pub(crate) fn may_be_preempted(&self) -> bool {
         !matches!(self, Running::Function(process) if !process.has_own_statics())

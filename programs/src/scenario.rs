@@ -10,9 +10,9 @@ use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, HOLD_IN_CODE};
 use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::{Families, Family, Setting, SharedVolumes};
 use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, NodeId, Rng, Time};
-use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::{CounterKind, Sharing};
 use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::internal::strategy::{Baseline, Profile, Strategy};
+use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
 use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation, Knob, Knobs,
@@ -115,7 +115,7 @@ where
         self.preparation().as_ref().err()
     }
 
-    fn preparation(&self) -> &Result<Prepared, Unprepared> {
+    pub(crate) fn preparation(&self) -> &Result<Prepared, Unprepared> {
         self.servers.prepared.get_or_init(|| {
             let stage = Stage {
                 scenario: self.setup.name,
@@ -408,6 +408,14 @@ where
 
     fn baseline(&self) -> Option<&Baseline> {
         self.servers.derived.baseline.get_or_init(|| self.judge_baseline()).as_ref()
+    }
+
+    fn learner(&self) -> Option<Box<dyn Learner<Self> + '_>> {
+        self.strategy()?.learns.then(|| Box::new(self.observer(None)) as _)
+    }
+
+    fn sharing(&self) -> Option<Sharing<'_>> {
+        self.shared_state()
     }
 
     fn is_expensive(&self) -> bool {

@@ -1,27 +1,20 @@
-//! The search strategy of [`Programs`], and the fault-free run from which it learns.
+//! The search strategy of [`Programs`].
 
-use std::collections::BTreeMap;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::sync::OnceLock;
 use std::time::Duration;
 
 use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
-use stormglass_machine::{Effect, FaultSwitch, Kind, NodeId, Time};
+use stormglass_machine::{FaultSwitch, Kind};
 use stormglass_simulator::internal::Names;
-use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{
-    Baseline, Damage, Limits, NodeFaults, Observations, Profile, SiteKind, Strategy, Theme,
+    Baseline, Damage, Limits, NodeFaults, Profile, SiteKind, Strategy, Theme,
 };
-use stormglass_simulator::{
-    AIMED_FAULTS, Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World,
-};
+use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
 
-use crate::calendar::Dates;
-use crate::isolation::Mix;
-use crate::last::{CHANGES, EFFECTS, LastWorkload, successes};
+use crate::last::{CHANGES, EFFECTS};
 use crate::preemption::place_of;
-use crate::preparation::{Measurements, Steps, elsewhere};
 use crate::{Program, Programs};
 
 /// The default number of seeds per start, if a start is expensive.
@@ -158,68 +151,6 @@ where
         if varies { SHARING_WITH_KNOBS } else { SHARING }
     }
 
-    /// The profile of the parent process, or that of a new fault-free run.
-    pub(crate) fn learn(&self) -> Profile {
-        let inherited = Measurements::inherited(self.setup.name).and_then(|it| it.profile);
-        inherited.unwrap_or_else(|| self.run_without_faults(false).0)
-    }
-
-    /// Makes the whole fault-free run, and keeps its profile for the seeds. Without a learned plan, there is none.
-    pub(crate) fn judge_baseline(&self) -> Option<Baseline> {
-        self.strategy().filter(|it| it.learns)?;
-        let (profile, mut baseline) = self.run_without_faults(true);
-        self.servers.derived.profile.get_or_init(|| profile);
-        // Requests may well fail while an operator restarts a server.
-        if self.driver.as_ref().is_some_and(|it| it.first_operator().is_some()) {
-            baseline.as_mut()?.unanswered = 0;
-        }
-        baseline
-    }
-
-    /// Makes the fault-free run, whole or up to the end of its fault phase. If a function always ends its process, the
-    /// seeds know nothing, and will report the step.
-    fn run_without_faults(&self, is_whole: bool) -> (Profile, Option<Baseline>) {
-        // This process needs the preparation, too.
-        if self.prepare().is_err() {
-            return Default::default();
-        }
-        let run = || {
-            elsewhere(self.mix(), "makes the run without faults".to_owned(), |steps| {
-                // Never dropped, since programs may run long destructors.
-                let world = Box::leak(Box::new(World::new(self)));
-                let (seen, deadlines, dates) = Default::default();
-                let workload = self.last.as_ref().map(|last| &*last.workload);
-                let unrefused = workload.filter(|it| !it.doubtful_refusals().is_empty());
-                let limit = self.step_limit() / 2;
-                let mut learner = Learner { seen, deadlines, dates, unrefused, steps, limit };
-                let paused = world.run_quiet(&mut learner);
-                let mut profile = std::mem::take(&mut learner.seen).finish(world);
-                let successes = learner.unrefused.map(|it| successes(it, world.history()));
-                let of_driver = self.driver.as_ref().map(|it| it.bounds(world.ghost(), world));
-                profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
-                profile.occasions = self.occasions(&learner.dates);
-                let baseline = is_whole.then(|| {
-                    world
-                        .finish_quiet(paused, &mut learner, |plan| serde_json::to_string(plan).ok())
-                });
-                stormglass_host::end_all();
-                let mut baseline = baseline.flatten();
-                baseline.iter_mut().for_each(|it| self.note_times(it, &profile, &learner.dates));
-                Ok((profile, baseline))
-            })
-        };
-        match run().or_else(|first| run().map_err(|second| (first == second, second))) {
-            Ok(learned) => learned,
-            // The seeds must get the profile that they get in a command which judges no baseline.
-            Err(_) if is_whole => (self.learn(), None),
-            Err((true, _)) if self.mix() != Mix::Executables => Default::default(),
-            Err((_, error)) => abandon(&format!(
-                "{}: the run without faults, by which seeds plan theirs, has failed twice: {error}. Check the \
-                 limits of memory and processes, or set `learned_plan` to false",
-                self.setup.name
-            )),
-        }
-    }
 }
 
 fn kind_of(site: &str) -> Option<SiteKind> {
@@ -251,45 +182,3 @@ fn theme_of(family: Family, switches: &[FaultSwitch]) -> Theme {
     }
 }
 
-/// Adds the timeouts and refusals of programs to the simulator's own observations.
-struct Learner<'l, 's, Q, A> {
-    seen: Observations,
-    /// The deadlines of each node after its previous step.
-    deadlines: BTreeMap<NodeId, Vec<Time>>,
-    dates: Dates,
-    /// The workload, until a request of it is declined.
-    unrefused: Option<&'l dyn LastWorkload<Q, A>>,
-    steps: &'l mut Steps<'s>,
-    /// The processor time of a step. It ends before a campaign gives up on this process.
-    limit: Duration,
-}
-
-impl<Q, A> Watch<Program<Q, A>> for Learner<'_, '_, Q, A>
-where
-    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
-    A: Clone + Hash + Debug + 'static,
-{
-    fn event(&mut self, cluster: &Cluster<Program<Q, A>>, event: Event<'_, Program<Q, A>>) {
-        self.seen.event(cluster, event);
-        match event {
-            Event::Input { node, .. } => {
-                self.steps.begin(node.to_string(), self.limit);
-                cluster.machine(node).inspection.deadlines.set(Some(Vec::new()));
-                cluster.machine(node).inspection.dated_files.set(Some(Vec::new()));
-            }
-            Event::Effect { effect: Effect::Respond { response, .. }, .. } => {
-                self.unrefused.take_if(|workload| workload.is_declined(response));
-            }
-            Event::Stepped { node, .. } => {
-                self.dates.collect(cluster.machine(node));
-                let Some(all) = cluster.machine(node).inspection.deadlines.take() else { return };
-                let known = self.deadlines.entry(node).or_default();
-                for deadline in all.iter().filter(|it| !known.contains(it)) {
-                    self.seen.timeout(node, deadline.since(cluster.clock(node)));
-                }
-                *known = all;
-            }
-            _ => {}
-        }
-    }
-}

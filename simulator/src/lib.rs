@@ -150,7 +150,7 @@ pub mod internal {
     pub use crate::decisions::margin::Margin;
     pub use crate::run::branch::Branch;
     pub use crate::scenario::builder;
-    pub use crate::scenario::isolation::{Link, Snapshots, Split};
+    pub use crate::scenario::isolation::{Copies, Link, Sharing, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{
         Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileCall, Gravity, Payload,
@@ -160,7 +160,8 @@ pub mod internal {
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
     pub use crate::world::pacing::{Admission, Pacing, Sequel};
-    pub use crate::world::{shared_start::SharedStart, swept::SweptUnderway, underway::Underway};
+    pub use crate::world::shared_start::{SharedStart, Start};
+    pub use crate::world::{swept::SweptUnderway, underway::Underway};
 
     pub mod cancel {
         pub use crate::cancel::*;

@@ -2,6 +2,7 @@ use std::num::NonZeroUsize;
 use std::path::Path;
 use std::thread::available_parallelism;
 
+use stormglass_replay::internal::KeptStart;
 use stormglass_replay::{
     AnyWorld, Comparison, Form, Log, LogError, Picture, RawLog, RepairedLog, Summary, Timeline,
     Verdict, write_whole,
@@ -132,6 +133,13 @@ pub trait Runnable {
             _ => None,
         });
         Ok(known.collect())
+    }
+
+    /// Lets all runs that begin like a log share one start, until the result is dropped.
+    #[doc(hidden)]
+    fn keep_start(&self, log: &RawLog) -> Option<KeptStart> {
+        let scenario = Some(self.tested().scenario()).filter(|it| it.is_expensive())?;
+        KeptStart::of_log(scenario, &scenario.world(false).read(log).ok()?)
     }
 
     /// Replays a log.

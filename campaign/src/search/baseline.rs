@@ -1,5 +1,6 @@
 //! Judges the fault-free run before any seed. If that run fails, each seed would only repeat its failure.
 
+use stormglass_replay::internal::KeptStart;
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::internal::strategy::Baseline;
 
@@ -20,7 +21,11 @@ const SEED: u64 = 0;
 /// Returns the report of the fault-free run if that has a new failure. Otherwise `search` makes the report.
 pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> Report) -> Report {
     let (Campaign { scenario, options, .. }, watch) = (campaign, Stopwatch::start());
-    let baseline = (!options.beyond).then(|| cancel::catch(|| scenario.scenario().baseline()));
+    let run = || {
+        KeptStart::run_baseline(scenario.scenario());
+        scenario.scenario().baseline()
+    };
+    let baseline = (!options.beyond).then(|| cancel::catch(run));
     let Some(baseline) = baseline.flatten().flatten() else { return search() };
     if let Some(report) = failure_of(campaign, baseline, watch) {
         return report;

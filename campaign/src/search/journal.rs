@@ -238,12 +238,13 @@ impl<'o> Journal<'o> {
         self.improve(world, signature, seed, &log).ok().map(drop)
     }
 
-    /// A world for the first log of a failure, unless that has one or may get none.
+    /// A world for the first log of a failure, unless that has one or may get none. It starts the system anew, as a
+    /// later replay will.
     fn world_for_new(&self, signature: &Signature) -> Option<Box<dyn AnyWorld + 'o>> {
         self.state().is_new(signature).then_some(())?;
         let one_less = |left: usize| left.checked_sub(1);
         self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
-        cancel::catch(|| self.options.world(self.scenario))
+        cancel::catch(|| self.options.world(self.scenario)).inspect(|it| it.avoid_kept_starts())
     }
 
     /// Writes the first log of a failure, and returns a line about it.

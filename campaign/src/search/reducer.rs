@@ -3,9 +3,10 @@
 use std::cell::Cell;
 use std::time::Duration;
 
+use stormglass_replay::internal::KeptStart;
 use stormglass_replay::{AnyWorld, Log};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::Signature;
+use stormglass_simulator::{Deviation, Signature};
 use stormglass_simulator::internal::cancel;
 
 use super::context::Campaign;
@@ -41,6 +42,8 @@ pub(crate) struct Confirmed {
 /// Shrinks one failure after the other.
 pub(crate) struct Reducer<'r> {
     campaign: &'r Campaign<'r>,
+    /// The start of the latest failure, which its page needs, too. It ends first, since it has the shrinker's pipes.
+    start: Option<KeptStart>,
     shrinker: Shrinker<'r>,
     only_removes: bool,
     /// The signs by which a report groups failures are worth their runs.
@@ -52,6 +55,7 @@ impl<'r> Reducer<'r> {
         Reducer {
             campaign,
             shrinker: Shrinker::new(&campaign.processes),
+            start: None,
             only_removes: false,
             compares: true,
         }
@@ -87,6 +91,7 @@ impl<'r> Reducer<'r> {
         if progress && self.only_removes && runs > 0 {
             note(&format!("{}: {}", scenario.name(), forecast(runs, run_time, limit.left())));
         }
+        self.keep_start(first.seed, &first.plan);
         let seed = found.seed;
         let save = |log: &Log| journal.improve(world, signature, seed, log).ok();
         let interim = Interim::new((scenario, world), first.plan.len(), progress, &save)
@@ -127,6 +132,11 @@ impl<'r> Reducer<'r> {
         journal.finish(world, signature, (shrunk, reasons), found);
     }
 
+    fn keep_start(&mut self, seed: u64, plan: &[Deviation]) {
+        let new = KeptStart::of_plan(self.campaign.scenario.scenario(), seed, plan);
+        self.start = new.or(self.start.take());
+    }
+
     /// Returns the shrunk run, and the reason if a worker has ended early. Returns nothing if the run does not fail.
     fn shrink(
         &mut self,
@@ -155,12 +165,14 @@ impl<'r> Reducer<'r> {
     /// The log of a worker's result, and the reason if the worker has ended early. Returns nothing if the run does not
     /// fail here as it does there.
     fn log_of(
-        &self,
+        &mut self,
         world: &dyn AnyWorld,
         Reduced { best, attempts, end }: Reduced,
         before: Size,
         elapsed: Duration,
     ) -> Option<(ShrunkLog, Option<String>)> {
+        // The shrinker may have removed a wrong clock or a setting.
+        self.keep_start(best.seed, &best.plan);
         let log = self.campaign.scenario.log_of(world, best.seed, best.plan, None)?;
         let reason = match end {
             ShrinkEnd::Whole(size) => return Some((ShrunkLog { log, size }, None)),

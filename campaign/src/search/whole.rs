@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use stormglass_replay::internal::KeptStart;
 use stormglass_simulator::Scenario;
 
 use super::baseline::after_baseline;
@@ -50,7 +51,11 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
     }
     let campaign = Campaign { has_pages, swept_runs, ..Campaign::open(scenario, options) };
     let report = campaign.limit.scope().run(|| {
+        let start = KeptStart::of_sweep(scenario.scenario(), &options.known);
         after_baseline(&campaign, || {
+            // The first seeds may have that start, too.
+            let is_first = options.seeds.start < scenario.seeds_per_start().into();
+            let _start = start.filter(|_| swept_runs > 0 || is_first);
             let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
             let (failures, known) = triage(&campaign, &searched.hits());
             Report::new(scenario, options, searched, failures, known)

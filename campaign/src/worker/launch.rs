@@ -72,6 +72,9 @@ impl Task {
         let world = scenario.world_for_seeds(self.beyond, &self.known);
         world.use_snapshots();
         world.select_swept(self.swept);
+        if self.again {
+            world.avoid_kept_starts();
+        }
         world
     }
 }

@@ -78,6 +78,9 @@ impl<'s> Runner<'s> {
             uncounted: Vec::new(),
         };
         runner.world.use_snapshots();
+        if again {
+            runner.world.avoid_kept_starts();
+        }
         runner.start();
         runner
     }

@@ -129,7 +129,8 @@ pub(crate) fn read_finishing(
     launch: Option<&Launch>,
 ) -> Result<Log, LogError> {
     let log = read_repeatable(scenario, world, raw, launch)?;
-    if log.expected.property == STEP_RETURNS {
+    let replay = || world.replay_as_written(&log).verdict;
+    if log.expected.property == STEP_RETURNS || without_worker(scenario, replay).is_some_and(|it| it != Verdict::Absent) {
         return Ok(log);
     }
     let json = world.log_to_json(&log).unwrap_or_default();

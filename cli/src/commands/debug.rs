@@ -11,7 +11,7 @@ pub(crate) fn debug(session: &Session, arguments: &Debugger) -> Result<Exit, Pro
     if session.json {
         return Err(Problem::new("debug: starts gdb, which prints text; remove --json"));
     }
-    let Opened { raw, scenario } = Opened::open(session, &arguments.log, false)?;
+    let Opened { raw, scenario, .. } = Opened::open(session, &arguments.log, false)?;
     let Err(problem) = debug_log(scenario.tested(), &raw, arguments.step, &arguments.arguments);
     Err(Problem::new(problem))
 }

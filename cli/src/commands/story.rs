@@ -207,6 +207,7 @@ fn write_pages<'r>(
     }
     let verdict = match source {
         Source::Scenario(scenario) => {
+            let _start = scenario.keep_start(log);
             let picture = scenario.picture(log)?;
             write_page(session, html, || picture.html())?;
             write_page(session, svg, || picture.svg())?;

@@ -33,6 +33,7 @@ mod processor;
 mod protocol;
 mod real;
 mod sanitizers;
+mod snapshots;
 mod spins;
 mod stub;
 mod thread;
@@ -53,7 +54,7 @@ pub mod internal {
     };
     pub use crate::probe::{Interception, probe};
     pub use crate::processor::visits::{allow_visits, can_protect_visits, end_visits};
-    pub use crate::real::{Fallback, VisitCounts, count_visit, visit_counts};
+    pub use crate::real::{Fallback, VisitCounts, count_visit, move_to_free_core, release_core, renew_memory_file, visit_counts};
 
     /// The shared library that the SDKs of Antithesis look for.
     pub static SDK_LIBRARY: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/voidstar"));

@@ -1,6 +1,6 @@
 //! Runs the threads of a node, and passes their traps to its kernel.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::mem::{swap, take};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -172,21 +172,6 @@ impl Processes {
     /// [endless loop](End::Loops). The default is 20 seconds.
     pub fn limit_computation(&mut self, time: Duration) {
         self.patience = time;
-    }
-
-    /// Prepares for copies of the simulator's process. In the original, the threads must never run again.
-    #[doc(hidden)]
-    pub fn freeze(&mut self) {
-        self.threads.values().for_each(|thread| thread.space.borrow_mut().stub.flush());
-    }
-
-    /// Copies the real processes, in a copy of the simulator's process.
-    #[doc(hidden)]
-    pub fn thaw(&mut self) -> Result<(), Error> {
-        let mut seen = BTreeSet::new();
-        let spaces = self.threads.values().map(|thread| &thread.space);
-        let mut spaces = spaces.filter(|space| seen.insert(Rc::as_ptr(space)));
-        spaces.try_for_each(|space| space.borrow_mut().stub.thaw())
     }
 
     /// Runs the threads of all processes until each of them waits. After an end, it only repeats that.

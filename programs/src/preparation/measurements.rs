@@ -16,17 +16,18 @@ const LONGEST: usize = 100_000;
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Measurements {
     pub(super) scenario: String,
+    pub(super) instance: u64,
     pub(super) warm_up: Duration,
     pub(super) calls: u64,
     /// A list, since the keys of JSON are strings.
     pub(super) scans: Vec<<Scans as IntoIterator>::Item>,
     pub(super) studied: Option<String>,
-    pub(crate) profile: Option<Profile>,
+    pub(super) profile: Option<Profile>,
 }
 
 impl Measurements {
     /// Those of the parent, if this process is a worker for a scenario of this name.
-    pub(crate) fn inherited(scenario: &str) -> Option<Measurements> {
+    pub(super) fn inherited(scenario: &str) -> Option<Measurements> {
         let all: Measurements = serde_json::from_str(&std::env::var(MEASUREMENTS).ok()?).ok()?;
         (all.scenario == scenario).then_some(all)
     }

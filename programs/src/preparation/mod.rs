@@ -14,6 +14,7 @@ mod study;
 mod trace;
 
 use std::collections::BTreeMap;
+use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -28,7 +29,7 @@ use stormglass_simulator::internal::strategy::Profile;
 pub use self::activity::observe_activities;
 use self::commands::Commands;
 pub use self::error::Unprepared;
-pub(crate) use self::measurements::Measurements;
+use self::measurements::Measurements;
 use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
@@ -72,6 +73,10 @@ pub(crate) struct Prepared {
     scans: Scans,
     /// The result of the [`Study`].
     pub(crate) studied: Option<String>,
+    /// Tells the snapshots of this scenario from those of others. No run depends on it.
+    pub(crate) instance: u64,
+    /// The profile that the parent of a worker has learned.
+    pub(crate) inherited_profile: Option<Profile>,
 }
 
 /// The files of a node before its first start.
@@ -147,14 +152,15 @@ impl Prepared {
         let bases = bases.into_values().collect();
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
-        let (warm_up, calls, scans, studied) = Default::default();
+        let (warm_up, calls, scans, studied, inherited_profile) = Default::default();
+        let instance = RandomState::new().hash_one(std::process::id());
         let mut prepared =
-            Prepared { names, bases, dependencies, of_clients, warm_up, calls, scans, studied };
-        if let Some(Measurements { warm_up, calls, scans, studied, .. }) =
+            Prepared { names, bases, dependencies, of_clients, warm_up, calls, scans, studied, instance, inherited_profile };
+        if let Some(Measurements { warm_up, calls, scans, studied, instance, profile, .. }) =
             Measurements::inherited(stage.scenario)
         {
-            let scans = Scans::from_iter(scans);
-            return Ok(Prepared { warm_up, calls, scans, studied, ..prepared });
+            let (scans, inherited_profile) = (Scans::from_iter(scans), profile);
+            return Ok(Prepared { warm_up, calls, scans, studied, instance, inherited_profile, ..prepared });
         }
         if let Some(Rehearsed { warm_up, calls, scans, studied, .. }) =
             prepared.rehearsed(&all, stage)?
@@ -166,7 +172,8 @@ impl Prepared {
 
     pub(crate) fn measurements(&self, scenario: String, profile: Option<Profile>) -> Measurements {
         let (scans, studied) = (Vec::from_iter(self.scans.clone()), self.studied.clone());
-        Measurements { scenario, warm_up: self.warm_up, calls: self.calls, scans, studied, profile }
+        let Prepared { instance, warm_up, calls, .. } = *self;
+        Measurements { scenario, instance, warm_up, calls, scans, studied, profile }
     }
 
     /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.

@@ -57,6 +57,7 @@ pub mod internal {
     #[cfg(target_arch = "aarch64")]
     pub use crate::aarch64::{import, repeat};
     pub use crate::copies::fork::fork_until;
+    pub use crate::copies::fork_server::{Connection, ForkServer, Listener};
     #[cfg(target_arch = "x86_64")]
     pub use crate::copies::rewind::repeat;
     pub use crate::copies::snapshot::{Server, serve, split};

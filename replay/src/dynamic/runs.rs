@@ -89,9 +89,7 @@ impl Run {
 }
 
 impl Traced {
-    /// Makes a run. Its steps are compared with the digests of another run if there are any.
-    pub(crate) fn of(recorder: Recorder, digests: Option<&str>, observe: Observe<'_>) -> Traced {
-        let mut observers = (recorder, digests.map_or_else(Steps::default, Steps::compared_with));
+    pub(crate) fn of(mut observers: (Recorder, Steps), observe: Observe<'_>) -> Traced {
         let replayed = observe(&mut observers);
         let (recorder, steps) = observers;
         let trace = recorder.end(replayed.outcome.failure.as_ref(), replayed.outcome.time);

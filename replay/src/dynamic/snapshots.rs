@@ -6,7 +6,8 @@
 //! next orders come at that step or later.
 //!
 //! So the snapshots form a stack of parents and children, and only one process runs at a time. The top of the stack
-//! reads the next order. If that has another beginning, the process ends, and its parent gets the order.
+//! reads the next order. If that has another beginning, the process ends, and its parent gets the order. The first process
+//! is a copy of a [kept start](super::kept) if one fits, and otherwise starts the system itself.
 
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::Signature;
@@ -23,6 +24,8 @@ const MOST_FAILURES: u32 = 3;
 
 /// A run, its totals, its [plan](AnyWorld::failing_plan) in JSON, and its [observations](AnyWorld::swept).
 type Finished = (Anchored, Totals, Option<String>, Option<Swept>);
+
+type Kept<'k> = &'k dyn Fn() -> Option<Box<dyn Link>>;
 
 #[derive(Serialize, Deserialize)]
 enum Reply {
@@ -58,12 +61,13 @@ impl<'s> Stack<'s> {
     }
 
     /// Makes a run. Returns nothing if it must be made without snapshots. Only new snapshots learn the `known` failures.
-    pub(crate) fn run(&mut self, order: Order<String>, known: &[Signature]) -> Option<Finished> {
+    /// `kept` opens a copy of its kept start.
+    pub(crate) fn run(&mut self, order: Order<String>, known: &[Signature], kept: Kept<'_>) -> Option<Finished> {
         if self.failures == MOST_FAILURES {
             return None;
         }
         let previous = self.previous.replace(order.clone()).unwrap_or_else(|| order.clone());
-        let result = self.exchange(&[order, previous], known);
+        let result = self.exchange(&[order, previous], known, Some(kept));
         if result.is_none() {
             self.clear();
             self.failures += 1;
@@ -71,15 +75,16 @@ impl<'s> Stack<'s> {
         result
     }
 
-    fn exchange(&mut self, orders: &[Order<String>; 2], known: &[Signature]) -> Option<Finished> {
+    fn exchange(&mut self, orders: &[Order<String>; 2], known: &[Signature], mut kept: Option<Kept<'_>>) -> Option<Finished> {
         let Stack { scenario, snapshots, beyond, .. } = *self;
         let mut child = |link: &mut dyn Link| {
             // Never dropped: machines may run long destructors.
             let world = Box::leak(scenario.world_here(beyond));
             world.continue_after(known);
-            serve(world, snapshots, link);
+            serve(world, snapshots, link, 0);
         };
         loop {
+            self.link = self.link.take().or_else(|| kept.take()?());
             let is_new = self.link.is_none();
             if is_new {
                 self.link = snapshots.start(&mut child).ok();
@@ -108,10 +113,14 @@ fn next_orders(world: &dyn AnyWorld, link: &mut dyn Link) -> Option<[Order; 2]> 
 }
 
 /// The life of the first process of a stack, and of its copies. Each ends when this returns.
-fn serve(world: &dyn AnyWorld, snapshots: &dyn Snapshots, link: &mut dyn Link) {
+///
+/// The world has `skipped` the events of its warm-up if it is a copy of a kept start.
+pub(super) fn serve(world: &dyn AnyWorld, snapshots: &dyn Snapshots, link: &mut dyn Link, mut skipped: u64) {
     let Some([mut order, mut previous]) = next_orders(world, link) else { return };
     let mut run = world.begin(&order).expect("the world is in this process");
-    let mut skipped = 0;
+    if skipped > 0 && order.plan.is_some() && !run.fits(&order) {
+        return;
+    }
     let reply = 'run: loop {
         let Some(events) = run.run_to_pause(&order, &previous) else {
             let Some((replayed, plan)) = run.finish(&order) else { break Reply::Failed };

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored};
+use stormglass_simulator::internal::{Anchor, Anchored, Start};
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
     Scenario, Signature, Transcript, Watch, World,
@@ -20,10 +20,12 @@ use crate::dynamic::pausable::{Order, Pausable, TypedRun};
 use crate::dynamic::pause::{Pause, Pausing};
 use crate::dynamic::runs::{self, Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
+use crate::dynamic::warm::{TypedWarm, Warm};
 use crate::dynamic::world::{AnyWorld, Simulate};
 use crate::log::compact;
 use crate::log::format::{Log, LogOf};
 use crate::trace::recorder::Recorder;
+use crate::trace::steps::Steps;
 use crate::trace::untyped::{Observed, Observer};
 
 impl<S: Scenario> Simulate for S {
@@ -84,6 +86,22 @@ impl<'s, S: Scenario> TypedWorld<'s, S> {
     pub fn typed(&self, mut log: Log) -> LogOf<S> {
         let deviations = self.deviations(std::mem::take(&mut log.deviations));
         log.with_deviations(deviations)
+    }
+
+    fn trace_with(&self, observers: (Recorder, Steps), seed: u64, plan: &[Deviation], until: Until<'_>) -> Traced {
+        let mut traced = Traced::of(observers, &|observer| {
+            self.observe(seed, Some(plan), until, observer)
+        });
+        let mut world = self.world.borrow_mut();
+        if let Some(info) = world.scenario().program_info() {
+            traced
+                .trace
+                .add_last_activity(|node| world.get(node).map(info.activity).unwrap_or_default());
+            traced
+                .trace
+                .add_dead_connections(|| world.machines_mut().flat_map(info.connections).collect());
+        }
+        Traced { inputs: world.scenario().inputs(), ..traced }
     }
 
     /// Makes the run of a plan with an observer. Without a plan, makes the whole run of the seed.
@@ -258,19 +276,7 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         digests: Option<&str>,
     ) -> Traced {
         let recorder = Recorder::new(self.world.borrow().scenario(), plan);
-        let mut traced = Traced::of(recorder, digests, &|observer| {
-            self.observe(seed, Some(plan), until, observer)
-        });
-        let mut world = self.world.borrow_mut();
-        if let Some(info) = world.scenario().program_info() {
-            traced
-                .trace
-                .add_last_activity(|node| world.get(node).map(info.activity).unwrap_or_default());
-            traced
-                .trace
-                .add_dead_connections(|| world.machines_mut().flat_map(info.connections).collect());
-        }
-        Traced { inputs: world.scenario().inputs(), ..traced }
+        self.trace_with((recorder, Steps::compared_with(digests)), seed, plan, until)
     }
 
     fn inputs(&self) -> Vec<(String, String)> {
@@ -289,6 +295,15 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         let mut world = self.world.borrow_mut();
         let watch = &mut Pausing { left: input, programs: world.scenario().program_info(), pause };
         world.replay_plan_watched(seed, plan, u64::MAX, watch);
+    }
+
+    fn draw_start(&self, seed: Option<u64>) -> Option<Start> {
+        Some(self.world.borrow_mut().draw_start(seed))
+    }
+
+    fn warm_up(&self, start: &Start, digests: Option<&str>) -> Option<Box<dyn Warm + '_>> {
+        let trace = |observers, seed, plan: &_, until: Until<'_>| self.trace_with(observers, seed, plan, until);
+        Some(Box::new(TypedWarm::new(&self.world, Box::new(trace), start, digests)?))
     }
 
     fn begin(&self, order: &Order) -> Option<Box<dyn Pausable + '_>> {

@@ -4,7 +4,7 @@ use std::io::Cursor;
 
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored};
+use stormglass_simulator::internal::{Anchor, Anchored, Start};
 use stormglass_simulator::{
     Deviation, Difference, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, Signature,
     Transcript, first_difference_of,
@@ -18,6 +18,7 @@ use crate::dynamic::pausable::{Order, Pausable};
 use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
+use crate::dynamic::warm::Warm;
 
 /// A scenario that can be run. Every [`Scenario`] is one.
 pub trait Simulate: AnyScenario {
@@ -173,6 +174,19 @@ pub trait AnyWorld {
     #[doc(hidden)]
     fn reset_totals(&self) -> bool {
         false
+    }
+    /// Lets further runs ignore the [kept starts](crate::internal::KeptStart), so that they can confirm the runs of those.
+    #[doc(hidden)]
+    fn avoid_kept_starts(&self) {}
+    /// See [`World::draw_start`]. Only a world whose runs take place in this process has it.
+    #[doc(hidden)]
+    fn draw_start(&self, _seed: Option<u64>) -> Option<Start> {
+        None
+    }
+    /// See [`World::warm_up`]. Only such a world has it, too.
+    #[doc(hidden)]
+    fn warm_up(&self, _start: &Start, _digests: Option<&str>) -> Option<Box<dyn Warm + '_>> {
+        None
     }
     /// Begins a run, if the runs of this world take place in this process.
     #[doc(hidden)]

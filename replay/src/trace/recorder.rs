@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
-use stormglass_simulator::internal::{Gravity, Payload, Unsynced};
+use stormglass_simulator::internal::{Gravity, Payload, Start, Unsynced};
 use stormglass_simulator::{Deviation, Event, Failure, Scenario, Settings, bounds_events};
 
 use super::actions::{Action, summary};
@@ -35,6 +35,10 @@ pub(crate) struct Recorder {
     deviations: Vec<Deviation<()>>,
     /// The properties that are not checked after every event.
     late: Vec<&'static str>,
+    /// End of the warm-up.
+    warm: Time,
+    /// The positions of the knobs that get their entries after the warm-up, since they have no effect on it.
+    postponed: Vec<usize>,
     /// End of the fault phase.
     heal: Time,
     /// The gravity of a fault inside of a program, by its description.
@@ -111,6 +115,7 @@ impl Recorder {
             recorder.gravity_of_site = info.gravity;
         }
         recorder.trace.names = scenario.node_names();
+        recorder.warm += scenario.warm_up();
         recorder
     }
 
@@ -122,6 +127,8 @@ impl Recorder {
     ) -> Recorder {
         Recorder {
             heal: Time::ZERO + Deviation::end_of_faults(&deviations, settings),
+            warm: Time::ZERO,
+            postponed: Vec::new(),
             deviations,
             late,
             gravity_of_site: |_| Gravity::Error,
@@ -132,6 +139,16 @@ impl Recorder {
             open: Vec::new(),
             inputs: 0,
             idle_wake: None,
+        }
+    }
+
+    /// Continues the trace of a warm-up with a list that has the same [`Start`].
+    pub(crate) fn continue_as(&mut self, plan: &[Deviation]) {
+        self.deviations = plan.iter().map(Deviation::without_request).collect();
+        self.heal += Deviation::extension(plan);
+        self.trace.gravities = gravity::of_plan(&self.deviations, self.gravity_of_site);
+        for (position, _) in &mut self.open {
+            *position = position.and_then(|nth| Start::positions_in(plan).nth(nth));
         }
     }
 
@@ -394,6 +411,9 @@ impl Observer for Recorder {
             self.nodes.resize_with(moment.nodes as usize, Node::default);
         }
         let now = moment.now;
+        if now >= self.warm {
+            std::mem::take(&mut self.postponed).into_iter().for_each(|it| self.begins(self.warm, it));
+        }
         match event {
             Event::Started { node } => self.node(node).records = (moment.records)(node),
             Event::Input { node, input } => self.input(moment, node, input),

@@ -91,10 +91,19 @@ impl Steps {
         Steps { names_only: true, ..Steps::default() }
     }
 
-    /// Compares each new step with these digests of another run.
-    pub(crate) fn compared_with(digests: &str) -> Steps {
-        let check = DigestCheck { digests: digests.to_owned(), ..DigestCheck::default() };
-        Steps { check: Some(check), ..Steps::default() }
+    /// Compares each new step with the digests of another run, if there are any.
+    pub(crate) fn compared_with(digests: Option<&str>) -> Steps {
+        let check = digests.map(|it| DigestCheck { digests: it.to_owned(), ..Default::default() });
+        Steps { check, ..Steps::default() }
+    }
+
+    /// Continues the steps of a warm-up with other digests. Returns nothing if it has missed a difference from them.
+    pub(crate) fn continued_with(self, digests: Option<&str>) -> Option<Steps> {
+        if self.check.as_ref().map(|check| &*check.digests) == digests {
+            return Some(self);
+        }
+        let is_same = digests.is_none_or(|it| it.starts_with(&self.digests()));
+        is_same.then(|| Steps { check: Steps::compared_with(digests).check, ..self })
     }
 
     /// The digests of all steps, four hexadecimal digits each.

@@ -54,6 +54,11 @@ impl<'s, S: Scenario> Branch<'s, S> {
         &self.world.cluster
     }
 
+    /// The run hash so far.
+    pub fn run_hash(&self) -> u64 {
+        self.world.run_hash()
+    }
+
     /// The machine of a node, unless that is down.
     pub fn machine(&mut self, node: NodeId) -> Option<&mut S::Machine> {
         self.world.cluster.nodes[node.index()].machine.as_mut()

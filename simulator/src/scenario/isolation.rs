@@ -1,6 +1,10 @@
+use std::any::Any;
 use std::io::{self, Read, Write};
 use std::panic::RefUnwindSafe;
 use std::process::ExitStatus;
+use std::sync::OnceLock;
+
+use crate::strategy::{Baseline, Profile};
 
 /// Starts a process of its own for each run of a scenario: see
 /// [`Scenario::isolation`](crate::Scenario::isolation).
@@ -55,6 +59,17 @@ pub trait Snapshots {
     /// returned from `child`.
     fn split(&self) -> Split;
 
+    /// Starts a process that lives until the result is dropped, and calls `child` there at the first
+    /// [connection](Snapshots::connect). Returns nothing if that fails, or if the name is taken.
+    fn listen(&self, _name: &str, _child: &mut dyn FnMut(&mut Copies<'_>)) -> Option<Box<dyn Any>> {
+        None
+    }
+
+    /// Connects any process to a new copy of the process with this name. Dropping the link ends the copy.
+    fn connect(&self, _name: &str) -> Option<Box<dyn Link>> {
+        None
+    }
+
     /// True if a process can make several runs: see [`repeat`](Snapshots::repeat).
     fn rewinds(&self) -> bool {
         false
@@ -65,6 +80,21 @@ pub trait Snapshots {
     fn repeat(&self, work: &mut dyn FnMut() -> bool) {
         work();
     }
+}
+
+/// Copies a process of [`Snapshots::listen`] for each connection. Each copy calls the argument, which must
+/// [detach](crate::internal::ProgramInfo::detach) its programs, and then gets its link. The original gets `None` at its end.
+pub type Copies<'c> = dyn FnMut(&dyn Fn() -> bool) -> Option<Box<dyn Link>> + 'c;
+
+/// The state of a scenario whose runs can share one start, in all processes of a command.
+#[derive(Clone, Copy)]
+pub struct Sharing<'s> {
+    /// A random number that only this scenario has, in the command and in its workers.
+    pub instance: u64,
+    /// The result of [`Scenario::profile`](crate::Scenario::profile).
+    pub profile: &'s OnceLock<Profile>,
+    /// The result of [`Scenario::baseline`](crate::Scenario::baseline).
+    pub baseline: &'s OnceLock<Option<Baseline>>,
 }
 
 /// A stream in both directions between two processes.

@@ -146,6 +146,18 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
+    /// Makes that run in a given world.
+    #[doc(hidden)]
+    fn learner(&self) -> Option<Box<dyn crate::strategy::Learner<Self> + '_>> {
+        None
+    }
+
+    /// Its state, if several processes can continue from one start of it.
+    #[doc(hidden)]
+    fn sharing(&self) -> Option<isolation::Sharing<'_>> {
+        None
+    }
+
     /// True if a run takes about a second or more, so that a campaign must make few. It depends on no clock.
     #[doc(hidden)]
     fn is_expensive(&self) -> bool {

@@ -31,6 +31,8 @@ pub struct ProgramInfo<M: Machine> {
     pub freeze: fn(&mut M),
     /// Lets a frozen program continue in such a copy. False if that fails.
     pub thaw: fn(&mut M) -> bool,
+    /// Like `thaw`, for a copy that runs at the same time as other copies. The program no longer notes its activity.
+    pub detach: fn(&mut M) -> bool,
 }
 
 /// The work of a program's step that its effects do not show.

@@ -4,6 +4,7 @@
 use serde::{Deserialize, Serialize};
 use stormglass_history::Outcome as CallOutcome;
 
+use super::Profile;
 use crate::checks::counter_kind::CounterKind;
 use crate::checks::panic;
 use crate::decisions::{Decider, Recorder, Search};
@@ -26,6 +27,13 @@ pub struct Baseline {
     pub unanswered: u64,
 }
 
+/// Watches the fault-free run, and returns its results.
+pub trait Learner<S: Scenario>: Watch<S::Machine> {
+    /// Makes that run, whole or up to the end of its fault phase. It continues a [warm-up](World::warm_up) that this
+    /// learner has watched.
+    fn learn(&mut self, world: &mut World<'_, S>, is_whole: bool) -> (Profile, Option<Baseline>);
+}
+
 /// The fault-free run, paused at the end of its fault phase.
 pub struct QuietRun {
     decisions: Recorder<Search>,
@@ -46,7 +54,10 @@ impl<S: Scenario> World<'_, S> {
         let (mut decisions, mut is_over) = (Recorder::new(search), false);
         self.guard(|world| {
             let mut run = Run::new(world, Decider::Other(&mut decisions), Some(watch));
-            run.begin(0, run.settings.max_events);
+            match run.world.warmed.take() {
+                Some(start) => run.world.take_over(&start, 0, &mut run.decisions),
+                None => run.begin(0, run.settings.max_events),
+            }
             while !is_over && run.failure.is_none() && run.cluster.in_fault_phase() {
                 is_over = !run.next_event();
             }

@@ -37,7 +37,7 @@ use std::time::Duration;
 use stormglass_machine::{FaultSwitch, Rng};
 
 pub use self::added::Occasion;
-pub use self::baseline::{Baseline, QuietRun};
+pub use self::baseline::{Baseline, Learner, QuietRun};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};

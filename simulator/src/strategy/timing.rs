@@ -96,7 +96,8 @@ impl Tuned {
     }
 
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
-    pub(crate) fn changes_only_end(&self) -> bool {
+    #[doc(hidden)]
+    pub fn changes_only_end(&self) -> bool {
         self.name == EXTENSION || self.name.starts_with(BOUND)
     }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
+use crate::scenario::isolation::Sharing;
 use crate::internal::Names;
 use crate::internal::{USUAL_START_DATE, USUAL_STEP_LIMIT};
 use crate::strategy::{Baseline, Profile, Strategy};
@@ -58,6 +59,11 @@ pub trait AnyScenario: Sync {
     }
     /// See [`Scenario::baseline`].
     fn baseline(&self) -> Option<&Baseline> {
+        None
+    }
+    /// See [`Scenario::sharing`].
+    #[doc(hidden)]
+    fn sharing(&self) -> Option<Sharing<'_>> {
         None
     }
     /// See [`Scenario::is_expensive`].
@@ -180,6 +186,10 @@ impl<S: Scenario> AnyScenario for S {
 
     fn baseline(&self) -> Option<&Baseline> {
         Scenario::baseline(self)
+    }
+
+    fn sharing(&self) -> Option<Sharing<'_>> {
+        Scenario::sharing(self)
     }
 
     fn is_expensive(&self) -> bool {

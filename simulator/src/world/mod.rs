@@ -101,6 +101,8 @@ pub struct World<'s, S: Scenario> {
     overlooked: Vec<String>,
     /// The run of a sweep that searches make in place of their seeds.
     pub(crate) swept: Option<SweptRun>,
+    /// The [warm-up](World::warm_up) from which the next run continues.
+    pub(crate) warmed: Option<shared_start::SharedStart>,
     /// The known failures, which are added to the plan of each seed.
     pub(crate) known: Vec<Deviation>,
     /// The failures of listed defects after which this run has continued: the first one, and the latest of each signature.
@@ -183,6 +185,7 @@ impl<'s, S: Scenario> World<'s, S> {
             tolerated: BTreeMap::new(),
             overlooked: Vec::new(),
             swept: None,
+            warmed: None,
             known: Vec::new(),
             excused: Vec::new(),
         };

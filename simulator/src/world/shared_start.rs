@@ -1,5 +1,5 @@
 //! The warm-up that several seeds [share](Scenario::seeds_per_start). It runs once, and copies of its process continue
-//! with one seed each.
+//! with one seed or one list each.
 //!
 //! A seed draws an outcome for each message, timer and flush of the warm-up, without any effect. So the shared
 //! warm-up notes these questions, and each seed is asked them afterwards.
@@ -13,9 +13,37 @@ use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Decisions, FlushOutcome, Passage, Recorder, Search};
 use crate::faults::{Fate, Onset};
 use crate::run::Run;
+use crate::strategy::timing::Timing;
 use crate::world::disk::RecordOutcome;
 use crate::world::modes::Outcome;
-use crate::{Scenario, World};
+use crate::{Event, Scenario, Watch, World};
+
+/// The part of a run that decides its warm-up.
+#[derive(Debug)]
+pub struct Start {
+    seed: u64,
+    settings: Vec<Deviation>,
+}
+
+impl Start {
+    /// The start of the run of a list.
+    pub fn of(scenario: &dyn crate::any::AnyScenario, seed: u64, plan: &[Deviation]) -> Start {
+        let logged = Timing::of(scenario.strategy(), plan).seeds_per_start;
+        let sharing = logged.unwrap_or(scenario.seeds_per_start().max(1).into());
+        let settings = plan.iter().filter(|it| is_setting(it)).cloned().collect();
+        Start { seed: seed - seed % sharing, settings }
+    }
+
+    /// Its knobs, wrong clocks and known failures.
+    pub fn settings(&self) -> &[Deviation] {
+        &self.settings
+    }
+
+    /// The positions of these settings in a list.
+    pub fn positions_in(plan: &[Deviation]) -> impl Iterator<Item = usize> {
+        (0..plan.len()).filter(|position| is_setting(&plan[*position]))
+    }
+}
 
 /// A warm-up that has run in a [`World`].
 pub struct SharedStart(Vec<Question>);
@@ -83,17 +111,45 @@ impl<S: Scenario> World<'_, S> {
         seed - seed % self.seeds_per_start
     }
 
+    /// The start of a seed. Without a seed, the start of the fault-free run.
+    pub fn draw_start(&mut self, seed: Option<u64>) -> Start {
+        self.sites = match seed {
+            Some(seed) => self.draw(seed).sites,
+            None => self.draw_as(0, None, None).sites,
+        };
+        Start::of(self.scenario, seed.unwrap_or(0), &self.cluster.plan)
+    }
+
+    /// Runs a warm-up, from which the next replay, fault-free run or [shared start](World::run_shared_start) continues.
+    /// That run must have this start. Returns false if no run can continue.
+    pub fn warm_up(&mut self, start: &Start, watch: &mut dyn Watch<S::Machine>) -> bool {
+        self.take_plan(start.settings.iter());
+        self.warmed = self.run_settings(start.seed, Some(watch));
+        self.warmed.is_some()
+    }
+
     /// Runs the warm-up of a seed. Returns nothing if other seeds cannot continue from it.
     pub fn run_shared_start(&mut self, seed: u64) -> Option<SharedStart> {
         // Aimed faults learn from the steps of the warm-up.
         if self.aims || self.seeds_per_start == 1 {
             return None;
         }
-        self.sites = self.draw(seed).sites;
-        self.cluster.plan.retain(is_setting);
+        self.warmed.take().or_else(|| {
+            self.sites = self.draw(seed).sites;
+            self.cluster.plan.retain(is_setting);
+            self.run_settings(seed, None)
+        })
+    }
+
+    /// Runs the warm-up of a plan that has only settings.
+    fn run_settings(
+        &mut self,
+        seed: u64,
+        watch: Option<&mut dyn Watch<S::Machine>>,
+    ) -> Option<SharedStart> {
         let (mut start, mut goes_on) = (SharedStart(Vec::new()), true);
         self.guard(|world| {
-            let mut run = Run::new(world, Decider::Other(&mut start), None);
+            let mut run = Run::new(world, Decider::Other(&mut start), watch);
             run.begin(seed, run.settings.max_events);
             run.world.cluster.nodes.iter_mut().for_each(|node| node.losable = true);
             while goes_on && run.cluster.queue.next_time() < Some(run.cluster.warm) {
@@ -148,9 +204,29 @@ impl<S: Scenario> World<'_, S> {
         self.queue_planned(&Vec::from_iter(0..count));
     }
 
+    /// Makes a warm-up that of the list which was just set.
+    pub(crate) fn take_over_list(
+        &mut self,
+        (start, seed): (&SharedStart, u64),
+        replay: &mut dyn Decisions,
+        mut watch: Option<&mut (dyn Watch<S::Machine> + '_)>,
+    ) {
+        self.take_over(start, seed, replay);
+        for (position, deviation) in self.cluster.plan.iter().enumerate() {
+            if matches!(deviation, Deviation::Knob(knob) if knob.changes_only_end()) {
+                self.applied[position] = true;
+                watch.iter_mut().for_each(|it| it.event(&self.cluster, Event::Struck(position)));
+            }
+        }
+    }
+
     /// Makes a warm-up that of the seed which was just drawn.
     pub(crate) fn take_over(&mut self, start: &SharedStart, seed: u64, search: &mut dyn Decisions) {
         self.seed = seed;
+        let of_settings = std::mem::replace(&mut self.applied, vec![false; self.cluster.plan.len()]);
+        for (position, is_applied) in Start::positions_in(&self.cluster.plan).zip(of_settings) {
+            self.applied[position] = is_applied;
+        }
         for (node, id) in self.cluster.nodes.iter_mut().zip(0..) {
             node.losable = self.planner.victims.contains(&NodeId(id));
         }

@@ -49,7 +49,13 @@ impl<S: Scenario> World<'_, S> {
     ) -> Underway {
         self.take_plan(plan.iter());
         let (mut replay, bound) = (Replay::new(plan), most_events.min(self.settings.max_events));
-        self.guard(|world| Run::new(world, Decider::Replay(&mut replay), watch).begin(seed, bound));
+        self.guard(|world| match world.warmed.take() {
+            Some(start) => {
+                world.set_bounds(bound);
+                world.take_over_list((&start, seed), &mut replay, watch);
+            }
+            None => Run::new(world, Decider::Replay(&mut replay), watch).begin(seed, bound),
+        });
         let positions = Vec::from_iter(0..plan.len());
         Underway {
             replay,

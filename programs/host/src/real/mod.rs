@@ -14,10 +14,12 @@ pub(crate) mod turn;
 use std::ffi::CStr;
 use std::fs::File;
 use std::io;
-use std::os::fd::FromRawFd;
+use std::os::fd::{AsRawFd, BorrowedFd, FromRawFd};
+use std::os::unix::fs::MetadataExt as _;
 
 pub(crate) use channel::{Channel, Channels};
-pub(crate) use cores::Pin;
+pub(crate) use cores::{Pin, share_core};
+pub use cores::{move_to_free_core, release_core};
 pub use fallback::{Fallback, VisitCounts, count_visit, visit_counts};
 pub(crate) use process::RealProcess;
 pub use process::end_all;
@@ -37,6 +39,22 @@ pub(crate) fn memory_file(name: &CStr, flags: u32) -> io::Result<File> {
         -1 => Err(io::Error::last_os_error()),
         // SAFETY: The descriptor is new, and has no other owner.
         descriptor => Ok(unsafe { File::from_raw_fd(descriptor) }),
+    }
+}
+
+/// Lets the descriptor of a memory file name a new one, which has as many zeros. Returns the inode of the former file.
+///
+/// # Errors
+///
+/// If this process can open no further file.
+pub fn renew_memory_file(descriptor: BorrowedFd<'_>) -> io::Result<u64> {
+    let former = File::from(descriptor.try_clone_to_owned()?).metadata()?;
+    let new = memory_file(c"stormglass-copy", 0)?;
+    new.set_len(former.len())?;
+    // SAFETY: The descriptor stays open, and keeps its owner.
+    match unsafe { libc::dup3(new.as_raw_fd(), descriptor.as_raw_fd(), libc::O_CLOEXEC) } {
+        -1 => Err(io::Error::last_os_error()),
+        _ => Ok(former.ino()),
     }
 }
 

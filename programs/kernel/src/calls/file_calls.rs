@@ -63,6 +63,12 @@ impl Kernel {
         self.file_calls.get_or_insert_default();
     }
 
+    /// No longer notes the calls on files, nor the [dated files](Kernel::note_dated_files).
+    #[doc(hidden)]
+    pub fn stop_noting(&mut self) {
+        (self.file_calls, self.dated_files) = (None, None);
+    }
+
     /// Takes the calls on files in full and in brief, each with the number of the step's packets before it. Writes are no
     /// such mark, since the page cache adds, moves and drops them. Each also has the step's progress after its first and last part.
     #[doc(hidden)]

@@ -181,22 +181,33 @@ impl<R: Read + AsRawFd> Child<R> {
         into: &mut [u8],
         is_cancelled: fn() -> bool,
     ) -> io::Result<usize> {
-        let mut wanted =
-            libc::pollfd { fd: self.output.as_raw_fd(), events: libc::POLLIN, revents: 0 };
-        while !is_cancelled() {
-            // SAFETY: the pointer is valid during the call.
-            match unsafe { libc::poll(&raw mut wanted, 1, POLL_EVERY) } {
-                0 => {}
-                -1 if io::Error::last_os_error().kind() == io::ErrorKind::Interrupted => {}
-                _ => return self.output.read(into),
-            }
+        if wait_for_input(&self.output, is_cancelled) {
+            return self.output.read(into);
         }
+        self.kill();
+        Ok(0)
+    }
+
+    pub(crate) fn kill(&mut self) {
         if self.end.is_none() {
             // SAFETY: the child has not been reaped, so the id is still its own.
             unsafe { libc::kill(self.id, libc::SIGKILL) };
         }
-        Ok(0)
     }
+}
+
+/// Waits until a stream can be read. Returns false once `is_cancelled` returns true.
+pub(super) fn wait_for_input(stream: &impl AsRawFd, is_cancelled: fn() -> bool) -> bool {
+    let mut wanted = libc::pollfd { fd: stream.as_raw_fd(), events: libc::POLLIN, revents: 0 };
+    while !is_cancelled() {
+        // SAFETY: the pointer is valid during the call.
+        match unsafe { libc::poll(&raw mut wanted, 1, POLL_EVERY) } {
+            0 => {}
+            -1 if io::Error::last_os_error().kind() == io::ErrorKind::Interrupted => {}
+            _ => return true,
+        }
+    }
+    false
 }
 
 /// Lets this process dump no core for a fault of a node, and open as many real files as it may for all nodes.

@@ -72,6 +72,11 @@ impl Drop for Server {
 ///
 /// If the process cannot be copied, or if the copy has not ended by itself.
 pub fn split() -> io::Result<bool> {
+    copy_process()?.map_or(Ok(true), |copy| wait_for(copy).map(|()| false))
+}
+
+/// Returns the id of the copy in the original, and nothing in the copy.
+pub(super) fn copy_process() -> io::Result<Option<libc::pid_t>> {
     if has_other_threads() {
         return Err(io::Error::other("a process with several threads cannot be copied"));
     }
@@ -84,7 +89,7 @@ pub fn split() -> io::Result<bool> {
         let copy = on_linux(Sysno::clone, [libc::SIGCHLD as u64])
             .map_err(|error| io::Error::from_raw_os_error(error.0))?;
         if copy != 0 {
-            return wait_for(copy as libc::pid_t).map(|()| false);
+            return Ok(Some(copy as libc::pid_t));
         }
         let _ = on_linux(Sysno::prctl, [libc::PR_SET_PDEATHSIG as u64, libc::SIGKILL as u64]);
         if on_linux(Sysno::getppid, []) != original {
@@ -95,7 +100,7 @@ pub fn split() -> io::Result<bool> {
     #[cfg(target_arch = "x86_64")]
     crate::calls::traps::after_split();
     coverage::reset();
-    Ok(true)
+    Ok(None)
 }
 
 /// Waits for a child. The others that end meanwhile are the real processes of its executables.

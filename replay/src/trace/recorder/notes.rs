@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use stormglass_machine::{Kind as _, NodeId, Time};
+use stormglass_simulator::Deviation;
 use stormglass_simulator::Fate;
 use stormglass_simulator::internal::Gravity;
 
@@ -112,6 +113,9 @@ impl Recorder {
 
     pub(super) fn begins(&mut self, now: Time, position: usize) {
         let deviation = &self.deviations[position];
+        if now < self.warm && matches!(deviation, Deviation::Knob(it) if it.changes_only_end()) {
+            return self.postponed.push(position);
+        }
         let Some((text, _)) = deviation.episode_in_words(&self.trace.names) else { return };
         let (actor, lasting) = faults::of(deviation);
         let text = as_it_is(&text);

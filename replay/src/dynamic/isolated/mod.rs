@@ -9,36 +9,33 @@
 //!
 //! [`Scenario::isolation`]: stormglass_simulator::Scenario::isolation
 
+mod fresh;
+mod resumed;
+
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
-use std::io::{Cursor, Read, Write};
-use std::process::ExitStatus;
+use std::io::Cursor;
 use std::rc::Rc;
 
-use serde::Serialize;
-use serde::de::DeserializeOwned;
 use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored, cancel};
+use stormglass_simulator::internal::{Anchor, Anchored};
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
     STEP_RETURNS, Signature, Transcript, Violation,
 };
 
-use crate::child::events::{LatestStep, Reported};
-use crate::child::wire::{FromChild, receive, send_answer, send_event};
+use crate::child::events::Reported;
 use crate::dynamic::future::{Future, Orders};
 use crate::dynamic::pausable::Order;
 use crate::dynamic::pause::Pause;
+use crate::dynamic::queries::{Starts, Wanted};
 use crate::dynamic::rewound::Rewound;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::snapshots::Stack;
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
-
-/// Most deviations of a plan whose run is remembered.
-const LONGEST_REMEMBERED: usize = 200;
 
 /// A new world for a scenario.
 pub(crate) fn world(scenario: &dyn Simulate, beyond: bool) -> Box<dyn AnyWorld + '_> {
@@ -77,6 +74,7 @@ struct Isolated<'s> {
     rewound: Option<RefCell<Rewound<'s>>>,
     /// See [`AnyWorld::use_snapshots`].
     reuses_processes: Cell<bool>,
+    starts: Cell<Option<Starts<'s>>>,
     has_learned: Cell<bool>,
     failing_plan: Cell<Option<String>>,
     selected: Cell<Option<SweptRun>>,
@@ -110,6 +108,7 @@ impl<'s> Isolated<'s> {
             stack: Stack::new(scenario, beyond).map(RefCell::new),
             rewound: Rewound::new(scenario, beyond).map(RefCell::new),
             reuses_processes: false.into(),
+            starts: Starts::of(scenario).filter(|_| !beyond).into(),
             has_learned: false.into(),
             failing_plan: None.into(),
             selected: None.into(),
@@ -120,132 +119,12 @@ impl<'s> Isolated<'s> {
 
     /// Lets the scenario learn its profile before a seed is drawn, so that the processes of all runs inherit it.
     fn learn(&self) {
+        self.starts.get().and_then(|starts| starts.learn(false));
         if self.scenario.profile().is_some() && !self.has_learned.replace(true) {
             self.stack.iter().for_each(|stack| stack.borrow_mut().clear());
         }
     }
 
-    /// Lets a new process do some work. If that ends the process, returns its exit status.
-    fn call<T: Serialize + DeserializeOwned>(
-        &self,
-        work: &Work<'_, T>,
-        each: &mut dyn FnMut(Reported<'_>),
-    ) -> Result<T, ExitStatus> {
-        cancel::check();
-        let (scenario, beyond, known) = (self.scenario, self.beyond, &*self.known.borrow());
-        let selected = self.selected.get();
-        let mut child = |to: &mut dyn Write| {
-            // Never dropped: the process ends now, and machines may run long destructors.
-            let world: &dyn AnyWorld = Box::leak(scenario.world_here(beyond));
-            world.continue_after(known);
-            world.select_swept(selected);
-            let result = work(world, &mut |event| send_event(event, to));
-            send_answer(&(result, world.totals()), to);
-        };
-        let mut result: Option<(T, Totals)> = None;
-        let mut parent = |from: &mut dyn Read| {
-            for message in receive(from, |_| {}) {
-                match message {
-                    FromChild::Event(event) => event.report(each),
-                    FromChild::Answer(answer) => result = Some(answer),
-                    FromChild::Printed(_) => {}
-                }
-            }
-        };
-        let ended = self.isolation.run(&mut child, &mut parent);
-        let status =
-            ended.unwrap_or_else(|error| panic!("cannot start a process for a run: {error}"));
-        let (result, totals) = result.ok_or(status)?;
-        self.totals.borrow_mut().add(totals);
-        Ok(result)
-    }
-
-    /// Makes a run from a snapshot, if they are in use for it.
-    fn resume(&self, order: Order<&[Deviation]>) -> Option<Anchored> {
-        let uses_snapshots = match order.plan {
-            Some(_) => self.reuses_processes.get(),
-            None => self.scenario.seeds_per_start() > 1,
-        };
-        let mut stack = self.stack.as_ref().filter(|_| uses_snapshots)?.borrow_mut();
-        let order = order.with_plan(|plan| portable(&*self.here, plan));
-        let (replayed, totals, plan, swept) = stack.run(order, &self.known.borrow())?;
-        self.swept.set(swept);
-        self.failing_plan.set(plan);
-        self.totals.borrow_mut().add(totals);
-        Some(replayed)
-    }
-
-    /// [`resume`](Isolated::resume) for a plan. An expensive run is not made twice.
-    fn resume_plan(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Option<Replayed> {
-        let resume = || Some(self.resume(Order::new(seed, Some(plan), most_events))?.replayed);
-        if plan.len() > LONGEST_REMEMBERED || !self.scenario.is_expensive() {
-            return resume();
-        }
-        let key = (seed, portable(&*self.here, plan));
-        let is_whole = |run: &Replayed| run.outcome.events < most_events;
-        let earlier = self.remembered.borrow().get(&key).cloned().filter(is_whole);
-        let replayed = earlier.or_else(resume)?;
-        if is_whole(&replayed) {
-            self.remembered.borrow_mut().insert(key, replayed.clone());
-        }
-        Some(replayed)
-    }
-
-    /// Makes a run and reports its events. If a step ends the process, returns that step.
-    fn follow(
-        &self,
-        run: RunOf<'_>,
-        each: &mut dyn FnMut(Reported<'_>),
-    ) -> Result<Outcome, FatalStep> {
-        let (seed, plan) = run.seed_and_plan(self.scenario());
-        if plan.is_none() {
-            self.learn();
-        }
-        let plan = plan.map(|plan| portable(&*self.here, &plan));
-        let mut latest = LatestStep::default();
-        let work: &Work<'_, _> = &|world, each| match &plan {
-            Some(plan) => world.report(RunOf::Plan(seed, &numbered(world, plan)), each),
-            None => world.report(RunOf::Seed(seed), each),
-        };
-        let ended = self.call(work, &mut |event| {
-            latest.follow(event);
-            each(event);
-        });
-        ended.map_err(|status| latest.fatal(&status.to_string()))
-    }
-
-    /// Makes a run. If that ends its process, makes the run up to the fatal step.
-    fn make<T: Serialize + DeserializeOwned>(
-        &self,
-        run: RunOf<'_>,
-        work: &(dyn Fn(&dyn AnyWorld, Option<&FatalStep>) -> T + Sync),
-    ) -> T {
-        let call =
-            |fatal: Option<&FatalStep>| self.call(&|world, _| work(world, fatal), &mut |_| {});
-        call(None).unwrap_or_else(|status| {
-            let unknown = || LatestStep::default().fatal(&status.to_string());
-            let fatal = self.follow(run, &mut |_| {}).err().unwrap_or_else(unknown);
-            // If the machine is not deterministic, it may end the process earlier than before.
-            let ended =
-                call(Some(&fatal)).or_else(|_| call(Some(&FatalStep { events: 0, ..fatal })));
-            ended.unwrap_or_else(|status| {
-                panic!("the process of a run ends before its first event: {status}")
-            })
-        })
-    }
-
-    /// Makes the run of a plan, or up to the fatal step.
-    fn make_plan<T: Serialize + DeserializeOwned>(
-        &self,
-        seed: u64,
-        plan: &[Deviation],
-        work: &PlanWork<'_, T>,
-    ) -> T {
-        let portable = portable(&*self.here, plan);
-        self.make(RunOf::Plan(seed, plan), &|world, fatal| {
-            work(world, &numbered(world, &portable), fatal)
-        })
-    }
 }
 
 /// A plan for other worlds.
@@ -319,7 +198,8 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn replay(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
-        if let Some(replayed) = self.resume_plan(seed, plan, most_events) {
+        let ask = || self.ask(seed, plan, most_events, Wanted::Replay);
+        if let Some(replayed) = self.resume_plan(seed, plan, most_events).or_else(ask) {
             return replayed;
         }
         self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
@@ -407,6 +287,9 @@ impl AnyWorld for Isolated<'_> {
         overlooked: &[String],
         most_events: u64,
     ) -> Outcome {
+        if let Some(outcome) = self.ask(seed, plan, most_events, Wanted::ReplayPast(overlooked.to_vec())) {
+            return outcome;
+        }
         self.make_plan(seed, plan, &|world, plan, fatal| match fatal {
             Some(fatal) => world.replay_up_to(seed, plan, fatal).outcome,
             None => world.replay_past(seed, plan, overlooked, most_events),
@@ -428,6 +311,9 @@ impl AnyWorld for Isolated<'_> {
     }
 
     fn run(&self, seed: u64, plan: &[Deviation], until: Until<'_>) -> Run {
+        if let Some(Traced { replayed, steps, .. }) = self.ask_for_trace(seed, plan, until, None) {
+            return Run { replayed, steps };
+        }
         self.make_plan(seed, plan, &|world, plan, fatal| {
             world.run(seed, plan, fatal.map_or(until, Until::Fatal))
         })
@@ -440,6 +326,9 @@ impl AnyWorld for Isolated<'_> {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced {
+        if let Some(traced) = self.ask_for_trace(seed, plan, until, digests) {
+            return traced;
+        }
         self.make_plan(seed, plan, &|world, plan, fatal| {
             world.trace(seed, plan, fatal.map_or(until, Until::Fatal), digests)
         })
@@ -447,6 +336,9 @@ impl AnyWorld for Isolated<'_> {
 
     /// Empty if a step of the run ends its process.
     fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Vec<String>> {
+        if let Some(threads) = self.ask(seed, plan, u64::MAX, Wanted::Threads) {
+            return threads;
+        }
         let plan = portable(&*self.here, plan);
         let work: &Work<'_, _> = &|world, _| world.threads(seed, &numbered(world, &plan));
         self.call(work, &mut |_| {}).unwrap_or_default()
@@ -466,6 +358,10 @@ impl AnyWorld for Isolated<'_> {
 
     fn use_snapshots(&self) {
         self.reuses_processes.set(true);
+    }
+
+    fn avoid_kept_starts(&self) {
+        self.starts.set(None);
     }
 
     fn skipped_events(&self) -> u64 {

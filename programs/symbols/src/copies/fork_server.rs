@@ -1,0 +1,207 @@
+//! A snapshot that forks a copy for each connection, so that several processes can use it at the same time.
+//!
+//! It listens on an abstract socket, which leaves no file. Both sides refuse a peer of another user. Each copy leads a
+//! process group, which the server kills when the copy or its connection ends.
+
+use std::collections::BTreeMap;
+use std::ffi::c_int;
+use std::io::{self, Read, Write};
+use std::net::Shutdown;
+use std::os::fd::{AsRawFd, RawFd};
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixListener, UnixStream};
+use std::time::Duration;
+
+use libc::{POLLIN, POLLRDHUP, pid_t, pollfd};
+
+use crate::copies::fork::{Child, wait_for_input};
+use crate::copies::snapshot::copy_process;
+
+/// Milliseconds between two looks for children that have ended.
+const REAP_EVERY: c_int = 20;
+
+/// Time in which a server can reap its children. One that is still busy with its start is killed after that.
+const GRACE: Duration = Duration::from_millis(500);
+
+/// The process of a server. It ends when this is dropped, and not later than the thread that has started it.
+pub struct ForkServer(Child<UnixStream>);
+
+impl ForkServer {
+    /// Starts a process that listens under a name, and calls `child` there at the first connection.
+    ///
+    /// # Errors
+    ///
+    /// If no process can be started, or the name is taken.
+    pub fn start(name: &str, child: &mut dyn FnMut(&mut Listener)) -> io::Result<ForkServer> {
+        let address = &SocketAddr::from_abstract_name(name)?;
+        let mut life = |owner: &mut UnixStream| {
+            let Ok(socket) = UnixListener::bind_addr(address) else { return };
+            let (socket, copies) = (Some(socket), BTreeMap::new());
+            let mut listener = Listener { socket, owner: owner.as_raw_fd(), copies };
+            // SAFETY: the call touches no memory.
+            unsafe { libc::prctl(libc::PR_SET_CHILD_SUBREAPER, 1) };
+            if owner.write_all(&[0]).is_ok() && listener.wait_for_connection().is_some() {
+                child(&mut listener);
+            }
+        };
+        let mut server = ForkServer(Child::start(UnixStream::pair, &mut life, true)?);
+        server.0.output.read_exact(&mut [0]).map(|()| server)
+    }
+}
+
+impl Drop for ForkServer {
+    fn drop(&mut self) {
+        let stream = &mut self.0.output;
+        // Each failure only brings the kill forward.
+        let _ = stream
+            .shutdown(Shutdown::Write)
+            .and_then(|()| stream.set_read_timeout(Some(GRACE)))
+            .and_then(|()| stream.read_exact(&mut [0]));
+        self.0.kill();
+        let _ = self.0.wait();
+    }
+}
+
+/// The state of a server in its own process.
+pub struct Listener {
+    /// A copy has none.
+    socket: Option<UnixListener>,
+    /// The stream from the [`ForkServer`].
+    owner: RawFd,
+    /// The connections by the ids of their copies, which are not reaped yet.
+    copies: BTreeMap<pid_t, UnixStream>,
+}
+
+impl Listener {
+    /// Returns a connection in each copy, and nothing in the original when that must end.
+    ///
+    /// One copy at a time calls `detach`. If that fails, it may have damaged the original, which ends.
+    pub fn fork_for_each(&mut self, detach: &dyn Fn() -> bool) -> Option<UnixStream> {
+        loop {
+            self.wait_for_connection()?;
+            let (stream, _) = self.socket.as_ref()?.accept().ok()?;
+            if !is_of_this_user(&stream) {
+                continue;
+            }
+            let (mut from_copy, mut to_original) = io::pipe().ok()?;
+            let Some(copy) = copy_process().ok()? else {
+                (self.socket, self.copies) = Default::default();
+                // SAFETY: the calls touch no memory.
+                unsafe {
+                    if libc::setpgid(0, 0) != 0 || !detach() {
+                        libc::_exit(libc::EXIT_FAILURE);
+                    }
+                }
+                return to_original.write_all(&[0]).ok().map(|()| stream);
+            };
+            drop(to_original);
+            self.copies.insert(copy, stream);
+            from_copy.read_exact(&mut [0]).ok()?;
+        }
+    }
+
+    /// Meanwhile cleans up after the copies. Returns nothing once the [`ForkServer`] is dropped.
+    fn wait_for_connection(&mut self) -> Option<()> {
+        loop {
+            let own = [self.owner, self.socket.as_ref()?.as_raw_fd()].map(|fd| (fd, POLLIN));
+            let of_copies = self.copies.values().map(|it| (it.as_raw_fd(), POLLRDHUP));
+            let all = own.into_iter().chain(of_copies);
+            let mut all = Vec::from_iter(all.map(|(fd, events)| pollfd { fd, events, revents: 0 }));
+            // SAFETY: the pointer comes with the length of its list.
+            unsafe { libc::poll(all.as_mut_ptr(), all.len() as _, REAP_EVERY) };
+            let closed = self.copies.keys().zip(&all[own.len()..]).filter(|it| it.1.revents != 0);
+            for copy in Vec::from_iter(closed.map(|it| *it.0)) {
+                self.end(copy);
+            }
+            self.reap(libc::WNOHANG);
+            match (all[0].revents, all[1].revents) {
+                (0, 0) => {}
+                (0, _) => return Some(()),
+                _ => return None,
+            }
+        }
+    }
+
+    /// Kills the group of a child, if that is a copy.
+    fn end(&mut self, child: pid_t) {
+        if let Some(stream) = self.copies.remove(&child) {
+            // SAFETY: the copy has not been reaped, so no other group has its id.
+            unsafe { libc::kill(-child, libc::SIGKILL) };
+            let _ = stream.shutdown(Shutdown::Both);
+        }
+    }
+
+    fn reap(&mut self, options: c_int) {
+        let options = options | libc::WEXITED | libc::WNOWAIT;
+        // SAFETY: zeros are a valid `siginfo_t`, and the pointer is valid during the call.
+        let next_ended = || unsafe {
+            let mut info: libc::siginfo_t = std::mem::zeroed();
+            libc::waitid(libc::P_ALL, 0, &raw mut info, options);
+            info.si_pid()
+        };
+        while let child @ 1.. = next_ended() {
+            self.end(child);
+            // SAFETY: the call takes a null pointer.
+            unsafe { libc::waitpid(child, std::ptr::null_mut(), 0) };
+        }
+    }
+}
+
+impl Drop for Listener {
+    fn drop(&mut self) {
+        if self.socket.take().is_some() {
+            while let Some(&copy) = self.copies.keys().next() {
+                self.end(copy);
+            }
+            self.reap(0);
+        }
+    }
+}
+
+/// A stream to a copy of a server. Dropping it ends the copy.
+pub struct Connection {
+    stream: UnixStream,
+    is_cancelled: fn() -> bool,
+}
+
+impl Connection {
+    /// Connects to the server with this name, if there is one. The stream ends once `is_cancelled` returns true.
+    pub fn open(name: &str, is_cancelled: fn() -> bool) -> Option<Connection> {
+        let stream = UnixStream::connect_addr(&SocketAddr::from_abstract_name(name).ok()?).ok()?;
+        is_of_this_user(&stream).then_some(Connection { stream, is_cancelled })
+    }
+}
+
+impl Read for Connection {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        if wait_for_input(&self.stream, self.is_cancelled) { self.stream.read(into) } else { Ok(0) }
+    }
+}
+
+impl Write for Connection {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.stream.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+impl Drop for Connection {
+    fn drop(&mut self) {
+        // Children that were started since have the descriptor, too.
+        let _ = self.stream.shutdown(Shutdown::Both);
+    }
+}
+
+fn is_of_this_user(stream: &UnixStream) -> bool {
+    let mut peer = libc::ucred { pid: 0, uid: 0, gid: 0 };
+    let (socket, mut length) = (stream.as_raw_fd(), size_of_val(&peer) as libc::socklen_t);
+    // SAFETY: the pointer comes with the size of its structure.
+    unsafe {
+        let into = (&raw mut peer).cast();
+        libc::getsockopt(socket, libc::SOL_SOCKET, libc::SO_PEERCRED, into, &raw mut length) == 0
+            && peer.uid == libc::geteuid()
+    }
+}

@@ -1,0 +1,96 @@
+//! Starts a system once for all threads and workers of a command.
+//!
+//! A large application takes longer to start than to run. So the command keeps a process that has made the warm-up, and
+//! that forks a copy for each [query](super::queries). Its name follows from its [`Start`], so every world finds it without
+//! being told. The copies run at the same time, and share the memory that they do not change.
+
+use std::any::Any;
+
+use stormglass_simulator::internal::{Link, Start};
+use stormglass_simulator::{Deviation, Signature};
+
+use crate::child::wire::{receive, send};
+use crate::dynamic::queries::{Query, Starts, Wanted};
+use crate::dynamic::runs::Until;
+use crate::dynamic::snapshots::serve;
+use crate::dynamic::warm::Warm;
+use crate::dynamic::world::{AnyWorld, Simulate};
+use crate::log::format::Log;
+
+/// A process that makes a warm-up at its first query. It ends when this is dropped.
+///
+/// The constructors return nothing if the scenario cannot share its start, or if that start is kept already.
+pub struct KeptStart {
+    _process: Box<dyn Any>,
+}
+
+impl KeptStart {
+    /// Keeps the start of the sweep. Without `known` failures, the fault-free run has that start, too.
+    pub fn of_sweep(scenario: &dyn Simulate, known: &[Signature]) -> Option<KeptStart> {
+        let starts = Starts::of(scenario)?;
+        let world = scenario.world_here(false);
+        world.continue_after(known);
+        KeptStart::new(starts, &world.draw_start(None)?, None)
+    }
+
+    /// Keeps the start of the run of a plan.
+    pub fn of_plan(scenario: &dyn Simulate, seed: u64, plan: &[Deviation]) -> Option<KeptStart> {
+        KeptStart::new(Starts::of(scenario)?, &Start::of(scenario, seed, plan), None)
+    }
+
+    /// Keeps the start of the run of a log.
+    pub fn of_log(scenario: &dyn Simulate, log: &Log) -> Option<KeptStart> {
+        let (starts, plan) = (Starts::of(scenario)?, log.plan_for(scenario));
+        let digests = log.context.as_ref().map(|context| &*context.steps);
+        KeptStart::new(starts, &Start::of(scenario, log.seed, &plan), digests)
+    }
+
+    /// Makes the fault-free run of a scenario if its start is kept. Otherwise the scenario makes that run when it is asked.
+    pub fn run_baseline(scenario: &dyn Simulate) {
+        Starts::of(scenario).and_then(|starts| starts.learn(true));
+    }
+
+    fn new(starts: Starts<'_>, start: &Start, digests: Option<&str>) -> Option<KeptStart> {
+        let process = starts.snapshots.listen(&starts.name(start), &mut |copies| {
+            // Never dropped: the process ends after this.
+            let world = Box::leak(starts.scenario.world_here(false));
+            if let Some(warm) = world.warm_up(start, digests).map(Box::leak)
+                && let Some(mut link) = copies(&|| warm.detach())
+            {
+                answer(starts, world, warm, &mut *link);
+            }
+        });
+        Some(KeptStart { _process: process? })
+    }
+}
+
+/// The life of a copy. It gives no answer if the run needs a warm-up of its own.
+fn answer(starts: Starts<'_>, world: &dyn AnyWorld, warm: &mut dyn Warm, link: &mut dyn Link) -> Option<()> {
+    link.write_all(&[0]).ok()?;
+    let query = receive(&mut *link, |_| {}).next()?;
+    match query {
+        Query::Learn { is_whole } => send(&warm.learn(is_whole)?, link),
+        Query::Orders { known, profile } => {
+            profile.into_iter().for_each(|it| _ = starts.sharing.profile.set(*it));
+            world.continue_after(&known);
+            send(&(), link);
+            serve(world, starts.snapshots, link, warm.events());
+        }
+        Query::Plan { seed, plan, most_events: most, wanted } => {
+            let plan = &world.of_json(&plan).ok().filter(|_| warm.events() < most)?;
+            match wanted {
+                Wanted::Replay => send(&(world.replay(seed, plan, most), world.totals()), link),
+                Wanted::ReplayPast(properties) => {
+                    send(&(world.replay_past(seed, plan, &properties, most), world.totals()), link);
+                }
+                Wanted::Trace { ends_exactly, digests } => {
+                    let until = if ends_exactly { Until::Exactly(most) } else { Until::Events(most) };
+                    let traced = warm.trace(seed, plan, until, digests.as_deref())?;
+                    send(&(traced, world.totals()), link);
+                }
+                Wanted::Threads => send(&(world.threads(seed, plan), world.totals()), link),
+            }
+        }
+    }
+    Some(())
+}

@@ -1,0 +1,86 @@
+//! Asks the copies of [kept starts](super::kept) for runs. Each method returns nothing if no process keeps the start of
+//! its run, or if the copy fails. The caller then starts the system itself.
+
+use std::hash::{DefaultHasher, Hasher as _};
+
+use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::Signature;
+use stormglass_simulator::internal::strategy::{Baseline, Profile};
+use stormglass_simulator::internal::{Link, Sharing, Snapshots, Start, cancel};
+
+use crate::child::wire::{receive, send};
+use crate::dynamic::world::Simulate;
+
+/// The work of one copy.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Query {
+    /// Makes the fault-free run.
+    Learn { is_whole: bool },
+    /// Becomes the first process of a [stack of snapshots](super::snapshots).
+    Orders { known: Vec<Signature>, profile: Option<Box<Profile>> },
+    /// Makes the run of a plan in JSON.
+    Plan { seed: u64, plan: String, most_events: u64, wanted: Wanted },
+}
+
+/// The methods of [`AnyWorld`](crate::AnyWorld) that run a plan.
+#[derive(Serialize, Deserialize)]
+pub(super) enum Wanted {
+    Replay,
+    ReplayPast(Vec<String>),
+    Trace { ends_exactly: bool, digests: Option<String> },
+    Threads,
+}
+
+/// The kept starts of a scenario, as any process of the command sees them.
+#[derive(Clone, Copy)]
+pub(super) struct Starts<'s> {
+    pub(super) scenario: &'s dyn Simulate,
+    pub(super) snapshots: &'s dyn Snapshots,
+    pub(super) sharing: Sharing<'s>,
+}
+
+impl<'s> Starts<'s> {
+    pub(super) fn of(scenario: &'s dyn Simulate) -> Option<Self> {
+        let sharing = scenario.sharing()?;
+        Some(Starts { scenario, snapshots: scenario.isolation()?.snapshots()?, sharing })
+    }
+
+    /// The name of the process that keeps a start.
+    pub(super) fn name(&self, start: &Start) -> String {
+        let mut hasher = DefaultHasher::new();
+        hasher.write(format!("{start:?}").as_bytes());
+        format!("stormglass-start-{:x}-{:x}", self.sharing.instance, hasher.finish())
+    }
+
+    /// Returns the first answer of a new copy, and the link to that copy.
+    pub(super) fn ask<T: DeserializeOwned>(&self, start: &Start, query: &Query) -> Option<(T, Box<dyn Link>)> {
+        let mut link = self.snapshots.connect(&self.name(start))?;
+        // A read can be cancelled during the warm-up, but a write cannot.
+        let answer = link.read_exact(&mut [0]).ok().and_then(|()| {
+            send(query, &mut link);
+            receive(&mut link, |_| {}).next()
+        });
+        if answer.is_none() {
+            cancel::check();
+        }
+        Some((answer?, link))
+    }
+
+    /// The link to a copy that takes orders.
+    pub(super) fn open_stack(&self, start: &Start, known: &[Signature]) -> Option<Box<dyn Link>> {
+        let profile = self.sharing.profile.get().cloned().map(Box::new);
+        self.ask(start, &Query::Orders { known: known.to_vec(), profile }).map(|((), link)| link)
+    }
+
+    /// Gives the scenario its profile, and the result of the fault-free run if that `is_whole`.
+    pub(super) fn learn(&self, is_whole: bool) -> Option<()> {
+        let Sharing { profile, baseline, .. } = self.sharing;
+        let is_known = if is_whole { baseline.get().is_some() } else { profile.get().is_some() };
+        self.scenario.strategy().filter(|it| it.learns && !is_known)?;
+        let start = self.scenario.world_here(false).draw_start(None)?;
+        let learned: (Profile, Option<Baseline>) = self.ask(&start, &Query::Learn { is_whole })?.0;
+        profile.get_or_init(|| learned.0);
+        is_whole.then(|| _ = baseline.set(learned.1))
+    }
+}
