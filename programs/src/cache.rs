@@ -1,10 +1,13 @@
 //! Results that processes share through files. Without a folder that can be written, each computes its own.
 
+use std::collections::BTreeSet;
 use std::env;
 use std::fs::{self, File};
 use std::io::Write as _;
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
+
+use stormglass_kernel::internal::UNLISTED;
 
 /// The place of one result.
 pub(crate) struct Entry(Option<PathBuf>);
@@ -79,8 +82,21 @@ pub(crate) fn stamp(path: &Path, is_listed: bool) -> String {
     match fs::symlink_metadata(path) {
         Err(_) => "missing".to_owned(),
         Ok(folder) if folder.is_dir() && !is_listed => "folder".to_owned(),
+        Ok(folder) if folder.is_dir() => hash_of_entries(path),
         Ok(file) => {
             format!("{} {} {}.{:09}", file.ino(), file.len(), file.ctime(), file.ctime_nsec())
         }
     }
+}
+
+/// The time of a folder would not do: it changes whenever an editor replaces a file.
+fn hash_of_entries(folder: &Path) -> String {
+    let entries = fs::read_dir(folder).into_iter().flatten().flatten();
+    let shown = entries.filter(|it| UNLISTED.iter().all(|name| it.file_name() != *name));
+    let describe = |entry: fs::DirEntry| {
+        let kind = entry.file_type().ok();
+        let target = kind.filter(|it| it.is_symlink()).and_then(|_| entry.path().read_link().ok());
+        (entry.file_name(), kind.map(|it| it.is_dir()), target)
+    };
+    blake3::hash(format!("{:?}", BTreeSet::from_iter(shown.map(describe))).as_bytes()).to_string()
 }

@@ -6,11 +6,14 @@ use std::io::{self, Read, Write};
 use std::process::ExitStatus;
 
 use stormglass_host::internal::{
-    Fallback, allow_visits, can_protect_visits, count_visit, end_visits, move_to_free_core, release_core,
+    Fallback, allow_visits, can_protect_visits, count_visit, end_visits, move_to_free_core,
+    release_core,
 };
 use stormglass_simulator::Isolation;
 use stormglass_simulator::internal::{Copies, Link, Snapshots, Split, cancel};
-use stormglass_symbols::internal::{Connection, ForkServer, fork_until, has_other_threads, repeat, serve, split};
+use stormglass_symbols::internal::{
+    Connection, ForkServer, fork_until, has_other_threads, repeat, serve, split,
+};
 use stormglass_symbols::try_to_fix_addresses;
 
 /// Calls `child` in a new process, and `parent` with its output. It polls `is_cancelled`, which may kill the process

@@ -80,7 +80,10 @@ where
     }
 
     /// An observer for the fault-free run. It announces the `steps` of functions, which may end their process.
-    pub(crate) fn observer<'l, 's>(&'l self, steps: Option<&'l mut Steps<'s>>) -> Observer<'l, 's, Q, A> {
+    pub(crate) fn observer<'l, 's>(
+        &'l self,
+        steps: Option<&'l mut Steps<'s>>,
+    ) -> Observer<'l, 's, Q, A> {
         let (seen, deadlines, dates) = Default::default();
         let workload = self.last.as_ref().map(|last| &*last.workload);
         let unrefused = workload.filter(|it| !it.doubtful_refusals().is_empty());
@@ -137,7 +140,11 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    fn learn(&mut self, world: &mut World<'_, Programs<Q, A, C>>, is_whole: bool) -> (Profile, Option<Baseline>) {
+    fn learn(
+        &mut self,
+        world: &mut World<'_, Programs<Q, A, C>>,
+        is_whole: bool,
+    ) -> (Profile, Option<Baseline>) {
         let (programs, paused) = (world.scenario(), world.run_quiet(self));
         let mut profile = std::mem::take(&mut self.seen).finish(world);
         let successes = self.unrefused.map(|it| successes(it, world.history()));

@@ -10,9 +10,9 @@ use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, HOLD_IN_CODE};
 use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::{Families, Family, Setting, SharedVolumes};
 use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, NodeId, Rng, Time};
-use stormglass_simulator::internal::{CounterKind, Sharing};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
+use stormglass_simulator::internal::{CounterKind, Sharing};
 use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
     Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation, Knob, Knobs,

@@ -150,7 +150,6 @@ where
         let varies = !self.setup.knobs.is_empty() || self.most_faulty(*self.nodes().end()) > 0;
         if varies { SHARING_WITH_KNOBS } else { SHARING }
     }
-
 }
 
 fn kind_of(site: &str) -> Option<SiteKind> {
@@ -181,4 +180,3 @@ fn theme_of(family: Family, switches: &[FaultSwitch]) -> Theme {
         },
     }
 }
-

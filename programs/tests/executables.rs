@@ -316,6 +316,31 @@ fn a_preparation_runs_again_only_if_a_file_that_it_has_read_changes() {
 }
 
 #[test]
+fn a_preparation_that_lists_a_folder_depends_only_on_its_names() {
+    let folder = tempfile::tempdir().unwrap();
+    let executable = shell("sleep 99").mount("/real", folder.path()).prepare([
+        "sh",
+        "-c",
+        "echo /real/* >/names",
+    ]);
+    let prepare = || {
+        let names = file_on_each(nodes(1, executable.clone()), "/names").remove(0);
+        (names, entry_of_cache(folder.path().to_str().unwrap()).metadata().unwrap().ino())
+    };
+    let save = |name| {
+        fs::write(folder.path().join("temporary"), "").unwrap();
+        fs::rename(folder.path().join("temporary"), folder.path().join(name)).unwrap();
+    };
+    save("a");
+    let first = prepare();
+    save("a");
+    fs::create_dir(folder.path().join("stormglass-logs")).unwrap();
+    assert_eq!(prepare(), first);
+    save("b");
+    assert_eq!(prepare().0, "/real/a /real/b\n");
+}
+
+#[test]
 fn a_replay_names_the_executables_that_have_changed() {
     let folder = tempfile::tempdir().unwrap();
     let path = folder.path().join("server");

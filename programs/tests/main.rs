@@ -14,6 +14,7 @@ mod ends;
 mod executables;
 mod files;
 mod journal;
+mod kept_starts;
 mod last;
 mod learning;
 mod limits;

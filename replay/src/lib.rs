@@ -111,10 +111,10 @@ pub mod internal {
     pub use stormglass_simulator::span_in_words;
 
     pub use crate::dynamic::kept::KeptStart;
-    pub use crate::dynamic::warm::Warm;
     pub use crate::dynamic::pausable::{Order, Pausable};
     pub use crate::dynamic::runs::{Run, Traced, Until};
     pub use crate::dynamic::totals::as_list;
+    pub use crate::dynamic::warm::Warm;
     pub use crate::files::read::unicode;
     pub use crate::matching::replay::is_story;
     pub use crate::story::roles::Role;

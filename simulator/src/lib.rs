@@ -156,7 +156,7 @@ pub mod internal {
         Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileCall, Gravity, Payload,
         ProgramInfo, Unsynced,
     };
-    pub use crate::scenario::{MEASUREMENTS, USUAL_STEP_LIMIT};
+    pub use crate::scenario::{USUAL_STEP_LIMIT, measurements};
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
     pub use crate::world::pacing::{Admission, Pacing, Sequel};

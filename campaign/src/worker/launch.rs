@@ -9,7 +9,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::internal::strategy::sweep::SweptRun;
-use stormglass_simulator::internal::{MEASUREMENTS, USUAL_STEP_LIMIT};
+use stormglass_simulator::internal::{USUAL_STEP_LIMIT, measurements};
 use stormglass_simulator::{Failure, Signature};
 
 use crate::build::this_program;
@@ -146,7 +146,7 @@ impl Launch {
         let task = Task { nth_check: self.nth_check, ..task.clone() };
         let mut command = Command::new(this_program()?);
         command.args(&self.arguments).env(TASK, serde_json::to_string(&task)?);
-        command.envs(task.measurements.map(|text| (MEASUREMENTS, text)));
+        command.envs(measurements::variables(task.measurements.as_deref().unwrap_or_default()));
         if let Some(folder) = &self.folder {
             command.current_dir(folder).envs(["TMPDIR", "TMP", "TEMP"].map(|name| (name, folder)));
         }

@@ -65,7 +65,8 @@ impl Stub {
     /// Gives one of its descriptors to another file.
     fn reopen(&mut self, descriptor: u64, path: &str) -> io::Result<()> {
         let path = self.bytes(path.as_bytes());
-        let file = self.try_call(Sysno::openat, [libc::AT_FDCWD as u64, path, libc::O_RDWR as u64])?;
+        let file =
+            self.try_call(Sysno::openat, [libc::AT_FDCWD as u64, path, libc::O_RDWR as u64])?;
         self.call(Sysno::dup3, [file, descriptor]);
         self.call(Sysno::close, [file]);
         Ok(())
@@ -77,17 +78,28 @@ impl Stub {
         let maps = fs::read(format!("{folder}/maps"))?;
         for line in String::from_utf8_lossy(&maps).lines() {
             let Some(mapping) = Mapping::read(line, former_inode) else { continue };
-            let Mapping { range, offset, protection, is_shared } = mapping;
-            let (sharing, parts) = match is_shared {
-                true => (MAP_SHARED, vec![range.clone()]),
-                false => (MAP_PRIVATE, unwritten_parts(&folder, &range)?),
+            let written = match mapping.is_shared {
+                true => Vec::new(),
+                false => written_pages(&folder, &mapping.range)?,
             };
-            let flags = (sharing | MAP_FIXED | MAP_NORESERVE) as u64;
-            for Range { start, end } in parts {
-                let offset = offset + (start - range.start);
-                self.call(Sysno::mmap, [start, end - start, protection, flags, MEMORY_FILE, offset]);
-            }
+            self.map_again(mapping, &written)?;
         }
+        Ok(())
+    }
+
+    /// The other pages of a private mapping stay unwritten, since they must see later changes of the file.
+    fn map_again(&mut self, mapping: Mapping, written: &[u64]) -> io::Result<()> {
+        let Mapping { range: Range { start, end }, offset, protection, is_shared } = mapping;
+        let (length, writable) = (end - start, (PROT_READ | PROT_WRITE) as u64);
+        let mut contents = vec![[0; PAGE as usize]; written.len()];
+        self.call(Sysno::mprotect, [start, length, writable]);
+        if !written.iter().zip(&mut contents).all(|(page, content)| self.read(*page, content)) {
+            return Err(io::ErrorKind::InvalidData.into());
+        }
+        let flags = MAP_FIXED | MAP_NORESERVE | if is_shared { MAP_SHARED } else { MAP_PRIVATE };
+        self.call(Sysno::mmap, [start, length, writable, flags as u64, MEMORY_FILE, offset]);
+        written.iter().zip(&contents).for_each(|(page, content)| self.write(*page, content));
+        self.call(Sysno::mprotect, [start, length, protection]);
         Ok(())
     }
 }
@@ -117,24 +129,22 @@ impl Mapping {
     }
 }
 
-/// The parts of a private mapping that still show its file, and so must see later changes of that file.
-fn unwritten_parts(folder: &str, range: &Range<u64>) -> io::Result<Vec<Range<u64>>> {
+/// The addresses of the pages of a private mapping that no longer show its file.
+fn written_pages(folder: &str, range: &Range<u64>) -> io::Result<Vec<u64>> {
     const PRESENT_OR_SWAPPED: u64 = 0b11 << 62;
     const OF_FILE: u64 = 1 << 61;
     const ENTRY: usize = size_of::<u64>();
     let (pagemap, mut block) = (File::open(format!("{folder}/pagemap"))?, [[0; ENTRY]; 512]);
-    let (mut parts, mut page) = (Vec::<Range<u64>>::new(), range.start);
+    let (mut written, mut page) = (Vec::new(), range.start);
     while page < range.end {
         let count = block.len().min(((range.end - page) / PAGE) as usize);
         pagemap.read_exact_at(block[..count].as_flattened_mut(), page / PAGE * ENTRY as u64)?;
         for entry in block[..count].iter().copied().map(u64::from_ne_bytes) {
-            match parts.last_mut() {
-                _ if entry & PRESENT_OR_SWAPPED != 0 && entry & OF_FILE == 0 => {}
-                Some(last) if last.end == page => last.end += PAGE,
-                _ => parts.push(page..page + PAGE),
+            if entry & PRESENT_OR_SWAPPED != 0 && entry & OF_FILE == 0 {
+                written.push(page);
             }
             page += PAGE;
         }
     }
-    Ok(parts)
+    Ok(written)
 }

@@ -67,6 +67,7 @@ pub mod internal {
     pub use crate::files::installed::Installed;
     pub use crate::files::mounts::{Mounting, Origin};
     pub use crate::files::pool::PagePool;
+    pub use crate::files::real::UNLISTED;
     pub use crate::files::sharing::SharedVolumes;
     pub use crate::files::users::Owners;
     pub use crate::kernel::earlier;

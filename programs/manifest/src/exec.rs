@@ -3,7 +3,7 @@
 use stormglass_process::internal::{Console, Exec};
 use stormglass_replay::RawLog;
 
-use crate::logs::Replay;
+use crate::logs::{END, Replay, failing_end};
 use crate::{Error, Manifest};
 
 impl Manifest {
@@ -20,17 +20,22 @@ impl Manifest {
         let (node, failed) =
             (self.node_called(node)?, |problem| Error::new(log.path(), None, problem));
         let scenario = &self.prepared(self.programs())?;
-        let replay = Replay::new(scenario, log)?;
-        let end = step
-            .map_or(Ok((u64::MAX, None)), |step| replay.timeline.end_of_step(step))
-            .map_err(failed)?;
-        if !replay.is_exact {
+        let (branch, is_exact) = match step {
+            None if let Some(end) = failing_end(scenario, log)? => end,
+            _ => {
+                let replay = Replay::new(scenario, log)?;
+                let end = step.map_or(Ok(END), |step| replay.timeline.end_of_step(step));
+                let is_exact = replay.is_exact;
+                (replay.branch(end.map_err(failed)?), is_exact)
+            }
+        };
+        if !is_exact {
             console.note(
                 "today's run differs from the run in the replay log; `replay LOG --story` shows its steps",
             );
         }
         command
-            .run(replay.branch(end), node, console)
+            .run(branch, node, console)
             .map_err(|it| failed(format!("{}: {it}", self.host(node))))
     }
 }

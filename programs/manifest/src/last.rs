@@ -28,6 +28,8 @@ impl Manifest {
             changes: if checks_first { self.time_of_finally() } else { recovery },
             recovery,
             driven: clients.operations,
+            // The last replays of flows cost most of a swept run.
+            swept_clients: self.flows.as_ref().map(|it| it.site.hosts.len() as u32),
             workload: Box::new(clients),
         })
     }

@@ -9,9 +9,9 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use stormglass_machine::Time;
-use stormglass_replay::{Comparison, RawLog, Timeline, Verdict};
+use stormglass_replay::{Comparison, LogOf, RawLog, Timeline, Verdict};
 use stormglass_simulator::internal::Branch;
-use stormglass_simulator::{Cluster, Deviation, Watch, World};
+use stormglass_simulator::{Cluster, Deviation, Outcome, Watch, World};
 
 use crate::error::excerpt;
 use crate::images::{Images, Pinned};
@@ -123,6 +123,9 @@ impl Manifest {
     }
 }
 
+/// The end of the last step of any run.
+pub(crate) const END: (u64, Option<Time>) = (u64::MAX, None);
+
 /// The run of a log with today's executables, which can be watched.
 pub(crate) struct Replay<'s> {
     world: World<'s, Simulated>,
@@ -135,15 +138,10 @@ pub(crate) struct Replay<'s> {
 
 impl<'s> Replay<'s> {
     pub(crate) fn new(scenario: &'s Simulated, log: &RawLog) -> Result<Self, Error> {
-        let read = log.read(scenario).map_err(|error| {
-            let prefix = format!("{}: ", log.path().display());
-            Error::new(log.path(), None, error.to_string().trim_start_matches(&prefix))
-        })?;
         let Comparison { seed, deviations, timeline, verdict, .. } =
-            stormglass_replay::replay(scenario, &read);
+            stormglass_replay::replay(scenario, &read(scenario, log)?);
         let mut world = World::new(scenario);
-        let keep = |one: Deviation<_>| one.with_request(|request| world.keep_request(request));
-        let plan = deviations.into_iter().map(keep).collect();
+        let plan = world.plan_of(&deviations);
         Ok(Replay { world, seed, plan, timeline, is_exact: matches!(verdict, Verdict::Exact) })
     }
 
@@ -157,6 +155,26 @@ impl<'s> Replay<'s> {
         self.world.replay_plan_watched(self.seed, &self.plan, u64::MAX, watch);
         &self.world
     }
+}
+
+/// Makes the whole run of a log as written, which needs no timeline. Returns nothing unless it has the log's
+/// failure. The branch comes with true if the run is exact.
+pub(crate) fn failing_end<'s>(
+    scenario: &'s Simulated,
+    log: &RawLog,
+) -> Result<Option<(Branch<'s, Simulated>, bool)>, Error> {
+    let (log, mut world) = (read(scenario, log)?, World::new(scenario));
+    let plan = world.plan_of(&log.deviations);
+    let branch = Branch::new(world, log.seed, &plan, END);
+    let Outcome { failure, chain, .. } = branch.outcome();
+    Ok(failure.filter(|it| log.expected.is_of(it)).map(|_| (branch, chain == log.expected.chain)))
+}
+
+fn read(scenario: &Simulated, log: &RawLog) -> Result<LogOf<Simulated>, Error> {
+    log.read(scenario).map_err(|error| {
+        let prefix = format!("{}: ", log.path().display());
+        Error::new(log.path(), None, error.to_string().trim_start_matches(&prefix))
+    })
 }
 
 fn checksum(path: &Path) -> std::io::Result<String> {

@@ -74,6 +74,7 @@ where
             changes: BEGIN,
             recovery: RECOVERY,
             driven: 0,
+            swept_clients: None,
         })
     }
 }

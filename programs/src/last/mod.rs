@@ -125,6 +125,8 @@ pub struct Last<Q, A> {
     pub recovery: Duration,
     /// Number of the requests that a driver makes.
     pub driven: u32,
+    /// Number of the clients that make these requests in a swept run, unless all do.
+    pub swept_clients: Option<u32>,
 }
 
 impl<Q, A, C> Programs<Q, A, C>
@@ -181,6 +183,8 @@ where
         let procedures = self.driver.iter().flat_map(|it| it.procedures());
         workload.procedures = procedures.map(|(.., request)| format!("{request:?}")).collect();
         workload.is_self_contained = self.last.iter().any(|it| it.workload.is_self_contained());
+        let needed = self.last.as_ref().and_then(|it| it.swept_clients);
+        workload.redundant_clients = needed.map_or(0..0, |it| it..self.client_nodes().len() as u32);
         workload
     }
 

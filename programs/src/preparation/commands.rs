@@ -9,7 +9,7 @@ use stormglass_machine::{Rng, Time};
 
 use super::archive::Archive;
 use super::rehearsal::{Actor, Rehearsal, elsewhere};
-use super::sources::Sources;
+use super::sources::{Moment, Sources};
 use super::{Unprepared, decode, encode, state_of};
 use crate::boot::{Boot, Common};
 use crate::cache::Entry;
@@ -114,7 +114,7 @@ impl Commands<'_> {
     }
 
     fn produce(&self, given: &Layout) -> Result<Product, Unprepared> {
-        let (mut layout, mut reports) = (given.clone(), String::new());
+        let (mut layout, mut reports, began) = (given.clone(), String::new(), Moment::now());
         for (command, nth) in self.program.commands.iter().zip(0..) {
             let rng = Rng::new(self.node.id().into(), "preparation", nth);
             let files = self.run(command, &layout, rng, &mut reports).map_err(|error| {
@@ -125,7 +125,7 @@ impl Commands<'_> {
             })?;
             layout = layout.prepared(&files);
         }
-        let sources = Sources::of(std::slice::from_ref(&layout));
+        let sources = Sources::of(std::slice::from_ref(&layout), began);
         match Archive::of(&given.files(), &layout.files()) {
             Ok(files) => Ok(Product { sources, files, reports }),
             Err(error) => {

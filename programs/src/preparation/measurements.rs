@@ -6,11 +6,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_host::Scans;
-use stormglass_simulator::internal::MEASUREMENTS;
+use stormglass_simulator::internal::measurements;
 use stormglass_simulator::internal::strategy::Profile;
-
-/// Linux starts no process with a variable of 128 KiB.
-const LONGEST: usize = 100_000;
 
 /// The results of the rehearsal, and of the run without faults if that was made.
 #[derive(Serialize, Deserialize)]
@@ -28,12 +25,11 @@ pub(crate) struct Measurements {
 impl Measurements {
     /// Those of the parent, if this process is a worker for a scenario of this name.
     pub(super) fn inherited(scenario: &str) -> Option<Measurements> {
-        let all: Measurements = serde_json::from_str(&std::env::var(MEASUREMENTS).ok()?).ok()?;
+        let all: Measurements = serde_json::from_str(&measurements::inherited()).ok()?;
         (all.scenario == scenario).then_some(all)
     }
 
-    /// The value of the variable. `None` if it would be too long.
     pub(crate) fn encoded(&self) -> Option<String> {
-        serde_json::to_string(self).ok().filter(|text| text.len() <= LONGEST)
+        serde_json::to_string(self).ok()
     }
 }

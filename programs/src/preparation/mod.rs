@@ -34,7 +34,7 @@ use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
 use self::remembered::{Rehearsed, Remembered};
-use self::sources::Sources;
+use self::sources::{Moment, Sources};
 pub use self::study::{Laboratory, Study};
 use crate::boot::{Boot, Common};
 use crate::ends::missing_features;
@@ -154,13 +154,31 @@ impl Prepared {
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
         let (warm_up, calls, scans, studied, inherited_profile) = Default::default();
         let instance = RandomState::new().hash_one(std::process::id());
-        let mut prepared =
-            Prepared { names, bases, dependencies, of_clients, warm_up, calls, scans, studied, instance, inherited_profile };
+        let mut prepared = Prepared {
+            names,
+            bases,
+            dependencies,
+            of_clients,
+            warm_up,
+            calls,
+            scans,
+            studied,
+            instance,
+            inherited_profile,
+        };
         if let Some(Measurements { warm_up, calls, scans, studied, instance, profile, .. }) =
             Measurements::inherited(stage.scenario)
         {
             let (scans, inherited_profile) = (Scans::from_iter(scans), profile);
-            return Ok(Prepared { warm_up, calls, scans, studied, instance, inherited_profile, ..prepared });
+            return Ok(Prepared {
+                warm_up,
+                calls,
+                scans,
+                studied,
+                instance,
+                inherited_profile,
+                ..prepared
+            });
         }
         if let Some(Rehearsed { warm_up, calls, scans, studied, .. }) =
             prepared.rehearsed(&all, stage)?
@@ -205,9 +223,8 @@ impl Prepared {
         stage: &Stage<'_>,
         is_awaited: bool,
     ) -> Result<Option<Rehearsed>, Unprepared> {
-        let trials =
-            if stage.study.is_some() { ", and replays the flows without faults" } else { "" };
-        let rehearsed = elsewhere(stage.mix, format!("starts the nodes{trials}"), |steps| {
+        let began = Moment::now();
+        let rehearsed = elsewhere(stage.mix, "starts the nodes".to_owned(), |steps| {
             let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
             rehearsal.back_off();
             let ready = time_until_ready(all, rehearsal, stage, steps).map_err(|mut error| {
@@ -218,10 +235,11 @@ impl Prepared {
             let problem =
                 failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.add_to(it));
             let study = stage.study.filter(|_| problem.is_none());
+            study.inspect(|_| steps.show("replays the flows without faults".to_owned()));
             let studied = study
                 .map(|it| Laboratory::run(it, rehearsal, all, stage.least_warm_up))
                 .transpose()?;
-            Ok((ready, problem, (stormglass_host::scans(), studied, Sources::of(layouts))))
+            Ok((ready, problem, (stormglass_host::scans(), studied, Sources::of(layouts, began))))
         });
         let ((ready, calls), (scans, studied, mut sources)) = match rehearsed {
             Ok((ready, None, files)) => (ready, files),
@@ -234,7 +252,10 @@ impl Prepared {
             let without_back_off = || {
                 elsewhere(stage.mix, "starts the nodes again".to_owned(), |steps| {
                     let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
-                    Ok((time_until_ready(all, rehearsal, stage, steps)?, Sources::of(layouts)))
+                    Ok((
+                        time_until_ready(all, rehearsal, stage, steps)?,
+                        Sources::of(layouts, began),
+                    ))
                 })
             };
             let (ready, further) =

@@ -33,6 +33,7 @@ pub(super) fn time_until_ready(
     let (mut waiting, mut latest_start) = (awaited.clone(), Duration::ZERO);
     // A back-off delays each node that waits for another one.
     let mut slack = LONGEST_DELAY;
+    let mut shown = None;
     loop {
         if awaited.is_empty() {
             await_set_up(all, rehearsal, stage, steps)?;
@@ -40,6 +41,9 @@ pub(super) fn time_until_ready(
         }
         if let Some(node) = rehearsal.next_node() {
             steps.begin(name(node), stage.step_limit);
+            if awaited.contains(&node) && shown.replace(node) != Some(node) {
+                steps.show(format!("starts the nodes, and waits for {}", name(node)));
+            }
         }
         let has_step = awaited.difference(&waiting).any(|node| {
             let actor = rehearsal.actor(*node);

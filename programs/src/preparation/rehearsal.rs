@@ -220,6 +220,7 @@ pub(crate) struct Steps<'s>(&'s mut dyn Write, Mix);
 #[derive(Serialize, Deserialize)]
 enum Message<T> {
     Step(String, Duration),
+    Activity(String),
     Result(Result<T, Unprepared>),
 }
 
@@ -234,6 +235,11 @@ impl Steps<'_> {
         limit_time(
             limit + Duration::from_secs(clock_gettime(ClockId::ProcessCPUTime).tv_sec as u64 + 1),
         );
+    }
+
+    /// Replaces the activity that the command shows.
+    pub(super) fn show(&mut self, activity: String) {
+        self.send(&Message::<()>::Activity(activity));
     }
 
     /// If it fails, the parent finds no result.
@@ -256,13 +262,9 @@ pub(crate) fn elsewhere<T: Serialize + DeserializeOwned>(
     work: impl Fn(&mut Steps<'_>) -> Result<T, Unprepared>,
 ) -> Result<T, Unprepared> {
     let mut last = None::<Message<T>>;
-    let poll = || {
-        activity::show();
-        cancel::is_due()
-    };
-    let ended = activity::during(activity, || {
+    let ended = activity::during(&activity, || {
         fork(
-            poll,
+            cancel::is_due,
             &mut |out| {
                 limit_time(LIMIT);
                 mix.prepare_process();
@@ -272,7 +274,12 @@ pub(crate) fn elsewhere<T: Serialize + DeserializeOwned>(
             },
             &mut |from| {
                 let (from, format) = (&mut BufReader::new(from), bincode::config::standard());
-                last = from_fn(|| bincode::serde::decode_from_std_read(from, format).ok()).last();
+                for message in from_fn(|| bincode::serde::decode_from_std_read(from, format).ok()) {
+                    match message {
+                        Message::Activity(text) => activity::show(&text),
+                        other => last = Some(other),
+                    }
+                }
             },
         )
     });
@@ -287,9 +294,9 @@ pub(crate) fn elsewhere<T: Serialize + DeserializeOwned>(
         Some(Message::Step(host, _)) => {
             Unprepared::of(host, format!("has crashed before it was ready: {status}"))
         }
-        None if is_slow => {
+        _ if is_slow => {
             format!("the preparation has computed for {LIMIT:?}, which is the limit").into()
         }
-        None => format!("the process that prepares the nodes has ended: {status}").into(),
+        _ => format!("the process that prepares the nodes has ended: {status}").into(),
     })
 }

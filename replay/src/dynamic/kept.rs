@@ -65,7 +65,12 @@ impl KeptStart {
 }
 
 /// The life of a copy. It gives no answer if the run needs a warm-up of its own.
-fn answer(starts: Starts<'_>, world: &dyn AnyWorld, warm: &mut dyn Warm, link: &mut dyn Link) -> Option<()> {
+fn answer(
+    starts: Starts<'_>,
+    world: &dyn AnyWorld,
+    warm: &mut dyn Warm,
+    link: &mut dyn Link,
+) -> Option<()> {
     link.write_all(&[0]).ok()?;
     let query = receive(&mut *link, |_| {}).next()?;
     match query {
@@ -84,7 +89,8 @@ fn answer(starts: Starts<'_>, world: &dyn AnyWorld, warm: &mut dyn Warm, link: &
                     send(&(world.replay_past(seed, plan, &properties, most), world.totals()), link);
                 }
                 Wanted::Trace { ends_exactly, digests } => {
-                    let until = if ends_exactly { Until::Exactly(most) } else { Until::Events(most) };
+                    let until =
+                        if ends_exactly { Until::Exactly(most) } else { Until::Events(most) };
                     let traced = warm.trace(seed, plan, until, digests.as_deref())?;
                     send(&(traced, world.totals()), link);
                 }

@@ -54,7 +54,11 @@ impl<'s> Starts<'s> {
     }
 
     /// Returns the first answer of a new copy, and the link to that copy.
-    pub(super) fn ask<T: DeserializeOwned>(&self, start: &Start, query: &Query) -> Option<(T, Box<dyn Link>)> {
+    pub(super) fn ask<T: DeserializeOwned>(
+        &self,
+        start: &Start,
+        query: &Query,
+    ) -> Option<(T, Box<dyn Link>)> {
         let mut link = self.snapshots.connect(&self.name(start))?;
         // A read can be cancelled during the warm-up, but a write cannot.
         let answer = link.read_exact(&mut [0]).ok().and_then(|()| {

@@ -62,7 +62,12 @@ impl<'s> Stack<'s> {
 
     /// Makes a run. Returns nothing if it must be made without snapshots. Only new snapshots learn the `known` failures.
     /// `kept` opens a copy of its kept start.
-    pub(crate) fn run(&mut self, order: Order<String>, known: &[Signature], kept: Kept<'_>) -> Option<Finished> {
+    pub(crate) fn run(
+        &mut self,
+        order: Order<String>,
+        known: &[Signature],
+        kept: Kept<'_>,
+    ) -> Option<Finished> {
         if self.failures == MOST_FAILURES {
             return None;
         }
@@ -75,7 +80,12 @@ impl<'s> Stack<'s> {
         result
     }
 
-    fn exchange(&mut self, orders: &[Order<String>; 2], known: &[Signature], mut kept: Option<Kept<'_>>) -> Option<Finished> {
+    fn exchange(
+        &mut self,
+        orders: &[Order<String>; 2],
+        known: &[Signature],
+        mut kept: Option<Kept<'_>>,
+    ) -> Option<Finished> {
         let Stack { scenario, snapshots, beyond, .. } = *self;
         let mut child = |link: &mut dyn Link| {
             // Never dropped: machines may run long destructors.
@@ -115,7 +125,12 @@ fn next_orders(world: &dyn AnyWorld, link: &mut dyn Link) -> Option<[Order; 2]> 
 /// The life of the first process of a stack, and of its copies. Each ends when this returns.
 ///
 /// The world has `skipped` the events of its warm-up if it is a copy of a kept start.
-pub(super) fn serve(world: &dyn AnyWorld, snapshots: &dyn Snapshots, link: &mut dyn Link, mut skipped: u64) {
+pub(super) fn serve(
+    world: &dyn AnyWorld,
+    snapshots: &dyn Snapshots,
+    link: &mut dyn Link,
+    mut skipped: u64,
+) {
     let Some([mut order, mut previous]) = next_orders(world, link) else { return };
     let mut run = world.begin(&order).expect("the world is in this process");
     if skipped > 0 && order.plan.is_some() && !run.fits(&order) {

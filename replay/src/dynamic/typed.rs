@@ -88,10 +88,15 @@ impl<'s, S: Scenario> TypedWorld<'s, S> {
         log.with_deviations(deviations)
     }
 
-    fn trace_with(&self, observers: (Recorder, Steps), seed: u64, plan: &[Deviation], until: Until<'_>) -> Traced {
-        let mut traced = Traced::of(observers, &|observer| {
-            self.observe(seed, Some(plan), until, observer)
-        });
+    fn trace_with(
+        &self,
+        observers: (Recorder, Steps),
+        seed: u64,
+        plan: &[Deviation],
+        until: Until<'_>,
+    ) -> Traced {
+        let mut traced =
+            Traced::of(observers, &|observer| self.observe(seed, Some(plan), until, observer));
         let mut world = self.world.borrow_mut();
         if let Some(info) = world.scenario().program_info() {
             traced
@@ -302,7 +307,9 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
     }
 
     fn warm_up(&self, start: &Start, digests: Option<&str>) -> Option<Box<dyn Warm + '_>> {
-        let trace = |observers, seed, plan: &_, until: Until<'_>| self.trace_with(observers, seed, plan, until);
+        let trace = |observers, seed, plan: &_, until: Until<'_>| {
+            self.trace_with(observers, seed, plan, until)
+        };
         Some(Box::new(TypedWarm::new(&self.world, Box::new(trace), start, digests)?))
     }
 

@@ -20,7 +20,13 @@ pub trait Warm {
     /// Calls [`ProgramInfo::detach`](stormglass_simulator::internal::ProgramInfo::detach) for each node. False if that fails.
     fn detach(&self) -> bool;
     /// See [`AnyWorld::trace`](crate::AnyWorld::trace). Returns nothing if that needs another warm-up.
-    fn trace(&mut self, seed: u64, plan: &[Deviation], until: Until<'_>, digests: Option<&str>) -> Option<Traced>;
+    fn trace(
+        &mut self,
+        seed: u64,
+        plan: &[Deviation],
+        until: Until<'_>,
+        digests: Option<&str>,
+    ) -> Option<Traced>;
     /// See [`Learner::learn`].
     fn learn(&mut self, is_whole: bool) -> Option<(Profile, Option<Baseline>)>;
 }
@@ -46,7 +52,8 @@ impl<'w, 's, S: Scenario> TypedWarm<'w, 's, S> {
         let mut world = cell.borrow_mut();
         let scenario = world.scenario();
         let (info, mut learner) = (scenario.program_info()?, scenario.learner());
-        let mut observers = (Recorder::new(scenario, start.settings()), Steps::compared_with(digests));
+        let mut observers =
+            (Recorder::new(scenario, start.settings()), Steps::compared_with(digests));
         let observed = &mut Observed { scenario, observer: &mut observers };
         let can_continue = match learner.as_deref_mut() {
             Some(learner) => world.warm_up(start, &mut (observed, learner)),
@@ -67,7 +74,13 @@ impl<S: Scenario> Warm for TypedWarm<'_, '_, S> {
         world.scenario().program_info().is_some_and(|info| world.machines_mut().all(info.detach))
     }
 
-    fn trace(&mut self, seed: u64, plan: &[Deviation], until: Until<'_>, digests: Option<&str>) -> Option<Traced> {
+    fn trace(
+        &mut self,
+        seed: u64,
+        plan: &[Deviation],
+        until: Until<'_>,
+        digests: Option<&str>,
+    ) -> Option<Traced> {
         let (mut recorder, steps) = self.observers.take()?;
         recorder.continue_as(plan);
         let mut world = self.world.borrow_mut();

@@ -115,7 +115,7 @@ impl Recorder {
             recorder.gravity_of_site = info.gravity;
         }
         recorder.trace.names = scenario.node_names();
-        recorder.warm += scenario.warm_up();
+        recorder.warm = Time::ZERO + scenario.warm_up();
         recorder
     }
 
@@ -145,7 +145,7 @@ impl Recorder {
     /// Continues the trace of a warm-up with a list that has the same [`Start`].
     pub(crate) fn continue_as(&mut self, plan: &[Deviation]) {
         self.deviations = plan.iter().map(Deviation::without_request).collect();
-        self.heal += Deviation::extension(plan);
+        self.heal = self.heal + Deviation::extension(plan);
         self.trace.gravities = gravity::of_plan(&self.deviations, self.gravity_of_site);
         for (position, _) in &mut self.open {
             *position = position.and_then(|nth| Start::positions_in(plan).nth(nth));
@@ -412,7 +412,9 @@ impl Observer for Recorder {
         }
         let now = moment.now;
         if now >= self.warm {
-            std::mem::take(&mut self.postponed).into_iter().for_each(|it| self.begins(self.warm, it));
+            std::mem::take(&mut self.postponed)
+                .into_iter()
+                .for_each(|it| self.begins(self.warm, it));
         }
         match event {
             Event::Started { node } => self.node(node).records = (moment.records)(node),

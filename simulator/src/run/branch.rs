@@ -8,7 +8,7 @@ use super::Run;
 use crate::checks::property::Failure;
 use crate::decisions::{Decider, Replay};
 use crate::world::queued::QueuedEvent;
-use crate::{Cluster, Deviation, Event, Scenario, Watch, World};
+use crate::{Cluster, Deviation, Event, Outcome, Scenario, Watch, World};
 
 /// The continuation of a run without further faults, requests and properties, and without an end. The faults that have
 /// begun end as planned.
@@ -54,9 +54,9 @@ impl<'s, S: Scenario> Branch<'s, S> {
         &self.world.cluster
     }
 
-    /// The run hash so far.
-    pub fn run_hash(&self) -> u64 {
-        self.world.run_hash()
+    /// The outcome of the run so far.
+    pub fn outcome(&self) -> Outcome {
+        self.world.outcome()
     }
 
     /// The machine of a node, unless that is down.

@@ -6,6 +6,7 @@ pub(crate) mod generator;
 pub(crate) mod isolation;
 pub(crate) mod knob;
 pub(crate) mod machine_info;
+pub mod measurements;
 mod mix;
 pub(crate) mod names;
 pub(crate) mod plain;
@@ -33,9 +34,6 @@ use crate::{
 /// The default of [`Scenario::step_limit`].
 #[doc(hidden)]
 pub const USUAL_STEP_LIMIT: Duration = Duration::from_secs(5);
-
-/// The variable in which a worker gets the measurements of its parent.
-pub const MEASUREMENTS: &str = "STORMGLASS_WORKER_MEASUREMENTS";
 
 /// Describes a world and the properties that must hold in it.
 ///
@@ -164,7 +162,7 @@ pub trait Scenario: Sized + Sync {
         false
     }
 
-    /// The results of its trial runs so far. A worker finds them in the variable [`MEASUREMENTS`], and need not repeat them.
+    /// The results of its trial runs so far. A worker finds them in its [environment](crate::internal::measurements), and need not repeat them.
     #[doc(hidden)]
     fn measurements(&self) -> Option<String> {
         None

@@ -98,7 +98,7 @@ impl Tuned {
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
     #[doc(hidden)]
     pub fn changes_only_end(&self) -> bool {
-        self.name == EXTENSION || self.name.starts_with(BOUND)
+        [EXTENSION, RESPITE].contains(&&*self.name) || self.name.starts_with(BOUND)
     }
 
     /// True if it only keeps a log as it was. Stories leave it out.

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
-use crate::scenario::isolation::Sharing;
 use crate::internal::Names;
 use crate::internal::{USUAL_START_DATE, USUAL_STEP_LIMIT};
+use crate::scenario::isolation::Sharing;
 use crate::strategy::{Baseline, Profile, Strategy};
 use crate::world::cluster::request_rng;
 use crate::{Crash, Isolation, Knob, Redundancy, Scenario, Settings};

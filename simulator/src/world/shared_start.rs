@@ -223,7 +223,8 @@ impl<S: Scenario> World<'_, S> {
     /// Makes a warm-up that of the seed which was just drawn.
     pub(crate) fn take_over(&mut self, start: &SharedStart, seed: u64, search: &mut dyn Decisions) {
         self.seed = seed;
-        let of_settings = std::mem::replace(&mut self.applied, vec![false; self.cluster.plan.len()]);
+        let of_settings =
+            std::mem::replace(&mut self.applied, vec![false; self.cluster.plan.len()]);
         for (position, is_applied) in Start::positions_in(&self.cluster.plan).zip(of_settings) {
             self.applied[position] = is_applied;
         }

@@ -19,7 +19,10 @@ type ByPath<T> = std::collections::HashMap<Bytes, T, BuildHasherDefault<DefaultH
 /// The results so far, by path in the node.
 #[derive(Debug, Default)]
 pub(super) struct Known {
-    files: ByPath<Option<Arc<Lower>>>,
+    /// Each with true if it was looked up outside of a listing.
+    files: ByPath<(Option<Arc<Lower>>, bool)>,
+    /// Number of the listings under way.
+    pub(super) listings: u32,
     folders: ByPath<Searched>,
 }
 
@@ -33,16 +36,20 @@ struct Searched {
 
 impl Known {
     /// `None` if the path was not looked up yet.
-    pub(super) fn get(&self, path: &[u8]) -> Option<&Option<Arc<Lower>>> {
-        self.files.get(path)
+    pub(super) fn get(&mut self, path: &[u8]) -> Option<&Option<Arc<Lower>>> {
+        let (found, is_consulted) = self.files.get_mut(path)?;
+        *is_consulted |= self.listings == 0;
+        Some(found)
     }
 
     pub(super) fn insert(&mut self, path: &[u8], found: Option<Arc<Lower>>) {
-        self.files.insert(path.into(), found);
+        self.files.insert(path.into(), (found, self.listings == 0));
     }
 
-    pub(super) fn sorted(&self) -> Vec<(&Bytes, &Option<Arc<Lower>>)> {
-        let mut all = Vec::from_iter(&self.files);
+    /// The lookups outside of listings, in the order of their paths.
+    pub(super) fn consulted(&self) -> Vec<(&Bytes, &Option<Arc<Lower>>)> {
+        let consulted = self.files.iter().filter(|(_, (_, is_consulted))| *is_consulted);
+        let mut all = Vec::from_iter(consulted.map(|(path, (found, _))| (path, found)));
         all.sort_unstable_by_key(|(path, _)| *path);
         all
     }

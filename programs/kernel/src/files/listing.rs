@@ -39,9 +39,10 @@ impl Files {
         let mut entries = BTreeMap::new();
         let place = self.real.as_ref().and_then(|real| Some((real, self.path_of(folder).ok()?)));
         let lower = place.as_ref().and_then(|(real, path)| real.find(path));
-        let real = self.real.iter().zip(&lower).flat_map(|(real, lower)| real.entries(lower));
         let mut add = |name: &[u8]| entries.extend(entry(name).map(|it| (it.name.clone(), it)));
-        real.for_each(|entry| add(&entry.name));
+        if let Some((real, lower)) = self.real.as_ref().zip(lower) {
+            real.listing(|| real.entries(&lower).iter().for_each(|entry| add(&entry.name)));
+        }
         place.iter().flat_map(|(real, path)| real.mounted_in(path)).for_each(&mut add);
         if let Handle::Own(inode) = folder {
             self.tree.folder(*inode)?.entries.keys().for_each(|name| add(name));

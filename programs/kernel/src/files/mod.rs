@@ -50,7 +50,7 @@ mod path;
 mod permissions;
 pub(crate) mod pool;
 mod processes;
-mod real;
+pub(crate) mod real;
 mod roots;
 mod shared;
 pub(crate) mod sharing;

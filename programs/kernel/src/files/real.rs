@@ -1,7 +1,7 @@
 //! The visible parts of the real disk. They are only read.
 
 use std::fs::{self, File, Metadata};
-use std::io::{self, Read as _, Seek as _, SeekFrom};
+use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
@@ -22,6 +22,9 @@ pub(super) const OF_THE_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
 
 /// The usual folder of a campaign's logs. It changes while seeds run, so mounts hide it.
 pub(super) const LOGS: &str = "stormglass-logs";
+
+/// The folders that no listing of a mount shows.
+pub const UNLISTED: [&str; 2] = [LOGS, CACHE];
 
 /// A real file or folder, and its path in a node.
 #[derive(Clone, Debug)]
@@ -102,6 +105,14 @@ impl RealDisk {
         let found = self.look_at(path).or_else(|| self.way(path)).map(Arc::new);
         self.known().insert(path, found.clone());
         found
+    }
+
+    /// Makes the lookups of a listing. It shows only names and types, so its entries do not count as consulted.
+    pub(super) fn listing<T>(&self, list: impl FnOnce() -> T) -> T {
+        self.known().listings += 1;
+        let entries = list();
+        self.known().listings -= 1;
+        entries
     }
 
     fn look_at(&self, path: &[u8]) -> Option<Lower> {
@@ -197,7 +208,7 @@ impl RealDisk {
     /// The real paths that were looked up, whether they exist or not, each with true if it was listed.
     pub(super) fn consulted(&self) -> Vec<(PathBuf, bool)> {
         let known = self.known();
-        let consulted = known.sorted().into_iter().filter_map(|(path, found)| {
+        let consulted = known.consulted().into_iter().filter_map(|(path, found)| {
             let real = self.real_path(path)?;
             let body = found.as_ref().map(|found| &found.body);
             Some((real, matches!(body, Some(Body::RealFolder(_, list)) if list.get().is_some())))
@@ -300,11 +311,21 @@ impl RealFile {
     }
 }
 
-fn read(mut file: &File, at: u64, into: &mut [u8]) -> Result<usize> {
-    file.seek(SeekFrom::Start(at)).map_err(errno_of)?;
+/// Does not use the position of the file, since all copies of this process share that.
+#[cfg(unix)]
+fn read_at(file: &File, into: &mut [u8], at: u64) -> io::Result<usize> {
+    std::os::unix::fs::FileExt::read_at(file, into, at)
+}
+
+#[cfg(not(unix))]
+fn read_at(mut file: &File, into: &mut [u8], at: u64) -> io::Result<usize> {
+    io::Seek::seek(&mut file, io::SeekFrom::Start(at)).and_then(|_| file.read(into))
+}
+
+fn read(file: &File, at: u64, into: &mut [u8]) -> Result<usize> {
     let mut done = 0;
     while done < into.len() {
-        match file.read(&mut into[done..]) {
+        match read_at(file, &mut into[done..], at + done as u64) {
             Ok(0) => break,
             Ok(count) => done += count,
             Err(error) if error.kind() == io::ErrorKind::Interrupted => {}

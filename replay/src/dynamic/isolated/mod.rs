@@ -124,7 +124,6 @@ impl<'s> Isolated<'s> {
             self.stack.iter().for_each(|stack| stack.borrow_mut().clear());
         }
     }
-
 }
 
 /// A plan for other worlds.
@@ -287,7 +286,9 @@ impl AnyWorld for Isolated<'_> {
         overlooked: &[String],
         most_events: u64,
     ) -> Outcome {
-        if let Some(outcome) = self.ask(seed, plan, most_events, Wanted::ReplayPast(overlooked.to_vec())) {
+        if let Some(outcome) =
+            self.ask(seed, plan, most_events, Wanted::ReplayPast(overlooked.to_vec()))
+        {
             return outcome;
         }
         self.make_plan(seed, plan, &|world, plan, fatal| match fatal {

@@ -41,7 +41,13 @@ impl Isolated<'_> {
     }
 
     /// Makes the run of a plan in a copy of its kept start, if it has one.
-    pub(super) fn ask<T: DeserializeOwned>(&self, seed: u64, plan: &[Deviation], most_events: u64, wanted: Wanted) -> Option<T> {
+    pub(super) fn ask<T: DeserializeOwned>(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        most_events: u64,
+        wanted: Wanted,
+    ) -> Option<T> {
         let (starts, start) = (self.starts.get()?, Start::of(self.scenario, seed, plan));
         let query = Query::Plan { seed, plan: portable(&*self.here, plan), most_events, wanted };
         let (result, totals) = starts.ask(&start, &query)?.0;
@@ -49,14 +55,25 @@ impl Isolated<'_> {
         Some(result)
     }
 
-    pub(super) fn ask_for_trace(&self, seed: u64, plan: &[Deviation], until: Until<'_>, digests: Option<&str>) -> Option<Traced> {
+    pub(super) fn ask_for_trace(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        until: Until<'_>,
+        digests: Option<&str>,
+    ) -> Option<Traced> {
         let (Until::Events(most) | Until::Exactly(most)) = until else { return None };
         let (ends_exactly, digests) = (matches!(until, Until::Exactly(_)), digests.map(Into::into));
         self.ask(seed, plan, most, Wanted::Trace { ends_exactly, digests })
     }
 
     /// [`resume`](Isolated::resume) for a plan. An expensive run is not made twice.
-    pub(super) fn resume_plan(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Option<Replayed> {
+    pub(super) fn resume_plan(
+        &self,
+        seed: u64,
+        plan: &[Deviation],
+        most_events: u64,
+    ) -> Option<Replayed> {
         let resume = || Some(self.resume(Order::new(seed, Some(plan), most_events))?.replayed);
         if plan.len() > LONGEST_REMEMBERED || !self.scenario.is_expensive() {
             return resume();
@@ -70,5 +87,4 @@ impl Isolated<'_> {
         }
         Some(replayed)
     }
-
 }

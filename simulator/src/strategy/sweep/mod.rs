@@ -20,6 +20,7 @@ mod requests;
 mod sharing;
 mod tracker;
 
+use std::ops::Range;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -42,6 +43,8 @@ pub struct Workload {
     pub has_second_client: bool,
     /// Each request makes the data that it needs, as a flow does.
     pub is_self_contained: bool,
+    /// The clients that make no last requests, since another client sends the same ones to the same server.
+    pub redundant_clients: Range<u32>,
     /// The names of the faults that a request begins, such as a deploy. Each gets a run of its own.
     pub procedures: Vec<String>,
 }

@@ -27,13 +27,14 @@ impl SweptRun {
         settings: &Settings,
         asked: &mut Vec<Asked<RequestOf<S>>>,
     ) {
-        asked.retain(|it| it.at > settings.storm);
+        let workload = scenario.strategy().and_then(|it| it.swept.as_ref());
+        let redundant = workload.map_or(0..0, |it| it.redundant_clients.clone());
+        asked.retain(|it| it.at > settings.storm && !redundant.contains(&it.client));
         asked.iter_mut().for_each(|it| it.at += self.extension);
         let Some(last) = scenario.last_requests() else { return };
         let phase = settings.storm - scenario.warm_up();
         self.ask_procedure(scenario, settings, asked);
         let Some(own) = self.request else { return };
-        let workload = scenario.strategy().and_then(|it| it.swept.as_ref());
         let types = workload.map_or(1, |it| it.requests.len() as u32);
         let (first, interval) = (whole_millis(phase / LEAD), whole_millis(phase / SHARE / types));
         let mut ask = |client, kind, at| asked.extend(last.example(kind, client, at));
