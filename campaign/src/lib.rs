@@ -127,6 +127,7 @@ pub mod internal {
     pub use crate::fresh::FreshSeeds;
     pub use crate::limit::Limit;
     pub use crate::needs::with_need_of;
+    pub use crate::progress::phase;
     pub use crate::report::junit;
     pub use crate::search::{Extras, usual_swept_runs};
     pub use crate::worker::debug_log;

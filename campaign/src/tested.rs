@@ -6,6 +6,7 @@ use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
 use crate::needs::{Need, without_need};
+use crate::progress::phase;
 
 /// A scenario that is tested, with the names under which a registry has built it. The scenario itself may
 /// not know them, and a worker has to build the same one.
@@ -49,6 +50,11 @@ impl<'s> Tested<'s> {
             _ => signature,
         };
         heading(&signature.to_string(), self.strategy().is_some_and(|it| it.learns))
+    }
+
+    /// Sets the [phase] of the command, if its runs are expensive. Returns false if the command does not show it.
+    pub(crate) fn begin_phase(self, words: &str) -> bool {
+        self.is_expensive() && phase::begin(words)
     }
 
     /// The world for seeds within or beyond tolerance, whose runs continue after these failures.

@@ -51,6 +51,7 @@ use std::path::Path;
 use std::process::ExitCode;
 
 use stormglass_campaign::internal::cancel::unless_abandoned;
+use stormglass_campaign::internal::phase;
 use stormglass_campaign::{Registry, quoted};
 
 use crate::arguments::Arguments;
@@ -77,6 +78,7 @@ pub fn main(registry: &Registry) -> ExitCode {
     } else {
         // Workers find the images of their parent in the cache.
         manifests::allow_pulls();
+        phase::enable();
         manifests::show_preparations();
     }
     signals::listen(&INTERRUPT);
@@ -96,9 +98,11 @@ pub fn main(registry: &Registry) -> ExitCode {
         interrupt: &INTERRUPT,
     };
     let run = || run_at_width(registry, std::env::args_os(), terminal, width());
-    // The command `worker` may run for weeks, and would collect zombies.
+    // The command `worker` and `--watch` may run for weeks, and would collect zombies.
     #[cfg(target_os = "linux")]
-    if std::env::args_os().nth(1).is_none_or(|command| command != "worker") {
+    if std::env::args_os().nth(1).is_none_or(|command| command != "worker")
+        && std::env::args_os().all(|it| it != "--watch")
+    {
         return signals::exit(&INTERRUPT, orphans::reaped_after(run));
     }
     let code = run();
@@ -110,12 +114,15 @@ pub fn main(registry: &Registry) -> ExitCode {
 fn continue_in_container() {
     use std::os::unix::process::CommandExt as _;
 
-    use crate::arguments::Command::{Exec, Files, Images};
+    use crate::arguments::Command::{Campaign, Exec, Files, Images};
 
     let arguments = Vec::from_iter(std::env::args_os());
     let Ok(Arguments { command, .. }) = Arguments::read(&arguments) else { return };
     // Such a build refuses each manifest.
-    if matches!(command, Exec(_) | Files(_) | Images(_)) || Manifests::of(&command).is_err() {
+    if matches!(command, Exec(_) | Files(_) | Images(_))
+        || matches!(&command, Campaign(it) if it.watch)
+        || Manifests::of(&command).is_err()
+    {
         let _ = platform::in_container(&arguments[1..]).exec();
     }
 }
@@ -227,6 +234,7 @@ pub fn run_at_width(
             }
         }
     };
+    phase::end();
     let exit = exit.and_then(|exit| screen.finish().map(|()| exit));
     match exit {
         Ok(exit) => exit.code(),

@@ -88,7 +88,7 @@ impl Manifests {
         let all = match command {
             Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
-            Command::Campaign(it) => named(&it.scenarios),
+            Command::Campaign(it) if !it.watch => named(&it.scenarios),
             Command::Merge(it) => open(&it.manifest),
             Command::Worker(it) => open(&it.manifest),
             Command::Corpus(it) => open(&it.manifest),

@@ -1,7 +1,7 @@
 //! The container and the advice for a build that cannot run executables.
 
 /// The advice if Linux refuses to catch system calls.
-pub(crate) const ON_ARM: &str = "\
+pub(crate) const UNDER_EMULATION: &str = "\
 Rosetta, QEMU's user mode and Docker's --platform cannot run executables; use the build for your own processor.
 `stormglass story LOG` shows a failure on any computer. See docs/reference/platforms.md.";
 
@@ -32,7 +32,7 @@ impl Platform {
     /// The reason why executables do not run, and the lines that say how `stormglass ARGUMENTS` does run.
     pub(crate) fn refusal(self, arguments: &str) -> (&'static str, String) {
         if !self.has_known_processor() {
-            return ("executables run only on x86-64 and ARM64 Linux", ON_ARM.to_owned());
+            return ("executables run only on x86-64 and ARM64 Linux", UNDER_EMULATION.to_owned());
         }
         if self.has_glibc {
             return (

@@ -3,6 +3,7 @@ use std::io::{self, Write};
 
 use clap::builder::styling::{AnsiColor, Style};
 use serde::Serialize;
+use stormglass_campaign::internal::phase;
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{misleads, shown};
 
@@ -99,6 +100,7 @@ impl<'t> Screen<'t> {
 
     /// Prints bytes as they are.
     pub(crate) fn write(&mut self, bytes: impl AsRef<[u8]>) {
+        phase::end();
         if self.lost.is_none() {
             self.lost = self.out.write_all(bytes.as_ref()).err();
         }

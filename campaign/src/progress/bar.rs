@@ -2,6 +2,8 @@ use std::io::{IsTerminal as _, stderr};
 
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
 
+use super::phase::count_bars;
+
 /// A progress bar on standard error. Dropping it clears it.
 #[derive(Debug)]
 pub(crate) struct Bar(ProgressBar);
@@ -14,6 +16,7 @@ impl Bar {
             bar.set_draw_target(ProgressDrawTarget::stderr());
             bar.set_style(ProgressStyle::with_template(style).expect("the template is right"));
             bar.set_prefix(prefix.to_owned());
+            count_bars(1);
             Bar(bar)
         })
     }
@@ -39,6 +42,7 @@ impl Bar {
 
 impl Drop for Bar {
     fn drop(&mut self) {
+        count_bars(-1);
         if !self.0.is_finished() {
             self.clear();
         }

@@ -1,6 +1,5 @@
 //! Lines and progress bars on standard error.
 
-use std::io::Write as _;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use stormglass_replay::internal::shown_line;
@@ -10,8 +9,11 @@ use crate::words::counted;
 
 #[cfg_attr(not(feature = "progress"), path = "no_bar.rs")]
 mod bar;
+pub mod phase;
+mod stream;
 
 pub(crate) use bar::Bar;
+pub(crate) use stream::say_now;
 
 /// The number of candidates that a search has tried, on a terminal.
 #[derive(Debug)]
@@ -69,17 +71,11 @@ pub(crate) fn capture() {
 
 /// Prints a line on standard error.
 pub fn say(line: &str) {
+    phase::note_line();
     match IS_CAPTURED.load(Ordering::Relaxed) {
         true => eprintln!("{line}"),
         false => say_now(line),
     }
-}
-
-/// Prints a line past the capture of tests. Ignores errors: the reader may be gone.
-pub(crate) fn say_now(line: &str) {
-    // Not by a macro, whose output the test harness holds back until the test ends. In one write, since other
-    // processes share the stream.
-    let _ = std::io::stderr().write_all(format!("{line}\n").as_bytes());
 }
 
 /// Prints a line that contains texts of users. Their line breaks and escape characters are escaped.

@@ -242,7 +242,13 @@ impl Report {
             return format!("FAILED: the seeds {} are missing", self.missing);
         }
         if self.seeds_run == 0 && self.failures.is_empty() {
-            return "FAILED: no seed was run".to_owned();
+            return match self.swept_runs() {
+                0 => "FAILED: no seed was run".to_owned(),
+                runs => format!(
+                    "FAILED: no seed was run; nothing is violated in {}",
+                    counted(runs, "swept run")
+                ),
+            };
         }
         if self.fails_without_faults() {
             return format!("FAILED: {FAILS_WITHOUT_FAULT}");

@@ -22,6 +22,7 @@ const SEED: u64 = 0;
 pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> Report) -> Report {
     let (Campaign { scenario, options, .. }, watch) = (campaign, Stopwatch::start());
     let run = || {
+        scenario.begin_phase("makes the run without faults");
         KeptStart::run_baseline(scenario.scenario());
         scenario.scenario().baseline()
     };

@@ -430,6 +430,11 @@ impl<'o> Journal<'o> {
         self.state().run_times.get(signature).copied()
     }
 
+    /// Lowers that time to the time of a run from a kept start, as shrinking makes them.
+    pub(crate) fn note_run_time(&self, signature: &Signature, time: Duration) {
+        self.state().run_times.entry(signature.clone()).and_modify(|it| *it = time.min(*it));
+    }
+
     /// Completes a failure that was shrunk before the campaign was resumed.
     pub(crate) fn restore(&self, signature: &Signature, found: &mut Found) -> bool {
         let finished = self.state().shrunk.get(signature).cloned();

@@ -11,9 +11,9 @@ use stormglass_simulator::internal::strategy::sweep::Completeness;
 
 use crate::clock::{Stopwatch, millis};
 use crate::options::Options;
-use crate::progress::{Bar, note};
+use crate::progress::{Bar, note, phase};
 use crate::results::{Searched, runs_away};
-use crate::words::counted;
+use crate::words::{counted, rounded};
 
 /// Time between two lines if there is no bar.
 const LINE_EVERY: Duration = Duration::from_secs(60);
@@ -38,6 +38,8 @@ pub(crate) struct Done<'o> {
     distinct: AtomicUsize,
     pairs: Mutex<BTreeSet<String>>,
     sweep: Mutex<Completeness>,
+    /// Number of the swept runs of this process, and their real time divided among the jobs.
+    swept: Mutex<(u64, Duration)>,
     bar: Option<Bar>,
 }
 
@@ -67,6 +69,7 @@ impl<'o> Done<'o> {
                 .map(|it| it.sweep.completeness())
                 .unwrap_or_default()
                 .into(),
+            swept: Mutex::default(),
             bar: options.progress.then(bar).flatten(),
         }
     }
@@ -109,7 +112,9 @@ impl<'o> Done<'o> {
     }
 
     /// Notes the progress of the sweep, and prints its size once that is known.
-    pub(crate) fn note_sweep(&self, now: Completeness) {
+    pub(crate) fn note_sweep(&self, now: Completeness, took: Duration) {
+        let (count, time) = &mut *lock(&self.swept);
+        (*count, *time) = (*count + 1, *time + took / self.options.jobs.get() as u32);
         let before = std::mem::replace(&mut *lock(&self.sweep), now);
         let (name, runs) = (self.scenario, counted(now.left, "run"));
         let steps = counted(now.steps - before.steps, "step");
@@ -138,10 +143,12 @@ pub(crate) struct Progress<'d> {
     last_line: Duration,
     /// Time, seeds and events of the process that is continued.
     earlier: (Duration, u64, u64),
+    /// Its figures are the [phase] of the command.
+    is_phase: bool,
 }
 
 impl<'d> Progress<'d> {
-    pub(crate) fn new(done: &'d Done<'d>, earlier: Duration) -> Self {
+    pub(crate) fn new(done: &'d Done<'d>, earlier: Duration, is_phase: bool) -> Self {
         let (seeds, events) =
             (done.seeds.load(Ordering::Relaxed), done.events.load(Ordering::Relaxed));
         let scenario = done.scenario;
@@ -152,7 +159,7 @@ impl<'d> Progress<'d> {
             done.say(&format!("{scenario}: begins on {threads}; Ctrl-C ends it"));
         }
         let (watch, earlier) = (Stopwatch::start(), (earlier, seeds, events));
-        Progress { done, watch, last_line: Duration::ZERO, earlier }
+        Progress { done, watch, last_line: Duration::ZERO, earlier, is_phase }
     }
 
     pub(crate) fn show(&mut self) {
@@ -168,6 +175,11 @@ impl<'d> Progress<'d> {
                 bar.set_position(limit.map_or(seeds, |_| millis(time + elapsed)));
                 bar.set_message(self.figures(elapsed));
             }
+            None if self.is_phase && done.fails_fast() => _ = phase::begin("confirms the failure"),
+            None if self.is_phase => {
+                let left = self.time_left(elapsed).unwrap_or_default();
+                phase::begin(&format!("searches: {}{left}", self.figures(elapsed)));
+            }
             None if elapsed >= self.last_line + LINE_EVERY => {
                 self.last_line = elapsed;
                 note(&format!("{}: {}", done.scenario, self.figures(elapsed)));
@@ -176,9 +188,31 @@ impl<'d> Progress<'d> {
         }
     }
 
+    /// The time up to the limit of the search. Without one, it extrapolates the sweep, and later the seeds.
+    fn time_left(&self, elapsed: Duration) -> Option<String> {
+        let Progress { done, earlier: (time, seeds_before, _), .. } = *self;
+        if let Some(limit) = done.search_time() {
+            let left = limit.saturating_sub(time + elapsed);
+            return Some(format!("; at most {} left", rounded(left.as_secs_f64())));
+        }
+        let (seeds, wanted) = (done.seeds.load(Ordering::Relaxed), &done.options.seeds);
+        let (swept, of_sweep) = *lock(&done.swept);
+        let (part, made, took, left) = match seeds - seeds_before {
+            0 => ("the whole sweep", swept, of_sweep, lock(&done.sweep).left),
+            _ if wanted.end == u64::MAX => return None,
+            made => {
+                let left = (wanted.end - wanted.start).saturating_sub(seeds);
+                ("the seeds", made, elapsed.saturating_sub(of_sweep), left)
+            }
+        };
+        let time = || rounded(took.as_secs_f64() * left as f64 / made as f64);
+        (made > 0 && left > 0).then(|| format!("; about {} left for {part}", time()))
+    }
+
     /// The counters in words, after so much time in this process.
     fn figures(&self, elapsed: Duration) -> String {
         let Progress { done, earlier: (_, seeds_before, events_before), .. } = *self;
+        let elapsed = elapsed.saturating_sub(lock(&done.swept).1);
         let per_second = |count: u64| count as f64 / elapsed.as_secs_f64().max(1e-9);
         let seeds = done.seeds.load(Ordering::Relaxed);
         let events = per_second(done.events.load(Ordering::Relaxed) - events_before) / 1e6;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use stormglass_replay::internal::KeptStart;
 use stormglass_replay::{AnyWorld, Log};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Deviation, Signature};
 use stormglass_simulator::internal::cancel;
+use stormglass_simulator::{Deviation, Signature};
 
 use super::context::Campaign;
 use super::deadline::Deadline;
@@ -91,6 +91,7 @@ impl<'r> Reducer<'r> {
         if progress && self.only_removes && runs > 0 {
             note(&format!("{}: {}", scenario.name(), forecast(runs, run_time, limit.left())));
         }
+        scenario.begin_phase("shrinks the failure");
         self.keep_start(first.seed, &first.plan);
         let seed = found.seed;
         let save = |log: &Log| journal.improve(world, signature, seed, log).ok();
@@ -117,6 +118,7 @@ impl<'r> Reducer<'r> {
             found.log = journal.log(signature);
             return found.trouble = Some("its recording does not fail again".to_owned());
         };
+        scenario.begin_phase("writes the summary");
         let explaining = limit.map(|time| time - reserve(time) / 2);
         let may_explain =
             || !explaining.is_reached() && !deadline.is_some_and(Deadline::ends_summary);

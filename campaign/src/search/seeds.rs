@@ -23,7 +23,9 @@ use crate::worker::{Ended, Runner};
 
 /// Most seeds that a thread takes at a time: enough that threads rarely meet. Towards the end of a
 /// campaign it takes fewer, so that all threads end together.
-const BLOCK: u64 = 16;
+pub(super) const BLOCK: u64 = 16;
+/// The same while the sweep waits for its next turn. A seed of an application may take as long as twenty swept runs.
+pub(super) const SHORT_BLOCK: u64 = 4;
 /// Number of the first failing seeds that are printed, if seeds are expensive. One check may see several bugs.
 const MOST_NAMED: u64 = 20;
 
@@ -38,6 +40,8 @@ pub(super) struct Stage<'a> {
     pub(super) done: &'a Done<'a>,
     /// The first seed that no thread has taken.
     pub(super) next: &'a AtomicU64,
+    /// Most seeds that a thread takes at a time.
+    pub(super) block: u64,
     /// Returns true if the search has to end, be it in the middle of a block of seeds.
     pub(super) over: &'a (dyn Fn() -> bool + Sync),
     /// The time since then.
@@ -144,7 +148,13 @@ impl Stage<'_> {
     fn claim(&self) -> Option<Range<u64>> {
         let options = self.campaign.options;
         let (end, jobs) = (options.seeds.end, options.jobs.get() as u64);
-        let after = |start: u64| start + ((end - start) / jobs.saturating_mul(4)).clamp(1, BLOCK);
+        let sharing = u64::from(self.campaign.scenario.seeds_per_start());
+        let after = |start: u64| {
+            // Two threads would each make the start that their blocks share.
+            let most =
+                if sharing > 1 { self.block.min(sharing - start % sharing) } else { self.block };
+            start + ((end - start) / jobs.saturating_mul(4)).clamp(1, most)
+        };
         let claim = |start: u64| (start < end).then(|| after(start));
         let start = self.next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, claim).ok()?;
         Some(start..after(start))

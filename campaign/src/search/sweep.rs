@@ -16,7 +16,7 @@ use crate::options::Options;
 use crate::results::{Hit, SweptPart};
 use crate::worker::{Ended, Runner};
 
-/// The least length of the first turn. Each turn begins with a start of the system, so each further one is twice as long.
+/// The least length of the first turn. The seeds start the system in each of their turns, so each further turn is twice as long.
 const FIRST_TURN: Duration = Duration::from_secs(60);
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
@@ -92,14 +92,15 @@ impl Sweeper {
                 std::thread::park_timeout(POLL);
                 continue;
             };
+            let watch = Stopwatch::start();
             match runner.sweep(scope, turn.run) {
-                Some(ended) => self.add(stage, turn, ended),
+                Some(ended) => self.add(stage, turn, ended, watch.elapsed()),
                 None => return self.lock().sweep.put_back(turn),
             }
         }
     }
 
-    fn add(&self, stage: &Stage<'_>, turn: Turn, mut ended: Ended) {
+    fn add(&self, stage: &Stage<'_>, turn: Turn, mut ended: Ended, took: Duration) {
         let Stage { campaign: &Campaign { scenario, options, .. }, done, .. } = *stage;
         let swept = ended.swept.take().unwrap_or_default();
         let recorded = ended.plan.is_some().then(|| ended.clone());
@@ -108,7 +109,7 @@ impl Sweeper {
         let mut part = self.lock();
         let step = part.sweep.step_of(&turn).map(str::to_owned);
         part.sweep.add(scenario.scenario(), turn, swept, is_new);
-        done.note_sweep(part.sweep.completeness());
+        done.note_sweep(part.sweep.completeness(), took);
         let Some((signature, hit)) = failure else { return };
         hit.clone().add_to(&mut part.hits, signature.clone());
         drop(part);
@@ -116,6 +117,7 @@ impl Sweeper {
             let name = scenario.name();
             step.inspect(|step| done.say(&format!("{name}: a fault at this step fails: {step}")));
             stage.announce(&signature, &hit, recorded);
+            stage.campaign.journal.note_run_time(&signature, took);
         }
     }
 }

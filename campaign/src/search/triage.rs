@@ -205,6 +205,7 @@ fn leave_unshrunk(
 /// Writes a page beside the log of a failure. A run that cannot be repeated has none.
 fn write_page(scenario: Tested<'_>, found: &Found) {
     let Some(log) = &found.log else { return };
+    scenario.begin_phase("writes the page");
     let Ok(picture) = picture_of(scenario, log, found.summary.as_ref(), Launch::of_command())
     else {
         return;

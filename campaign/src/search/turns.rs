@@ -9,7 +9,7 @@ use stormglass_simulator::internal::cancel;
 
 use super::context::Campaign;
 use super::progress::{Done, Progress};
-use super::seeds::Stage;
+use super::seeds::{BLOCK, SHORT_BLOCK, Stage};
 use super::sweep::Sweeper;
 use crate::clock::Stopwatch;
 use crate::results::{End, Searched, Share};
@@ -34,7 +34,7 @@ pub(crate) fn search(
     cancel::catch(|| scenario.profile());
     let next = AtomicU64::new(searched.next);
     let done = Done::new(scenario.name(), options, &searched);
-    let mut progress = Progress::new(&done, earlier);
+    let mut progress = Progress::new(&done, earlier, scenario.begin_phase("searches"));
     // Once a thread has left a block unfinished, all have to end.
     let ended = Arc::new(OnceLock::new());
     let over = || {
@@ -51,7 +51,7 @@ pub(crate) fn search(
     let mut sweeper = cancel::catch(|| Sweeper::of(campaign, searched.swept.clone())).flatten();
     loop {
         let (done, next, over) = (&done, &next, &over);
-        let stage = Stage { campaign, compared, done, next, over, ended: &ended };
+        let mut stage = Stage { campaign, compared, done, next, block: BLOCK, over, ended: &ended };
         let (mut length, mut sweeps) = (options.checkpoint, false);
         if let Some(sweeper) = sweeper.as_mut().filter(|it| !it.is_done()) {
             let (turn, began, made) =
@@ -66,6 +66,7 @@ pub(crate) fn search(
             // If no process can be started, a further turn would be in vain.
             sweeps = !sweeper.is_done() && sweeper.made() > made;
             length = sweeps.then_some(turn).or(length);
+            stage.block = if sweeps { SHORT_BLOCK } else { BLOCK };
         }
         if !over() && searched.next < options.seeds.end {
             let work = |pause: &_, under_way: &_| stage.work_in_test(pause, under_way);

@@ -130,7 +130,9 @@ pub(crate) fn read_finishing(
 ) -> Result<Log, LogError> {
     let log = read_repeatable(scenario, world, raw, launch)?;
     let replay = || world.replay_as_written(&log).verdict;
-    if log.expected.property == STEP_RETURNS || without_worker(scenario, replay).is_some_and(|it| it != Verdict::Absent) {
+    if log.expected.property == STEP_RETURNS
+        || without_worker(scenario, replay).is_some_and(|it| it != Verdict::Absent)
+    {
         return Ok(log);
     }
     let json = world.log_to_json(&log).unwrap_or_default();

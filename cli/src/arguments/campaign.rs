@@ -20,6 +20,7 @@ Examples:
   stormglass campaign compose.yaml --seeds 100
   stormglass campaign stormglass.toml --for 10min --junit report.xml
   stormglass campaign stormglass.toml --seeds 1000.. --fail-fast
+  stormglass campaign stormglass.toml --watch --fail-fast
   stormglass campaign stormglass.toml --for 8h --out findings --resume
   stormglass campaign stormglass.toml --for 8h --ledger ledger
   stormglass campaign stormglass.toml --twice
@@ -72,6 +73,13 @@ pub(crate) struct Campaign {
     /// Start no further seed or scenario after the first failure.
     #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,
+    /// Begin again after each change of a file beside the manifest, and first replay the last
+    /// failures. Ctrl-C ends it.
+    #[arg(long, conflicts_with_all = ["part", "exchange", "ledger", "resume", "junit"])]
+    pub(crate) watch: bool,
+    /// This is a round of --watch. The next round has other files, so it could resume no checkpoint.
+    #[arg(long, hide = true)]
+    pub(crate) watched: bool,
     /// Number of parallel runs [default: one per core].
     #[arg(short, long, value_name = "N", value_parser = parse_jobs)]
     pub(crate) jobs: Option<NonZeroUsize>,

@@ -139,7 +139,7 @@ fn options(session: &Session, arguments: &Campaign, seeds: Range<u64>) -> Result
         strict: arguments.strict,
         twice: arguments.twice,
         beyond: arguments.beyond,
-        checkpoint: Some(CHECKPOINT),
+        checkpoint: (!arguments.watched).then_some(CHECKPOINT),
         // An exchange has the progress, and always continues.
         resume: arguments.resume && arguments.exchange.is_none(),
         fail_fast: arguments.fail_fast,

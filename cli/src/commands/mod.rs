@@ -28,9 +28,11 @@ mod shrink;
 mod shrinking;
 mod story;
 mod walk;
+mod watch;
 
 use std::time::Duration;
 
+use stormglass_campaign::internal::phase;
 use stormglass_exchange::Coordinator;
 
 use crate::arguments::Command;
@@ -41,6 +43,7 @@ use crate::session::Session;
 /// The time that a command may take in all.
 pub(crate) fn time_limit(command: &Command) -> Option<Duration> {
     match command {
+        Command::Campaign(it) if it.watch => None,
         Command::Campaign(it) if it.exchange.is_some() => {
             it.time_limit.map(|time| time.saturating_add(Coordinator::grace(it.lease)))
         }
@@ -54,8 +57,24 @@ pub(crate) fn time_limit(command: &Command) -> Option<Duration> {
     }
 }
 
+/// The first phase of a command that runs executables.
+fn first_phase(command: &Command, has_manifests: bool) -> Option<&'static str> {
+    use Command::{Convert, Corpus, Exec, Exhaust, Files, Replay, Run, Shrink, Story, Walk};
+    match command {
+        Exec(_) | Files(_) => Some("replays the log"),
+        _ if !has_manifests => None,
+        Run(_) => Some("runs the seed"),
+        Exhaust(_) => Some("searches"),
+        Shrink(_) => Some("shrinks the log"),
+        Replay(it) if it.repair => Some("repairs the log"),
+        Convert(_) | Corpus(_) | Replay(_) | Story(_) | Walk(_) => Some("replays the log"),
+        _ => None,
+    }
+}
+
 pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, Problem> {
     stormglass_campaign::step_limit().map_err(Problem::new)?;
+    first_phase(&command, session.manifests.is_some()).map(phase::begin);
     match command {
         Command::New(arguments) => new::new(session, &arguments),
         #[cfg(feature = "manifests")]
@@ -67,6 +86,7 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Schema(_) => Ok(setup::schema(session)),
         Command::Run(arguments) if arguments.calls => calls::of_seed(session, &arguments),
         Command::Run(arguments) => run::run(session, &arguments),
+        Command::Campaign(arguments) if arguments.watch => watch::watch(session, &arguments),
         Command::Campaign(arguments) => campaign::campaign(session, &arguments),
         Command::Merge(arguments) => campaign::merge(session, &arguments),
         Command::Worker(arguments) => exchange::worker(session, &arguments),

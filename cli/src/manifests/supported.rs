@@ -3,11 +3,11 @@
 mod doctor;
 mod exec;
 mod images;
-mod waiting;
 
 use std::path::Path;
 
 use stormglass_campaign::Registry;
+use stormglass_campaign::internal::phase;
 pub(crate) use stormglass_manifest::Manifest;
 use stormglass_manifest::internal::{Pinned, computer};
 use stormglass_manifest::{Error, Source};
@@ -16,10 +16,9 @@ use stormglass_replay::RawLog;
 pub(crate) use self::doctor::findings;
 pub(crate) use self::exec::exec;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
-pub(crate) use self::waiting::show_preparations;
 use crate::arguments::LogManifest;
 use crate::manifests::Draft;
-use crate::platform::ON_ARM;
+use crate::platform::UNDER_EMULATION;
 use crate::problem::Problem;
 
 /// Keeps the lines of a node's output apart.
@@ -29,6 +28,11 @@ impl From<Error> for Problem {
         let (line, details) = text.split_once('\n').unwrap_or((&text, ""));
         Problem::with_details(line, details)
     }
+}
+
+/// Lets this process say which part of a preparation it waits for.
+pub(crate) fn show_preparations() {
+    stormglass_manifest::internal::observe_activities(phase::interrupt);
 }
 
 pub(super) fn open(file: &Path) -> Result<Manifest, Problem> {
@@ -57,7 +61,8 @@ pub(super) fn of_log(log: &RawLog, choice: &LogManifest) -> Result<Option<Manife
 pub(super) fn registry(all: &[(String, Manifest)]) -> Result<Registry, Problem> {
     // Otherwise each run would fail at its start, as if the tested system had a bug.
     if !stormglass_campaign::is_worker() {
-        computer::probe().map_err(|error| Problem::with_details(error.to_string(), ON_ARM))?;
+        computer::probe()
+            .map_err(|error| Problem::with_details(error.to_string(), UNDER_EMULATION))?;
     }
     let (mut registry, mut fingerprints) = (Registry::new(), Vec::new());
     for (file, manifest) in all {

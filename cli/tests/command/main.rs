@@ -37,6 +37,7 @@ mod story;
 mod sweep;
 mod terminal;
 mod transactions;
+mod watch;
 
 use std::path::Path;
 use std::process::Command;

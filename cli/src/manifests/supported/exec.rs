@@ -3,6 +3,7 @@
 use std::io::{self, BufRead as _, IsTerminal, Read as _, Write as _};
 
 use serde_json::json;
+use stormglass_campaign::internal::phase;
 use stormglass_manifest::internal::{Console, Exec as Command};
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{RawLog, shown};
@@ -51,6 +52,7 @@ impl Console for Streams<'_, '_> {
     }
 
     fn read(&mut self) -> Vec<u8> {
+        phase::end();
         let mut line = Vec::new();
         // An error ends the input.
         let _ = io::stdin().lock().read_until(b'\n', &mut line);

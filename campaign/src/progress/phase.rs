@@ -1,0 +1,111 @@
+//! Prints the phase of a command that has been silent for some seconds. One step of a large application takes that long.
+
+use std::sync::{Mutex, MutexGuard, Once, PoisonError};
+use std::time::Duration;
+
+use stormglass_replay::internal::shown_line;
+
+use super::stream::say_now;
+use crate::clock::Stopwatch;
+
+/// The longest silence, and that after the [first minutes](ATTENDED) of a command. A night would fill the log of its job.
+const SILENCES: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(60)];
+const ATTENDED: Duration = Duration::from_secs(15 * 60);
+const POLL: Duration = Duration::from_millis(250);
+
+/// `None` unless the command shows its phases.
+static STATE: Mutex<Option<State>> = Mutex::new(None);
+
+struct State {
+    time: Stopwatch,
+    last_line: Duration,
+    phase: Option<String>,
+    /// An activity that interrupts the phase.
+    activity: Option<String>,
+    /// Number of the progress bars on the terminal.
+    bars: u32,
+}
+
+impl State {
+    fn line_if_due(&mut self, now: Duration) -> Option<String> {
+        let is_due = now + POLL >= self.last_line + SILENCES[usize::from(now > ATTENDED)];
+        let text = self.activity.as_ref().or(self.phase.as_ref());
+        let text = text.filter(|_| is_due && self.bars == 0)?;
+        self.last_line = now;
+        Some(format!("Stormglass {} ({:.0}s)", shown_line(text), now.as_secs_f64()))
+    }
+}
+
+fn state() -> MutexGuard<'static, Option<State>> {
+    STATE.lock().unwrap_or_else(PoisonError::into_inner)
+}
+
+/// Lets this process show its phases from now on.
+pub fn enable() {
+    let (last_line, phase, activity, bars) = Default::default();
+    *state() = Some(State { time: Stopwatch::start(), last_line, phase, activity, bars });
+}
+
+/// Sets the phase, in words such as `replays the log`. Returns false if this process shows none.
+pub fn begin(phase: &str) -> bool {
+    show(|state| state.phase = Some(phase.to_owned()))
+}
+
+/// Begins or ends an activity within the phase.
+pub fn interrupt(activity: Option<&str>) {
+    show(|state| state.activity = activity.map(str::to_owned));
+}
+
+/// Ends the phase, since the command prints its result or waits for its user.
+pub fn end() {
+    state().iter_mut().for_each(|state| (state.phase, state.activity) = (None, None));
+}
+
+fn show(change: impl FnOnce(&mut State)) -> bool {
+    static PRINTER: Once = Once::new();
+    let Some(()) = state().as_mut().map(change) else { return false };
+    let print = || loop {
+        std::thread::park_timeout(POLL);
+        let line = state().as_mut().and_then(|it| it.line_if_due(it.time.elapsed()));
+        line.inspect(|line| say_now(line));
+    };
+    // Without the thread, only the lines are missing.
+    PRINTER.call_once(|| drop(std::thread::Builder::new().spawn(print)));
+    true
+}
+
+/// Notes that another line was printed.
+pub(super) fn note_line() {
+    state().iter_mut().for_each(|state| state.last_line = state.time.elapsed());
+}
+
+/// Counts a progress bar that appears or disappears.
+#[cfg(feature = "progress")]
+pub(super) fn count_bars(change: i32) {
+    state().iter_mut().for_each(|state| state.bars = state.bars.saturating_add_signed(change));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_line_ends_each_silence_of_a_phase() {
+        let (last_line, phase, activity, bars) = Default::default();
+        let mut state = State { time: Stopwatch::start(), last_line, phase, activity, bars };
+        let lines = |state: &mut State, seconds: std::ops::Range<u64>| {
+            Vec::from_iter(seconds.filter_map(|now| state.line_if_due(Duration::from_secs(now))))
+        };
+        assert!(lines(&mut state, 0..20).is_empty());
+        state.phase = Some("shrinks".to_owned());
+        assert_eq!(
+            lines(&mut state, 20..30),
+            ["Stormglass shrinks (20s)", "Stormglass shrinks (25s)"]
+        );
+        state.activity = Some("starts the nodes".to_owned());
+        assert_eq!(lines(&mut state, 30..35), ["Stormglass starts the nodes (30s)"]);
+        assert_eq!(lines(&mut state, 3_600..3_720).len(), 2);
+        state.bars = 1;
+        assert!(lines(&mut state, 3_720..4_000).is_empty());
+    }
+}
