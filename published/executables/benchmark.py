@@ -77,7 +77,7 @@ class Shrinking:
 
     cpu_seconds: float
     run_seconds: float
-    """The time of the worker that has started the system and run the seed. 0 for old commands, which have none."""
+    """The time of the processes that have started the system and run the seed. 0 for old commands, which have none."""
     before: int
     after: int
 
@@ -160,7 +160,7 @@ class Project:
         def note_times(output: str) -> None:
             nonlocal found, run
             if not found and FIRST_LOG.search(output):
-                found, run = sum(metered.descendants().values()), metered.seconds_with("STORMGLASS_WORKER")
+                found, run = sum(metered.descendants().values()), metered.seconds_below_command()
 
         runs = ["1", "--sweep", "all", "--fail-fast"] if seed == "sweep" else [f"{seed}..{seed + 1}"]
         ran = self.run([*CAMPAIGN, "--seeds", *runs], limit, note_times)

@@ -39,14 +39,10 @@ def descendants(root: int | None = None) -> dict[int, float]:
     return found
 
 
-def seconds_with(variable: str) -> float:
-    """The CPU seconds of the descendants that have an environment variable, and of all below them."""
-    found: dict[int, float] = {}
-    for number, seconds in descendants().items():
-        with contextlib.suppress(OSError):
-            if number not in found and f"{variable}=".encode() in Path(f"/proc/{number}/environ").read_bytes():
-                found |= {number: seconds} | descendants(number)
-    return sum(found.values())
+def seconds_below_command() -> float:
+    """The CPU seconds of the running processes that the command has started, such as its workers."""
+    commands = Path("/proc/thread-self/children").read_text().split()
+    return sum(sum(descendants(int(it)).values()) for it in commands)
 
 
 def ended_seconds() -> float:
