@@ -114,6 +114,9 @@ impl Binder<'_> {
         if slot.encoding != Encoding::JsonValue && self.typed.iter().any(is_typed) {
             return vec![Piece::Fresh(value.to_owned())];
         }
+        if is_constant && let Some(source) = self.form_field(slot, step) {
+            return vec![Piece::Taken(source)];
+        }
         if !is_constant && let Some(source) = self.source(slot, step) {
             return vec![Piece::Taken(source)];
         }
@@ -241,6 +244,17 @@ impl Binder<'_> {
         let weak = || offers.iter().rfind(|(step, offer)| is_weak && is_new_id(*step, offer));
         let (step, offer) = agreeing.or_else(weak)?;
         Some(self.add_source(*step, needed_by, offer.locator.clone(), value))
+    }
+
+    /// A form offers an id that a script has already sent, from a place that no locator describes.
+    fn form_field(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
+        if slot.place != Place::Body || !is_id_key(slot.name()) || !is_id(&slot.value) {
+            return None;
+        }
+        let step = self.documents[..needed_by].iter().rposition(|page| {
+            page.fields.iter().any(|field| field.name == slot.key && field.value == slot.value)
+        })?;
+        Some(self.add_source(step, needed_by, Locator::Field(slot.key.clone()), &slot.value))
     }
 
     fn add_source(

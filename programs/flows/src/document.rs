@@ -76,6 +76,13 @@ impl<'a> Document<'a> {
     }
 }
 
+/// The URLs in the headers of an answer. Scripts follow redirects under names of their own, such as `HX-Redirect`.
+pub(crate) fn header_links(headers: &Headers) -> impl Iterator<Item = &str> {
+    let links =
+        headers.iter().filter(|(name, it)| is_link(it) || name.eq_ignore_ascii_case("location"));
+    links.map(|(_, url)| url.as_str())
+}
+
 fn is_link(text: &str) -> bool {
     ["/", "http://", "https://"].iter().any(|start| text.starts_with(start))
 }

@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use crate::document::Document;
+use crate::document::{Document, header_links};
 use crate::json::ANY;
 use crate::words::{is_id, is_number, is_uuid, noun, occurrences};
 use crate::{header, url};
@@ -60,7 +60,9 @@ pub(crate) struct Offer {
 
 fn links<'a>(document: &'a Document, in_location: bool) -> Vec<(&'a str, Found)> {
     if in_location {
-        return Vec::from_iter(document.location().map(|url| (url, Found::default())));
+        let place = document.location();
+        let others = header_links(document.headers).filter(|it| Some(*it) != place);
+        return place.into_iter().chain(others).map(|url| (url, Found::default())).collect();
     }
     let place = |at, element| Found { at, element, ..Found::default() };
     document.links.iter().map(|link| (&*link.url, place(link.at, link.element.clone()))).collect()

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::expected::Expected;
 use crate::flow::Step;
 use crate::har::{Exchange, is_token};
-use crate::template::{Encoding, Piece, Place, Template};
+use crate::template::{Encoding, Piece, Place, Slot, Template};
+use crate::words::{is_password_key, mentions};
 use crate::{Error, cookies, header, url};
 
 const MAX_STEPS: usize = 1000;
@@ -53,7 +54,32 @@ impl Recording {
                 steps.len()
             )));
         }
+        tell_apart(&mut steps);
         Ok(Self { exchanges, steps, other_origins: other_origins.into_iter().collect() })
+    }
+}
+
+/// Adds the first words of their queries to equal labels, for applications that route by `?action=save`.
+fn tell_apart(steps: &mut [Step]) {
+    let words = |step: &Step| {
+        let is_word = |slot: &&Slot| {
+            (1..=32).contains(&slot.value.len())
+                && slot.value.bytes().all(|b| b.is_ascii_alphabetic() || b"_-./".contains(&b))
+                && !is_password_key(&slot.key)
+                && !mentions(&slot.key, &["token", "secret", "key"])
+        };
+        let query = step.target.slots().filter(|slot| slot.place == Place::Query);
+        let pairs = query
+            .take(2)
+            .filter(is_word)
+            .map(|it| format!("{}={}", url::encode(&it.key), it.value));
+        Vec::from_iter(pairs).join("&")
+    };
+    let all = Vec::from_iter(steps.iter().map(|step| (step.label.clone(), words(step))));
+    for (step, (label, query)) in steps.iter_mut().zip(&all) {
+        if !query.is_empty() && all.iter().any(|other| other.0 == *label && other.1 != *query) {
+            step.label = format!("{label}?{query}");
+        }
     }
 }
 

@@ -227,3 +227,30 @@ fn the_second_variant_doubts_whether_an_account_is_new() {
         assert_eq!(Vec::from_iter(flow.variants().iter().take(2).map(is_fresh)), [is_new, !is_new]);
     }
 }
+
+#[test]
+fn a_form_supplies_an_id_that_a_script_has_sent_before() {
+    let flow = recorded(&[
+        ("GET /search?uid=1", "200"),
+        ("GET /new", "200 || <input type=hidden name=uid value=1>"),
+        ("POST /new || uid=1", "204"),
+    ]);
+    User::of(&flow)
+        .sends(&[], "200")
+        .sends(&[], "200 || <input type=hidden name=uid value=5>")
+        .sends(&["|| uid=5"], "204");
+}
+
+#[test]
+fn a_link_in_any_header_supplies_an_id() {
+    let flow = recorded(&[("POST /", "200 | X-Go: /?board_id=1"), ("GET /?board_id=1", "200")]);
+    User::of(&flow).sends(&[], "200 | X-Go: /?board_id=4").sends(&["board_id=4"], "200");
+}
+
+#[test]
+fn steps_with_one_path_are_named_by_their_queries() {
+    let requests = ["POST /?do=login&password=abc", "POST /?do=save&id=7", "GET /a?sort=name"];
+    let flow = recorded(&requests.map(|it| (it, "200")));
+    let labels = Vec::from_iter(flow.steps().iter().map(|it| it.label()));
+    assert_eq!(labels, ["POST /?do=login", "POST /?do=save", "GET /a"]);
+}
