@@ -141,6 +141,7 @@ fn report(session: &mut Session, out: &Path, notes: Vec<String>) -> Result<(), P
     let steps = Vec::from_iter(flow.steps().iter().map(|step| step.label()));
     let secrets = Vec::from_iter(flow.secrets().iter().map(ToString::to_string));
     let recorded = Recorded { file, steps, secrets, notes };
+    let program = session.program.clone();
     session.print(&recorded, || {
         let Recorded { file, steps, secrets, notes } = &recorded;
         let mut all = vec![format!("{file}: recorded these steps")];
@@ -152,8 +153,12 @@ fn report(session: &mut Session, out: &Path, notes: Vec<String>) -> Result<(), P
             );
             all.extend(secrets.iter().map(|secret| format!("  {secret}")));
         }
-        all.push("next, add this line to [clients] in stormglass.toml:".into());
-        all.push(format!("  flows = [{}]", serde_json::json!(file)));
+        if Path::new("stormglass.toml").exists() {
+            all.push("next, add this line to [clients] in stormglass.toml:".into());
+            all.push(format!("  flows = [{}]", serde_json::json!(file)));
+        } else {
+            all.push(format!("next, in the folder of your application:\n  {program} new"));
+        }
         lines(&all)
     });
     Ok(())

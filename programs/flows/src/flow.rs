@@ -75,6 +75,11 @@ impl Flow {
         &self.secrets
     }
 
+    /// The port at which the application was recorded, if its URL has one.
+    pub fn recorded_port(&self) -> Option<u16> {
+        self.recording.as_ref()?.exchanges.first()?.origin.rsplit(':').next()?.parse().ok()
+    }
+
     /// The origins whose requests were left out, such as `https://example.org`.
     pub fn other_origins(&self) -> &[String] {
         self.recording.as_ref().map_or(&[], |recording| &recording.other_origins)

@@ -102,3 +102,18 @@ fn a_document_of_swagger_in_json_names_its_key() {
     assert!(text.contains("{ X-Key = \"YOUR KEY\" }\njson = { name = \"{fresh}\" }"), "{text}");
     assert!(draft_of(&[WEB, "api.yml openapi: 3\na: ["]).contains("drafted no flows from api.yml"));
 }
+
+#[test]
+fn a_draft_follows_the_addresses_of_the_recording_and_the_settings() {
+    let har = format!("a.har {}", HAR.replace("localhost", "localhost:8102"));
+    for (file, expected) in [
+        (WEB, "http://web:8102"),
+        ("Procfile web: serve --port 81", "http://web:81\""),
+        ("Procfile web: php -S localhost:82", "php -S 0.0.0.0:82"),
+        ("requirements.txt shop[postgresql]", "requirements.txt has postgresql"),
+        ("a.ini # redis://localhost\nurl = postgres://a@localhost/b", "a.ini:2 has a database at"),
+    ] {
+        let text = draft_of(&[file, &har]);
+        assert!(text.contains(expected), "{text}");
+    }
+}

@@ -23,7 +23,9 @@ pub(super) fn reachable(line: &str) -> (String, Option<u16>) {
             text += part;
             continue;
         }
-        let is_host = BEFORE_HOST.contains(&before) || word.starts_with(ANY);
+        let is_host = BEFORE_HOST.contains(&before)
+            || word.starts_with(ANY)
+            || before == "-S" && word.contains(':');
         let is_port = BEFORE_PORT.contains(&before);
         if is_host || is_port {
             port = word.rsplit(':').next().and_then(|it| it.parse().ok()).or(port);

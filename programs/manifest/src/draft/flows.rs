@@ -40,6 +40,13 @@ pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
     draft.text += &format!("\n{}", if server.is_some() { table } else { commented(&table) });
 }
 
+/// The port of the application in the first recording.
+pub(super) fn port(folder: &Path) -> Option<u16> {
+    let repository = Repository::with_tests(folder);
+    let file = repository.files.iter().find(|it| it.ends_with(".har"))?;
+    Flow::from_har(file, &repository.read_start(file, MAX_HAR_BYTES + 1)).ok()?.recorded_port()
+}
+
 /// The files that can be replayed.
 fn recordings<'r>(repository: &'r Repository, notes: &mut Vec<String>) -> Vec<&'r str> {
     let (mut usable, mut names) = (Vec::new(), BTreeSet::new());

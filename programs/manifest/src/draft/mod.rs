@@ -78,6 +78,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
             .collect(),
     };
     notes.extend(servers::other_variables(&repository, &servers));
+    notes.extend(servers::local_addresses(&repository));
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
     let application = Application::of(&repository, &names);
 

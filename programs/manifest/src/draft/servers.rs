@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_stores::Address;
+
 use super::repository::Repository;
 use crate::servers::{MYSQL, POSTGRES, RABBITMQ, REDIS, ReadyMade};
 
@@ -35,6 +37,7 @@ pub(super) static SERVERS: [Server; 4] = [
             "pg",
             "pg-promise",
             "postgres",
+            "postgresql",
             "pgx",
             "pq",
         ],
@@ -143,6 +146,21 @@ pub(super) fn other_variables(repository: &Repository, servers: &[&Server]) -> V
             format!("your code does not name {variable}; to reach the host {name}, set what it needs of {others} in [env]")
         })
     }))
+}
+
+/// Notes on the files of settings that expect a database on the application's own host.
+pub(super) fn local_addresses(repository: &Repository) -> Vec<String> {
+    const SETTINGS: [&str; 6] = [".ini", ".cfg", ".conf", ".toml", ".yml", ".yaml"];
+    let is_local = |it: Address| ["localhost", "127.0.0.1"].contains(&&*it.host);
+    let files = repository.files.iter().filter(|file| SETTINGS.iter().any(|it| file.ends_with(it)));
+    let notes = files.filter_map(|file| {
+        let line = 1 + repository.read_start(file, 64 << 10).lines().position(|line| {
+            !line.trim_start().starts_with(['#', ';'])
+                && line.split([' ', '=', '"', '\'']).filter_map(Address::parse).any(is_local)
+        })?;
+        Some(format!("{file}:{line} has a database at localhost; if your application reads that line, name the database's node there"))
+    });
+    notes.take(3).collect()
 }
 
 /// The words of a list of dependencies, among which are the names of its packages.
