@@ -19,6 +19,7 @@ mod har;
 mod html;
 mod json;
 mod locator;
+mod marks;
 mod multipart;
 mod recording;
 mod replay;
@@ -37,6 +38,7 @@ pub use {
     flow::{Flow, Step},
     form::Form,
     har::MAX_HAR_BYTES,
+    marks::Marks,
     replay::{Progress, Replay, Request},
     secrets::Secret,
     written::{WrittenBody, WrittenStep},

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_flows::{Form, Progress};
+use stormglass_flows::{Form, Marks, Progress};
 
 use crate::{User, parts, recorded};
 
@@ -92,5 +92,23 @@ fn a_form_ignores_values_but_not_keys_and_types() {
         ),
     ] {
         assert_eq!(form(given).lacks(&form(fault_free)).unwrap_or_default(), lacks, "{given}");
+    }
+}
+
+#[test]
+fn an_error_under_a_status_of_success_has_a_new_mark() {
+    let marks = |answer| Marks::of(&parts(answer).1, parts(answer).2.as_bytes());
+    for (usual, given, is_new) in [
+        ("200", "200 || no space left", true),
+        ("200 || <p class='note green'>", "200 || <p class='note red'>", true),
+        ("200 || <p class='a row-1'>one", "200 || <p class=row-22>two", false),
+        ("302 | Location: /a", "302 | Location: /a?failed", true),
+        ("302 | Location: /a?id=1", "302 | Location: /a?id=2", false),
+        (r#"200 || {"ok": true}"#, r#"200 || {"ok": false}"#, true),
+        (r#"200 || {"errors": []}"#, r#"200 || {"errors": [1]}"#, true),
+        (r#"200 || {"id": "a"}"#, r#"200 || {"id": "b", "note": null}"#, false),
+        ("201 || Created", "200 || OK", false),
+    ] {
+        assert_eq!(marks(given).exceed(&marks(usual)), is_new, "{given}");
     }
 }

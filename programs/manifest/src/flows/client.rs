@@ -6,7 +6,7 @@ use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_flows::{Form, Progress, Replay};
+use stormglass_flows::{Form, Marks, Progress, Replay};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, Response};
@@ -46,6 +46,8 @@ struct Open {
     errors: u32,
     /// The first error of any step.
     first_error: Option<Text>,
+    /// The latest write, if it has succeeded and the user has yet to see its result on a page.
+    unseen: Option<StepId>,
 }
 
 enum State {
@@ -110,8 +112,6 @@ impl Client {
             }
             let pause = match sequel {
                 Sequel::NextStep => {
-                    let tally = self.ledger.tally(step);
-                    (tally.answered, tally.unanswered) = (tally.answered + 1, tally.unanswered - 1);
                     (open.sent, open.errors) = (0, 0);
                     Duration::ZERO
                 }
@@ -144,6 +144,27 @@ impl Client {
         Text(format!("step {}, {}: {problem}", step.step + 1, self.flows.label(step)))
     }
 
+    /// Counts a step as answered, unless its answer or the page after its redirect may report an error.
+    fn count(&mut self, open: &mut Open, step: StepId, response: &Response, is_expected: bool) {
+        let Response { status, headers, body, .. } = response;
+        let marks = Marks::of(headers, body);
+        let is_news = *status < 400 && self.studied.is_news(step, &marks);
+        let is_write = !open.replay.flow().steps()[step.step].is_read();
+        let is_shown = *status < 300 && !body.is_empty();
+        let earlier = open.unseen.take_if(|_| is_write || is_shown);
+        if let Some(write) = earlier.filter(|_| is_news && !is_write && marks.is_page()) {
+            let tally = self.ledger.tally(write);
+            (tally.answered, tally.unanswered) = (tally.answered - 1, tally.unanswered + 1);
+        }
+        if is_expected && !is_news {
+            let tally = self.ledger.tally(step);
+            (tally.answered, tally.unanswered) = (tally.answered + 1, tally.unanswered - 1);
+            if is_write && !is_shown {
+                open.unseen = Some(step);
+            }
+        }
+    }
+
     fn read(&mut self, open: &mut Open, step: StepId, response: &Response) -> Sequel {
         let Response { status, headers, body, may_be_cut, .. } = response;
         let is_retry = open.errors > 0 && open.sent > 1;
@@ -159,6 +180,7 @@ impl Client {
                 .unusual
                 .extend(lack.map(|text| (step, Mishap { replay: open.number, text })));
         }
+        self.count(open, step, response, progress == Progress::Next);
         match (progress, self.flows.site.meaning(*status)) {
             (Progress::Next, _) => Sequel::NextStep,
             (Progress::Again(pause), _) => Sequel::Poll(pause),
@@ -201,6 +223,7 @@ impl Agent<Request, Answer> for Client {
             sent: 0,
             errors: 0,
             first_error: None,
+            unseen: None,
         });
         self.ledger.begun += 1;
         true

@@ -14,7 +14,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_flows::{Form, Progress, Replay};
+use stormglass_flows::{Form, Marks, Progress, Replay};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::{Laboratory, Response, Study};
 
@@ -35,6 +35,9 @@ pub(crate) struct Studied {
     pub(super) variants: Vec<usize>,
     /// The status and the form of each step's success, if all trials have agreed on them.
     forms: Vec<(StepId, u16, Form)>,
+    /// The marks of all successes of each step, unless each replay has new ones.
+    #[serde(default)]
+    marks: Vec<(StepId, Marks)>,
     pub(crate) stores: Stores,
     pub(crate) footprints: Footprints,
     /// The data that no checker compares, each with the reason.
@@ -44,6 +47,11 @@ pub(crate) struct Studied {
 impl Studied {
     pub(crate) fn read(text: &str) -> Studied {
         serde_json::from_str(text).expect("this program has written it")
+    }
+
+    /// True if an answer has a mark that the step never has without faults.
+    pub(super) fn is_news(&self, step: StepId, marks: &Marks) -> bool {
+        self.marks.iter().any(|(its, usual)| *its == step && marks.exceed(usual))
     }
 
     /// The form of a step's answer without faults, if that has this status.
@@ -64,9 +72,9 @@ impl Study for Manifest {
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
         let flows = self.flows.as_deref().expect("only flows need a study");
-        let (bench, (trials, forms, variants)) =
+        let (bench, (trials, forms, marks, variants)) =
             (Bench::new(self, flows, laboratory)?, Default::default());
-        let student = Student { flows, bench, trials, forms, variants, replays: 0 };
+        let student = Student { flows, bench, trials, forms, marks, variants, replays: 0 };
         let studied = student.run(self.compares_data(), self.phases.patience)?;
         Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
     }
@@ -78,6 +86,8 @@ struct Student<'s, 'l> {
     trials: Trials,
     /// `None` for a step whose answers differ, or are redirects, which may report an error.
     forms: BTreeMap<StepId, Option<(u16, Form)>>,
+    /// The marks of each step's answers, and whether its latest answer has added any.
+    marks: BTreeMap<StepId, (Marks, bool)>,
     variants: Vec<usize>,
     replays: u64,
 }
@@ -105,7 +115,12 @@ impl Student<'_, '_> {
             }.to_owned());
         }
         let forms = self.forms.into_iter().filter_map(|(step, it)| it.map(|it| (step, it.0, it.1)));
-        Ok(Studied { variants: self.variants, forms: forms.collect(), stores, footprints, gaps })
+        let marks = self
+            .marks
+            .into_iter()
+            .filter_map(|(step, (all, grows))| (!grows).then_some((step, all)));
+        let (forms, marks) = (forms.collect(), marks.collect());
+        Ok(Studied { variants: self.variants, forms, marks, stores, footprints, gaps })
     }
 
     fn watch_idle(&mut self) -> Result<(), String> {
@@ -130,6 +145,10 @@ impl Student<'_, '_> {
     /// Makes the current step of a replay, and notes the form of its answer.
     fn step(&mut self, step: StepId, replay: &mut Replay) -> Result<Result<(), Stuck>, String> {
         Ok(self.bench.step(replay)?.map(|Response { status, headers, body, .. }| {
+            let (marks, (all, grows)) =
+                (Marks::of(&headers, &body), self.marks.entry(step).or_default());
+            *grows = marks.exceed(all);
+            all.add(marks);
             let form = Form::of(status, &headers, &body);
             let usual = self.forms.entry(step).or_insert_with(|| Some((status, form.clone())));
             usual.take_if(|(_, usual)| status >= 300 || form.lacks(usual).is_some());
@@ -156,6 +175,7 @@ impl Student<'_, '_> {
                 });
             };
             self.forms.retain(|step, _| step.flow != flow);
+            self.marks.retain(|step, _| step.flow != flow);
             if furthest.as_ref().is_none_or(|it| (it.0, it.1) < (failure.0, failure.1)) {
                 furthest = Some(failure);
             }

@@ -1,0 +1,57 @@
+//! The parts of an answer by which an application may report an error under a status of success.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::document::header_links;
+use crate::{Headers, html, url};
+
+/// The CSS classes of a page, the parameters of a redirect, and the top-level keys and flags of JSON.
+///
+/// A mark that no fault-free answer has, such as the class of a red banner, may tell the user of a failure.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Marks(BTreeSet<String>);
+
+impl Marks {
+    /// The body is not compressed.
+    pub fn of(headers: &Headers, body: &[u8]) -> Self {
+        let parameters = header_links(headers).flat_map(|it| url::split_query(it).1.split('&'));
+        let names = parameters.filter_map(|it| it.split('=').next()).filter(|it| !it.is_empty());
+        let mut marks = BTreeSet::from_iter(names.map(|name| format!("?{name}")));
+        match serde_json::from_slice(body) {
+            Ok(Value::Object(all)) => marks.extend(all.iter().filter_map(|(key, it)| match it {
+                Value::Null => None,
+                Value::Array(list) if list.is_empty() => None,
+                Value::Bool(flag) => Some(format!("{key}: {flag}")),
+                _ => Some(format!("{key}:")),
+            })),
+            Err(_) if !body.is_empty() => {
+                let text = String::from_utf8_lossy(body);
+                let tags = html::tags(&text);
+                let classes = tags.iter().filter_map(|tag| tag.get("class"));
+                marks.extend(classes.flat_map(str::split_whitespace).map(|it| format!(".{it}")));
+                marks.insert(if tags.is_empty() { "text" } else { "markup" }.to_owned());
+            }
+            _ => {}
+        }
+        // The class `row-17` is no news after `row-16`.
+        Self(marks.iter().map(|it| it.replace(|c: char| c.is_ascii_digit(), "")).collect())
+    }
+
+    /// Adds the marks of another answer.
+    pub fn add(&mut self, other: Self) {
+        self.0.extend(other.0);
+    }
+
+    /// Whether it has a mark that the usual ones lack.
+    pub fn exceed(&self, usual: &Self) -> bool {
+        !self.0.is_subset(&usual.0)
+    }
+
+    /// Whether the answer is a page, which may show a message about an earlier request.
+    pub fn is_page(&self) -> bool {
+        self.0.contains("markup")
+    }
+}
