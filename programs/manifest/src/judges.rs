@@ -15,6 +15,7 @@ use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
 use crate::automatic::Warnings;
+use crate::automatic::footprint::ONCE;
 use crate::automatic::footprint::checker::{Finding, Notes};
 use crate::automatic::timers::Timers;
 use crate::automatic::watch::Watch;
@@ -33,6 +34,9 @@ pub(crate) const CHECKS: &str = "checks pass";
 pub(crate) const CHECKS_END: &str = "checks end in time";
 pub(crate) const PROTOCOL: &str = "clients follow the protocol";
 pub(crate) const PROGRESS: &str = "reads complete after the faults";
+
+const UNDONE_COMMITS: &str = "\nA power failure can undo the last commits of SQLite, unless `PRAGMA synchronous` is EXTRA, \
+    or FULL with a WAL. To tolerate that, add to [faults]: off = [\"power failure\"]";
 
 /// The times after the faults from which a system must work.
 #[derive(Clone, Copy)]
@@ -78,6 +82,8 @@ pub(crate) struct Judges {
     /// The data that are not compared with the footprints of flows.
     gaps: Vec<String>,
     has_unread_data: bool,
+    /// The nodes that may have lost unsynced changes.
+    have_lost: BTreeSet<NodeId>,
     /// The checkers of work and of data that run. They end by themselves.
     working: BTreeSet<NodeId>,
     /// The time at which the system has had its `recovery` after the faults and the last change.
@@ -129,6 +135,9 @@ impl Judges {
                 if let Some(status) = self.exited.get(&node) =>
             {
                 cluster.machine(node).stay_down(*status)
+            }
+            Event::Crashed { node, lost } if lost > 0 || !cluster.has_power(node) => {
+                self.have_lost.insert(node);
             }
             Event::Stepped { node, effects } => self.stepped(manifest, cluster, node, effects),
             Event::Client { client, what, .. } => {
@@ -184,11 +193,19 @@ impl Judges {
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
         self.ended.insert(node);
         cluster.read_notes(node, &mut |notes| {
-            let Some(Notes { finding, gaps, is_unread }) = notes.downcast_ref() else { return };
+            let Some(Notes { finding, gaps, is_unread, with_sqlite }) = notes.downcast_ref() else {
+                return;
+            };
             (self.gaps, self.has_unread_data) = (gaps.clone(), *is_unread);
+            let may_be_undone = finding.as_ref().is_some_and(|it| it.property == ONCE)
+                && with_sqlite.iter().any(|it| self.have_lost.contains(it));
+            let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
             if let Some(Finding { property, name, detail, call }) = finding
                 && let Some(violation) =
-                    manifest.checks.automatic.report(&mut self.warnings, name, || detail.clone())
+                    manifest
+                        .checks
+                        .automatic
+                        .report(&mut self.warnings, name, || format!("{detail}{hint}"))
             {
                 self.report(property, violation.shown_by(*call));
             }

@@ -66,6 +66,27 @@ fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_
 
 #[test]
 #[ignore = "slow"]
+fn a_lost_write_is_found_unless_the_next_page_reports_it() {
+    let shop = |flaw| shop_with(flaw, RESETS, "'POST /wishes/{fresh}', 'GET /pages/{fresh}'", "");
+    assert_found(&shop("silent"), "[rows: items]", "in step 1");
+    assert_passes(&shop("banner"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_commit_that_a_power_failure_undoes_gets_its_remedy() {
+    let shop = shop_with("none", "'power failure'", SIGN_UP, "");
+    assert_found(&shop, "[rows: users]", "PRAGMA synchronous");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_step_may_leave_a_row_that_its_repetition_reuses() {
+    assert_passes(&shop_with("none", RESETS, "'POST /lists/{fresh}'", ""));
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_lost_update_is_found_without_a_fault() {
     let signature = "answered steps take effect once [values: stock.amount]";
     assert_found(&shop("race", "", ""), signature, "the sum of stock.amount has changed by -");

@@ -10,6 +10,7 @@ import threading
 import time
 
 FLAW = sys.argv[1]
+BANNERS = {}
 SCHEMA = """
 create table if not exists users(name text unique);
 create table if not exists orders(id integer primary key, user text, state text, made real);
@@ -55,6 +56,22 @@ def route(db, path, user, body):
     if path == "/users":
         db.execute("insert into users values (?)", (json.loads(body)["name"],))
         return 201, {}
+    if path.startswith("/wishes/"):
+        try:
+            db.execute("insert into items values (0, ?)", (price(),))
+        except (OSError, ValueError):
+            BANNERS[path.split("/")[2]] = "red" if FLAW == "banner" else "green"
+        return 303, {}
+    if path.startswith("/lists/"):
+        db.execute("insert or ignore into users values (?)", (path,))
+        db.commit()
+        try:
+            db.execute("insert into items values (0, ?)", (price(),))
+        except (OSError, ValueError):
+            return 424, {}
+        return 201, {}
+    if path.startswith("/pages/"):
+        return 200, f"<p class={BANNERS.get(path.split('/')[2], 'green')}>"
     if not user:
         return 401, {}
     if path == "/orders":
@@ -89,7 +106,7 @@ def serve(client):
                 status, answer = 409, {}
             except (OSError, ValueError, sqlite3.Error):
                 status, answer = 500, {}
-            text = json.dumps(answer)
+            text = answer if isinstance(answer, str) else json.dumps(answer)
             lines = f"HTTP/1.1 {status} X\r\nSet-Cookie: user=u\r\nContent-Length: {len(text)}\r\n\r\n{text}"
             client.sendall(lines.encode())
         except (OSError, ValueError, IndexError):

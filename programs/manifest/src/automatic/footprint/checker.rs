@@ -43,6 +43,8 @@ pub(crate) struct Notes {
     pub(crate) gaps: Vec<String>,
     /// The data could not be read after the faults.
     pub(crate) is_unread: bool,
+    /// The nodes that have a database of SQLite.
+    pub(crate) with_sqlite: Vec<NodeId>,
 }
 
 #[derive(Clone)]
@@ -155,15 +157,25 @@ impl Checker {
                 (ONCE, quantity.name(), detail, steps)
             }
             Difference::Half { step, parts } => {
+                let (missing, made): (Vec<_>, Vec<_>) = parts.iter().partition(|it| it.found == 0);
                 let part = |Part { quantity, found, whole }: &Part<'_>| {
-                    let (found, whole) = (quantity.change(*found), quantity.change(*whole));
-                    format!("{} by {found} (a whole step: {whole})", quantity.subject())
+                    let (subject, all) = (quantity.subject(), quantity.change(*whole));
+                    match [0, *whole].contains(found) {
+                        true => format!("{subject} by {all}"),
+                        false => format!(
+                            "{subject} by {} (a whole step: {all})",
+                            quantity.change(*found)
+                        ),
+                    }
                 };
-                let detail = format!(
-                    "{} is half done. Failed requests have changed {}",
-                    self.flows.describe(step),
-                    Vec::from_iter(parts.iter().map(part)).join(", and ")
-                );
+                let mut detail = format!("{} is half done", self.flows.describe(step));
+                for (verb, parts) in [("have not", missing), ("have", made)] {
+                    let list = Vec::from_iter(parts.into_iter().map(part)).join(", ");
+                    detail.extend(
+                        (!list.is_empty())
+                            .then(|| format!(". Failed requests {verb} changed {list}")),
+                    );
+                }
                 (WHOLE, half_done(&self.flows, step), detail, vec![step])
             }
         };
@@ -238,6 +250,7 @@ impl Agent<Request, Answer> for Checker {
         self.studied.footprints.retain(|it| !is_accepted(it) && !it.rows().iter().any(is_accepted));
         let flows = &self.flows;
         self.studied.footprints.excuse(|step| automatic.accepts(&half_done(flows, step)));
+        self.notes.with_sqlite = self.studied.stores.files.iter().map(|it| NodeId(it.0)).collect();
         self.notes.gaps = std::mem::take(&mut self.studied.gaps);
     }
 

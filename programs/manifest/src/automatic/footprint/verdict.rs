@@ -144,7 +144,17 @@ impl Footprints {
                 }
             }
         }
-        let all = Vec::from_iter(doubts.values());
+        // A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
+        let firsts = doubts.iter().filter(|((is_again, _), _)| !is_again);
+        let reused = Vec::from_iter(firsts.filter_map(|((_, step), whole)| {
+            let effects = exact.iter().map(|it| it.effects.iter().find(|it| it.step == *step));
+            let changes = Vec::from_iter(effects.map(|it| it.map_or(0, |it| it.first - it.again)));
+            let is_part = changes != whole.changes
+                && changes.iter().any(|it| *it != 0)
+                && changes.iter().zip(&whole.changes).all(|(it, all)| [0, *all].contains(it));
+            is_part.then_some(Doubt { changes, times: whole.times })
+        }));
+        let all = Vec::from_iter(doubts.values().chain(&reused));
         if can_explain(&all, &rest, &mut { MOST_CHOICES }) {
             return None;
         }
