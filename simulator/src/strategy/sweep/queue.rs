@@ -37,6 +37,11 @@ const FEWEST_REPETITIONS: u32 = 5;
 /// The time after a restart in which the steps of the recovery are listed.
 const RECOVERY: Duration = Duration::from_secs(2);
 
+/// A sweep of flows with more runs takes many minutes to reach its restarts, which leave most of the half-done steps.
+const LONG_SWEEP: usize = 400;
+/// In such a sweep, one restart follows so many other runs, which cost about as much together.
+const RUNS_PER_RESTART: usize = 5;
+
 /// The order of the runs that break one step. A restart costs as much as many requests.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Stage {
@@ -251,6 +256,9 @@ impl Sweep {
             self.known.extend(keys(swept));
         }
         runs.sort_by_key(|(rank, ..)| *rank);
+        if bounds.workload.is_self_contained {
+            runs = with_early_restarts(runs, |((stage, _), ..)| *stage == Stage::Restart);
+        }
         runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
         self.plan_procedures(bounds, false);
         self.listed =
@@ -293,6 +301,19 @@ impl Sweep {
             left: (self.waiting.len() + self.under_way) as u64,
         }
     }
+}
+
+/// Spreads the restarts of a [long sweep](LONG_SWEEP) among its first runs. Both kinds keep their order.
+fn with_early_restarts<T>(runs: Vec<T>, restarts: impl Fn(&T) -> bool) -> Vec<T> {
+    if runs.len() <= LONG_SWEEP {
+        return runs;
+    }
+    let (late, others): (Vec<_>, Vec<_>) = runs.into_iter().partition(restarts);
+    let (mut late, mut others, mut all) = (late.into_iter(), others.into_iter(), Vec::new());
+    while late.len() + others.len() > 0 {
+        all.extend(others.by_ref().take(RUNS_PER_RESTART).chain(late.next()));
+    }
+    all
 }
 
 /// The faults that fit a step. Delays and silences have no lengths yet.
@@ -433,5 +454,20 @@ impl<'s> Bounds<'s> {
             }
         }
         runs
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_long_sweep_has_early_restarts() {
+        let order = |count| with_early_restarts(Vec::from_iter(0..count), |run| *run >= 300);
+        assert!(order(400).is_sorted());
+        let mut long = order(500);
+        assert_eq!(long[..12], [0, 1, 2, 3, 4, 300, 5, 6, 7, 8, 9, 301]);
+        long.sort_unstable();
+        assert_eq!(long, Vec::from_iter(0..500));
     }
 }
