@@ -54,8 +54,11 @@ fn summary(command: &Command) -> String {
 
 /// The own arguments of a command, and the names of the shared ones.
 fn details(command: &Command, shared: &BTreeSet<Row>) -> String {
-    let (common, mut own): (Vec<_>, Vec<_>) =
-        command.get_arguments().map(row).partition(|it| shared.contains(it));
+    let (common, mut own): (Vec<_>, Vec<_>) = command
+        .get_arguments()
+        .filter(|it| !it.is_hide_set())
+        .map(row)
+        .partition(|it| shared.contains(it));
     for action in command.get_subcommands() {
         let name = action.get_name();
         own.push((name.to_owned(), summary(action)));

@@ -42,7 +42,7 @@ fn each_change_replays_the_last_failure_and_then_searches() {
         assert!(parts.iter().all(|part| round.contains(part)), "{round}");
         round
     };
-    assert_round(0, &["error: stormglass.toml"]);
+    assert_round(0, &["stormglass.toml:1: "]);
     write("stormglass.toml", MANIFEST);
     assert_round(1, &["stormglass.toml has changed", "watched: FAILED"]);
     write("db.sh", "sleep 2; exit 3 # still");
