@@ -85,10 +85,13 @@ pub fn assert_repeats_despite(scenario: &impl Scenario, runs: u64, weakness: Opt
 #[track_caller]
 fn assert_snapshots_change_nothing(scenario: &impl Scenario, seed: u64) {
     let world = scenario.world(false);
-    let recorded = world.record(seed, None);
+    // Without clients, a seed may have no deviation.
+    let mut recordings = (seed..seed + 20).map(|seed| (seed, world.record(seed, None)));
+    let (seed, recorded) =
+        recordings.find(|(_, it)| !it.deviations.is_empty()).expect("a seed has deviations");
     let mut shorter = recorded.deviations.clone();
     let latest = (0..shorter.len()).max_by_key(|position| shorter[*position].at());
-    shorter.remove(latest.expect("a seed has requests"));
+    shorter.remove(latest.expect("it has deviations"));
     let from_the_start = world.replay(seed, &shorter, u64::MAX);
     world.use_snapshots();
     let first = world.replay(seed, &recorded.deviations, u64::MAX).outcome;

@@ -32,7 +32,10 @@ pub async fn command(address: &str, words: &[&str]) -> Option<Vec<String>> {
 /// A server that makes each write durable before it answers.
 pub fn server(more: &str) -> Executable {
     let settings = format!("protected-mode no\nappendonly yes\nappendfsync always\n{more}");
-    let server = Executable::new("redis-server").arg("/data/redis.conf").working_folder("/data");
+    // A power failure can damage the end of its log. Redis then refuses to start, and asks for this repair.
+    let start = "log=appendonlydir/appendonly.aof.manifest; \
+        [ ! -e $log ] || echo y | redis-check-aof --fix $log >/dev/null; exec redis-server /data/redis.conf";
+    let server = Executable::new("sh").args(["-c", start]).working_folder("/data");
     server.file("redis.conf", settings).ready_at(6379)
 }
 
