@@ -205,7 +205,7 @@ fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
     assert!(STEPS.load(Ordering::Relaxed) < 10_000, "{STEPS:?}");
 
     // A test adds seeds, and so does not pass if none of its histories can be judged.
-    assert_has(&message_of(|| check(&scenario, 7..10)), &["judged"]);
+    assert_has(&message_of(|| check(&scenario, 7..10)), &["could not be checked"]);
 }
 
 /// A counter that is off by one if an answer is lost: the client asks again for what has happened.
