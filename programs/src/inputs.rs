@@ -36,18 +36,21 @@ impl Loaded {
     }
 }
 
-/// The beginning of the BLAKE3 hash of a file. It is computed once for each state of the file.
+/// Computes [`hash_of_content`] once for each state of a file.
 fn hash_of(path: &Path) -> io::Result<String> {
     let entry = Entry::of("hash", &format!("{path:?} {}", stamp(path, false)));
     if let Some(hash) = entry.read().and_then(|bytes| String::from_utf8(bytes).ok()) {
         return Ok(hash);
     }
+    hash_of_content(path).inspect(|hash| entry.write(hash.as_bytes()))
+}
+
+/// The beginning of the BLAKE3 hash of a file.
+pub(crate) fn hash_of_content(path: &Path) -> io::Result<String> {
     let (mut file, mut hasher, mut buffer) =
         (File::open(path)?, blake3::Hasher::new(), vec![0; 1 << 16]);
     while let count @ 1.. = file.read(&mut buffer)? {
         hasher.update(&buffer[..count]);
     }
-    let hash = hasher.finalize().to_hex()[..DIGITS].to_owned();
-    entry.write(hash.as_bytes());
-    Ok(hash)
+    Ok(hasher.finalize().to_hex()[..DIGITS].to_owned())
 }

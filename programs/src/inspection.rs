@@ -8,7 +8,7 @@ use stormglass_kernel::{Kernel, Packet, Segment};
 use stormglass_machine::{Machine, Time};
 use stormglass_simulator::internal::{
     Activity, AtBreakpoint, Breakpoint, Connection, FileCall, Gravity, Payload, ProgramInfo,
-    Unsynced,
+    Stacks, Unsynced,
 };
 
 use crate::Program;
@@ -202,13 +202,17 @@ fn connections(running: &mut Running) -> impl Iterator<Item = Connection> {
     })
 }
 
-/// Describes each thread with its stack. Threads with equal stacks are counted.
-fn threads(running: &Running) -> Vec<String> {
-    let stacks = match running {
-        Running::Function(process) => process.stacks(),
-        Running::Executable(processes) => processes.stacks(),
-        Running::Waiting(..) => Vec::new(),
+fn threads(running: &Running) -> Stacks {
+    let [interpreted, native] = match running {
+        Running::Function(process) => [Vec::new(), process.stacks()],
+        Running::Executable(processes) => [processes.interpreted_stacks(), processes.stacks()],
+        Running::Waiting(..) => Default::default(),
     };
+    Stacks { interpreted: describe_stacks(interpreted), native: describe_stacks(native) }
+}
+
+/// Describes each thread with its stack. Threads with equal stacks are counted.
+fn describe_stacks(stacks: Vec<(String, Vec<String>)>) -> Vec<String> {
     let mut different: Vec<(String, Vec<String>, usize)> = Vec::new();
     for (wait, stack) in stacks {
         match different.iter_mut().find(|(_, known, _)| !stack.is_empty() && *known == stack) {

@@ -418,6 +418,10 @@ where
         self.shared_state()
     }
 
+    fn hash_of_sources(&self, ignored: &[&std::path::Path]) -> Option<String> {
+        self.preparation().as_ref().ok()?.contents.as_ref()?.hash(ignored).ok()
+    }
+
     fn is_expensive(&self) -> bool {
         self.preparation().as_ref().is_ok_and(|it| self.has_expensive_start(it.calls))
             && self.has_executables()

@@ -24,7 +24,7 @@ const SHARING_WITH_KNOBS: u32 = 4;
 /// A start is expensive if a node makes so many system calls, or if the user asks for so long a warm-up.
 const EXPENSIVE: (u64, Duration) = (200, Duration::from_secs(1));
 
-/// The families that are worth a sweep without any other.
+/// The families that are worth a sweep without any other, besides the errors of calls.
 const SWEPT_ALONE: [Family; 5] = {
     use Family::*;
     [KILLED_WORKER, IDLE_RESET, IDLE_DROP, CALENDAR, CERTIFICATE_EXPIRY]
@@ -96,7 +96,12 @@ where
         let first_operator = self.driver.as_ref().and_then(|it| it.first_operator());
         // The sweep has runs for these families, even if seeds have no fault for places.
         let is_on = |it: &Family| it.row().switched_by(&self.setup.switches) == Some(true);
-        let has_own_runs = has_procedures || SWEPT_ALONE.iter().any(is_on);
+        let has_own_runs = has_procedures
+            || Family::ALL
+                .iter()
+                .filter(|it| it.row().class == Class::Error)
+                .chain(&SWEPT_ALONE)
+                .any(is_on);
         let is_swept = is_prompt
             && (self.tries_places() || has_own_runs && !self.servers.spares_places)
             && self.driver.as_ref().is_some_and(|it| it.is_swept());

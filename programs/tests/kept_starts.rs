@@ -129,7 +129,7 @@ fn a_campaign_starts_once_and_once_more_to_confirm_its_log() {
     });
     let (out, jobs) = (system.folder.path().join("logs"), NonZeroUsize::MIN);
     let options = Options { out, jobs, fail_fast: true, ..Options::new(0..16) };
-    let report = scenario.campaign_with(&options, Extras { has_pages: true, swept_runs: 0 });
+    let report = scenario.campaign_with(&options, Extras { has_pages: true, ..Extras::default() });
     let found = &report.failures[0];
     assert!(found.summary.is_some() && found.log.as_ref().unwrap().with_extension("html").exists());
     assert_eq!(system.starts(), 2);

@@ -117,6 +117,7 @@ pub mod internal {
     pub use crate::dynamic::warm::Warm;
     pub use crate::files::read::unicode;
     pub use crate::matching::replay::is_story;
+    pub use crate::matching::sweep::sweep_for;
     pub use crate::story::roles::Role;
     pub use crate::story::stored::SummaryStep;
     pub use crate::text::escape::{shown_line, shown_lines};

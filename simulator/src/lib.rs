@@ -148,13 +148,14 @@ pub mod internal {
     pub use crate::checks::property::{TransactionCycle, unlisted};
     pub use crate::decisions::anchors::{Anchor, Anchored, Anchors};
     pub use crate::decisions::margin::Margin;
+    pub use crate::faults::point_of;
     pub use crate::run::branch::Branch;
     pub use crate::scenario::builder;
     pub use crate::scenario::isolation::{Copies, Link, Sharing, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{
         Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileCall, Gravity, Payload,
-        ProgramInfo, Unsynced,
+        ProgramInfo, Stacks, Unsynced,
     };
     pub use crate::scenario::{USUAL_STEP_LIMIT, measurements};
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};

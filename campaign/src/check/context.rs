@@ -56,8 +56,7 @@ impl Check<'_> {
             limit,
             deadline,
             test,
-            has_pages: false,
-            swept_runs: 0,
+            extras: Default::default(),
         }
     }
 }

@@ -10,7 +10,7 @@ use crate::progress::note;
 use crate::registry::Runnable;
 use crate::report::{Found, Report};
 use crate::results::{End, Part, Searched, SeedSet};
-use crate::search::{Campaign, Journal, search, triage};
+use crate::search::{Campaign, Extras, Journal, search, triage};
 use crate::tested::Tested;
 
 /// The property that a seed violates if it kills each worker that takes it.
@@ -83,7 +83,11 @@ impl<'r> Reporter<'r> {
             false if options.stopped() && !missing.is_empty() => End::Interrupted,
             false => End::Whole,
         };
-        let campaign = Campaign { limit, has_pages, ..Campaign::new(scenario, options, journal) };
+        let campaign = Campaign {
+            limit,
+            extras: Extras { has_pages, ..Extras::default() },
+            ..Campaign::new(scenario, options, journal)
+        };
         let (mut failures, known) = triage(&campaign, &part.share.hits);
         failures.extend(deadly.ranges().first().map(|first| death(first.start, &deadly)));
         let searched = Searched { part, next: options.seeds.end, end: Some(end), swept: None };

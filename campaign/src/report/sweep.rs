@@ -42,13 +42,14 @@ impl Report {
     }
 
     pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        let [requests, unlisted, steps, broken, made, left, idle, millis] =
+        let [requests, unlisted, steps, broken, made, left, idle, millis, earlier] =
             SweptPart::FIGURES.map(|name| self.of_sweep(name).total);
         let (all, runs) = (counted(steps, "step"), counted(made, "run"));
         let owner = match requests {
             0 => "the idle system".to_owned(),
             _ => counted(requests, "request"),
         };
+        let runs = if earlier > 0 { format!("{runs} ({earlier} in earlier nights)") } else { runs };
         let runs =
             if idle > 0 { format!("{runs}, with {}", counted(idle, "idle fault")) } else { runs };
         let time = rounded(millis as f64 / 1e3 / made.max(1) as f64 * left as f64);

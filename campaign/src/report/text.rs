@@ -241,22 +241,21 @@ impl Report {
         if !self.missing.is_empty() {
             return format!("FAILED: the seeds {} are missing", self.missing);
         }
+        let found = match self.known.is_empty() {
+            true => "nothing is violated",
+            false => "only known defects occur",
+        };
         if self.seeds_run == 0 && self.failures.is_empty() {
             return match self.swept_runs() {
                 0 => "FAILED: no seed was run".to_owned(),
-                runs => format!(
-                    "FAILED: no seed was run; nothing is violated in {}",
-                    counted(runs, "swept run")
-                ),
+                runs => {
+                    format!("FAILED: no seed was run; {found} in {}", counted(runs, "swept run"))
+                }
             };
         }
         if self.fails_without_faults() {
             return format!("FAILED: {FAILS_WITHOUT_FAULT}");
         }
-        let found = match self.known.is_empty() {
-            true => "nothing is violated",
-            false => "only known defects occur",
-        };
         if self.unjudged().next().is_some() {
             let (seeds, reasons) = (counted(self.seeds_run, "seed"), listed(self.unjudged()));
             let advice = match self.known.iter().map(|it| it.count).sum::<u64>() == self.seeds_run {

@@ -18,15 +18,17 @@ pub(crate) struct SweptPart {
     #[serde(with = "as_list")]
     pub(crate) hits: BTreeMap<Signature, Hit>,
     pub(crate) elapsed: Duration,
+    /// Number of its runs that earlier nights have made.
+    pub(crate) earlier_runs: u64,
 }
 
 impl SweptPart {
     pub(crate) fn new(sweep: Sweep) -> SweptPart {
-        SweptPart { sweep, hits: BTreeMap::new(), elapsed: Duration::ZERO }
+        SweptPart { sweep, hits: BTreeMap::new(), elapsed: Duration::ZERO, earlier_runs: 0 }
     }
 
     /// The names of the figures in a report.
-    pub(crate) const FIGURES: [&str; 8] = [
+    pub(crate) const FIGURES: [&str; 9] = [
         "requests",
         "incomplete lists",
         "steps",
@@ -35,13 +37,23 @@ impl SweptPart {
         "runs left",
         "idle faults",
         "milliseconds",
+        "runs of earlier nights",
     ];
 
     /// Its facts for a report. `seeds` are the results of the seeds beside it.
     pub(crate) fn facts(&self, seeds: &Share) -> Vec<(String, Tally)> {
         let (it, millis) = (self.sweep.completeness(), self.elapsed.as_millis() as u64);
-        let values =
-            [it.requests, it.unlisted, it.steps, it.broken, it.made, it.left, it.idle, millis];
+        let values = [
+            it.requests,
+            it.unlisted,
+            it.steps,
+            it.broken,
+            it.made,
+            it.left,
+            it.idle,
+            millis,
+            self.earlier_runs,
+        ];
         let figures = Self::FIGURES
             .into_iter()
             .zip(values)

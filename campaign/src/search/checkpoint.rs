@@ -115,16 +115,16 @@ impl Checkpoint {
             if path.symlink_metadata().is_err() {
                 break;
             }
-            match read(&path) {
+            match read_checked::<(Identity, String), T>(&path) {
                 None => drop(refused.get_or_insert(ResumeError::Damaged { path })),
-                Some((theirs, build, state)) if theirs == checkpoint.identity => {
+                Some(((theirs, build), state)) if theirs == checkpoint.identity => {
                     let same = checkpoint.build == build;
                     return match (same, resume) {
                         (false, true) => Err(ResumeError::OtherBuild { path }),
                         (same, _) => Ok((checkpoint, state.filter(|_| same))),
                     };
                 }
-                Some((theirs, ..)) => {
+                Some(((theirs, _), _)) => {
                     let pairs = theirs.arguments().into_iter().zip(checkpoint.identity.arguments());
                     let (theirs, ours) =
                         pairs.into_iter().find(|(theirs, ours)| theirs != ours).unwrap_or_default();
@@ -152,17 +152,27 @@ impl Checkpoint {
 
     /// Replaces the checkpoint.
     pub(crate) fn write(&self, state: &impl Serialize) -> Result<(), LogError> {
-        let head = serde_json::to_string(&(&self.identity, self.build));
-        let head = head.expect("names and numbers are JSON");
-        let state = serde_json::to_string(state).expect("its maps have strings as keys");
-        let content = format!("{head}\n{state}");
-        let checksum = crc32fast::hash(content.as_bytes());
-        write_whole(&self.path, format!("{MAGIC} {checksum:08x}\n{content}\n").as_bytes())
+        write_checked(&self.path, &(&self.identity, self.build), state)
     }
 }
 
-/// Reads the lines of a checkpoint; the state only if this build understands it.
-fn read<T: DeserializeOwned>(path: &Path) -> Option<(Identity, String, Option<T>)> {
+/// Writes a checksum, a head and a state, each in a line.
+pub(super) fn write_checked(
+    path: &Path,
+    head: &impl Serialize,
+    state: &impl Serialize,
+) -> Result<(), LogError> {
+    let head = serde_json::to_string(head).expect("names and numbers are JSON");
+    let state = serde_json::to_string(state).expect("its maps have strings as keys");
+    let content = format!("{head}\n{state}");
+    let checksum = crc32fast::hash(content.as_bytes());
+    write_whole(path, format!("{MAGIC} {checksum:08x}\n{content}\n").as_bytes())
+}
+
+/// Reads the head of such a file, and its state if this build understands it.
+pub(super) fn read_checked<H: DeserializeOwned, T: DeserializeOwned>(
+    path: &Path,
+) -> Option<(H, Option<T>)> {
     let text = path.metadata().ok()?.is_file().then(|| std::fs::read_to_string(path).ok())??;
     let (head, content) = text.strip_suffix('\n')?.split_once('\n')?;
     let checksum = head.strip_prefix(MAGIC)?.strip_prefix(' ')?;
@@ -170,6 +180,5 @@ fn read<T: DeserializeOwned>(path: &Path) -> Option<(Identity, String, Option<T>
         return None;
     }
     let (head, state) = content.split_once('\n')?;
-    let (identity, build) = serde_json::from_str(head).ok()?;
-    Some((identity, build, serde_json::from_str(state).ok()))
+    Some((serde_json::from_str(head).ok()?, serde_json::from_str(state).ok()))
 }

@@ -1,3 +1,4 @@
+use std::path::Path;
 use std::time::Duration;
 
 use super::deadline::Deadline;
@@ -7,6 +8,17 @@ use crate::options::Options;
 use crate::progress::note;
 use crate::tested::Tested;
 use crate::worker::{Launch, Processes, Task, step_limit_of};
+
+/// The options of the command that [`Options`] does not have.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct Extras<'e> {
+    /// Each shrunk log gets a page.
+    pub has_pages: bool,
+    /// Most runs of the sweep.
+    pub swept_runs: u64,
+    /// The folder of the ledger, which keeps the sweep for the next night.
+    pub ledger: Option<&'e Path>,
+}
 
 /// A running campaign: all that its search and the shrinking of its failures share.
 pub(crate) struct Campaign<'c> {
@@ -21,10 +33,7 @@ pub(crate) struct Campaign<'c> {
     /// The arguments of `cargo test` that run only this test, if it is one.
     #[cfg_attr(not(target_os = "linux"), expect(dead_code))]
     pub(crate) test: Option<&'c str>,
-    /// Each shrunk log gets a page.
-    pub(crate) has_pages: bool,
-    /// Most runs of the sweep.
-    pub(crate) swept_runs: u64,
+    pub(crate) extras: Extras<'c>,
 }
 
 impl<'c> Campaign<'c> {
@@ -43,8 +52,7 @@ impl<'c> Campaign<'c> {
             limit,
             deadline: None,
             test: None,
-            has_pages: false,
-            swept_runs: 0,
+            extras: Extras::default(),
         }
     }
 

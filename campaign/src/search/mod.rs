@@ -6,11 +6,13 @@
 //! 3. The [`reducer`] shrinks the recording and finds its reasons, in a worker if there is one.
 //! 4. The [`journal`] replaces the first log by the shrunk one.
 
+mod anew;
 mod baseline;
 mod checkpoint;
 mod context;
 mod deadline;
 mod journal;
+mod nights;
 mod progress;
 mod ranking;
 mod reducer;
@@ -24,6 +26,7 @@ mod whole;
 pub(crate) use baseline::after_baseline;
 pub use checkpoint::ResumeError;
 pub(crate) use context::Campaign;
+pub use context::Extras;
 pub(crate) use deadline::{Deadline, USUAL_LIMIT};
 pub(crate) use journal::Journal;
 pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};
@@ -32,5 +35,5 @@ pub(crate) use stalls::{POLL_EVERY, Stalls};
 pub use sweep::usual_swept_runs;
 pub(crate) use triage::triage;
 pub(crate) use turns::search;
+pub use whole::campaign;
 pub(crate) use whole::search_all;
-pub use whole::{Extras, campaign};

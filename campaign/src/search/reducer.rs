@@ -9,6 +9,7 @@ use stormglass_shrinker::Budget;
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Deviation, Signature};
 
+use super::anew::search_anew;
 use super::context::Campaign;
 use super::deadline::Deadline;
 use crate::clock::Stopwatch;
@@ -113,11 +114,14 @@ impl<'r> Reducer<'r> {
             }
         };
         let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));
-        let Some((shrunk, trouble)) = shrunk else {
+        let Some((mut shrunk, trouble)) = shrunk else {
             cancel::check();
             found.log = journal.log(signature);
             return found.trouble = Some("its recording does not fail again".to_owned());
         };
+        if self.only_removes && trouble.is_none() {
+            cancel::catch(|| self.replace_if_stalled(world, &mut shrunk, &keep_going, &interim));
+        }
         scenario.begin_phase("writes the summary");
         let explaining = limit.map(|time| time - reserve(time) / 2);
         let may_explain =
@@ -132,6 +136,28 @@ impl<'r> Reducer<'r> {
         let is_late = (is_late.get() || !may_explain()) && !options.stopped();
         found.trouble = trouble.or_else(|| is_late.then(|| self.out_of_time(limit)));
         journal.finish(world, signature, (shrunk, reasons), found);
+    }
+
+    /// [Searches anew](super::anew) with as many runs as the removals have had, and shrinks the result.
+    fn replace_if_stalled(
+        &mut self,
+        world: &dyn AnyWorld,
+        shrunk: &mut ShrunkLog,
+        keep_going: &dyn Fn() -> bool,
+        interim: &Interim<'_>,
+    ) -> Option<()> {
+        let (sweep, size) = (self.campaign.journal.searched().swept?.sweep, &mut shrunk.size);
+        let most = size.attempts.saturating_mul(2).min(self.campaign.options.shrink_attempts);
+        let mut may_run = || {
+            let may = size.attempts < most && keep_going();
+            size.attempts += u64::from(may);
+            may
+        };
+        let run = search_anew(world, &shrunk.log, sweep, &mut may_run)?;
+        let (new, _) = self.shrink(world, (run, &[], size.before), keep_going, interim)?;
+        (size.after, size.attempts) = (new.size.after, size.attempts + new.size.attempts);
+        (size.elapsed_s, shrunk.log) = (size.elapsed_s + new.size.elapsed_s, new.log);
+        Some(())
     }
 
     fn keep_start(&mut self, seed: u64, plan: &[Deviation]) {

@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use stormglass_simulator::internal::strategy::sweep::{Sweep, Turn};
 
-use super::context::Campaign;
+use super::context::{Campaign, Extras};
+use super::nights::KeptSweep;
 use super::seeds::{Stage, judge};
 use crate::clock::Stopwatch;
 use crate::options::Options;
@@ -17,7 +18,7 @@ use crate::results::{Hit, SweptPart};
 use crate::worker::{Ended, Runner};
 
 /// The least length of the first turn. The seeds start the system in each of their turns, so each further turn is twice as long.
-const FIRST_TURN: Duration = Duration::from_secs(60);
+const FIRST_TURN: Duration = Duration::from_secs(30);
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
 /// Most swept runs for each seed by default. They cost about as much as the seed.
@@ -37,6 +38,7 @@ pub fn usual_swept_runs(options: &Options) -> u64 {
 pub(super) struct Sweeper {
     part: Mutex<SweptPart>,
     most: u64,
+    kept: Option<KeptSweep>,
     /// The length of the next turn.
     turn: Duration,
 }
@@ -44,7 +46,8 @@ pub(super) struct Sweeper {
 impl Sweeper {
     /// Begins the sweep of a campaign, or continues an `earlier` one. Returns nothing if the campaign has none.
     pub(super) fn of(campaign: &Campaign<'_>, earlier: Option<SweptPart>) -> Option<Sweeper> {
-        let Campaign { scenario, options, limit, swept_runs: most, .. } = *campaign;
+        let Campaign { scenario, options, limit, extras: Extras { swept_runs: most, .. }, .. } =
+            *campaign;
         let (time, left) = (limit.time.unwrap_or(Duration::MAX), limit.left());
         let has_time = left.is_none_or(|left| left >= (time - left) * FEWEST_STARTS);
         let is_wanted = most > 0 && !options.beyond && has_time;
@@ -52,7 +55,27 @@ impl Sweeper {
             || is_wanted.then(|| Sweep::new(scenario.scenario())).flatten().map(SweptPart::new);
         // The campaign has made the fault-free run so far, so a start takes about as long.
         let turn = FIRST_TURN.max(limit.elapsed() * FEWEST_STARTS);
-        Some(Sweeper { part: earlier.or_else(new)?.into(), most, turn })
+        let mut part = earlier.or_else(new)?;
+        let kept = KeptSweep::of(campaign);
+        if part.sweep.completeness().made == 0 {
+            part = kept.as_ref().and_then(KeptSweep::read).unwrap_or(part);
+        }
+        Some(Sweeper {
+            most: most.saturating_add(part.earlier_runs),
+            part: part.into(),
+            kept,
+            turn,
+        })
+    }
+
+    /// The results so far.
+    pub(super) fn results(&self) -> SweptPart {
+        self.lock().clone()
+    }
+
+    /// Leaves the results to the next night, if the campaign has a ledger.
+    pub(super) fn keep(&self) {
+        self.kept.iter().for_each(|kept| kept.write(&self.lock()));
     }
 
     fn lock(&self) -> MutexGuard<'_, SweptPart> {

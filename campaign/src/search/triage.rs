@@ -100,7 +100,7 @@ pub(super) fn complete(
     let finished = limit.scope().run(|| {
         cancel::check();
         reduce(found);
-        if campaign.has_pages && !campaign.options.stopped() {
+        if campaign.extras.has_pages && !campaign.options.stopped() {
             cancel::catch(|| write_page(campaign.scenario, found));
         }
     });

@@ -32,6 +32,8 @@ pub(crate) fn search(
     let (watch, earlier) = (Stopwatch::start(), searched.part.elapsed);
     // Only this thread can abandon the command.
     cancel::catch(|| scenario.profile());
+    let mut sweeper = cancel::catch(|| Sweeper::of(campaign, searched.swept.clone())).flatten();
+    searched.swept = sweeper.as_ref().map(Sweeper::results).or(searched.swept);
     let next = AtomicU64::new(searched.next);
     let done = Done::new(scenario.name(), options, &searched);
     let mut progress = Progress::new(&done, earlier, scenario.begin_phase("searches"));
@@ -48,7 +50,6 @@ pub(crate) fn search(
         }
         ended.get().is_some()
     };
-    let mut sweeper = cancel::catch(|| Sweeper::of(campaign, searched.swept.clone())).flatten();
     loop {
         let (done, next, over) = (&done, &next, &over);
         let mut stage = Stage { campaign, compared, done, next, block: BLOCK, over, ended: &ended };
@@ -80,6 +81,7 @@ pub(crate) fn search(
         journal.advance(searched.clone());
     }
     progress.finish();
+    sweeper.iter().filter(|_| !options.stopped()).for_each(Sweeper::keep);
     let wanted = options.seeds.end - options.seeds.start;
     let end = match searched.part.share.seeds < wanted {
         true if options.stopped() || done.fails_fast() => End::Interrupted,

@@ -6,7 +6,7 @@ use stormglass_replay::internal::KeptStart;
 use stormglass_simulator::Scenario;
 
 use super::baseline::after_baseline;
-use super::context::Campaign;
+use super::context::{Campaign, Extras};
 use super::triage::triage;
 use super::turns::search;
 use crate::options::Options;
@@ -31,31 +31,21 @@ pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
     search_all(Tested::new(scenario), options, Extras::default())
 }
 
-/// The options of the command that [`Options`] does not have.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Extras {
-    /// Each shrunk log gets a page.
-    pub has_pages: bool,
-    /// Most runs of the sweep.
-    pub swept_runs: u64,
-}
-
 /// [`campaign`] without types.
 #[track_caller]
 pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras) -> Report {
-    let Extras { has_pages, swept_runs } = extras;
     let Range { start, end } = options.seeds;
     assert!(start < end, "a campaign over the seeds {start}..{end} would run none");
     if let Err(error) = scenario.prepare() {
         panic!("{}: {error}", scenario.name());
     }
-    let campaign = Campaign { has_pages, swept_runs, ..Campaign::open(scenario, options) };
+    let campaign = Campaign { extras, ..Campaign::open(scenario, options) };
     let report = campaign.limit.scope().run(|| {
         let start = KeptStart::of_sweep(scenario.scenario(), &options.known);
         after_baseline(&campaign, || {
             // The first seeds may have that start, too.
             let is_first = options.seeds.start < scenario.seeds_per_start().into();
-            let _start = start.filter(|_| swept_runs > 0 || is_first);
+            let _start = start.filter(|_| extras.swept_runs > 0 || is_first);
             let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
             let (failures, known) = triage(&campaign, &searched.hits());
             Report::new(scenario, options, searched, failures, known)

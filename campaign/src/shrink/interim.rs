@@ -109,8 +109,9 @@ impl<'i> Interim<'i> {
     }
 
     /// The result of shrinking that was cancelled. `first` is the log from before it, if there is one.
-    pub(crate) fn best(self, first: Option<Log>, before: Size) -> Option<ShrunkLog> {
-        let State { attempts, shortest, saved, watch, .. } = self.state.into_inner();
+    pub(crate) fn best(&self, first: Option<Log>, before: Size) -> Option<ShrunkLog> {
+        let State { attempts, shortest, saved, watch, .. } = &mut *self.state.borrow_mut();
+        let (attempts, shortest, saved) = (*attempts, shortest.take(), saved.take());
         let shortest = shortest.and_then(|run| self.scenario.log_in_time(self.world, run, None));
         let log = [saved, first, shortest]
             .into_iter()

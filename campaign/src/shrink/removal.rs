@@ -30,6 +30,9 @@ const FEW_REQUESTS: usize = 4;
 /// A summary runs a log of at most so many deviations without each of them.
 const FEW: usize = 10;
 
+/// Long lists are nearly the same if one has at most so many further deviations.
+const SIMILAR: usize = 2;
+
 /// Removals stall if so many runs in a row pass.
 const STALLED: usize = 4;
 
@@ -237,8 +240,18 @@ impl Removal<'_> {
     /// Tries the list without each single deviation. Returns true if one was needless.
     fn remove_each(&mut self) -> bool {
         let mut all = self.positions(|_| true);
+        all.retain(|it| self.best.len() <= FEW || !self.was_needed(*it));
         all.sort_by_key(|it| self.best[it].is_setting());
         all.into_iter().rev().filter(|it| self.remove(&[*it])).count() > 0
+    }
+
+    /// True if nearly the same list has passed without this one deviation. Otherwise each late removal from a long list
+    /// would cost a run for each of its other deviations.
+    fn was_needed(&self, position: usize) -> bool {
+        self.passing.iter().any(|list| {
+            let missing = self.best.keys().filter(|it| !list.contains_key(it));
+            list.len() < self.best.len() + SIMILAR && missing.eq([&position])
+        })
     }
 
     fn remove(&mut self, positions: &[usize]) -> bool {

@@ -56,7 +56,7 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
     })?;
     let results = match (arguments.part, exchange.as_deref()) {
         (Some(share), _) => return parts::write(session, &prepared, share, &options.out),
-        (None, None) => search::here(session, &output, &prepared, arguments.sweep),
+        (None, None) => search::here(session, &output, &prepared, arguments),
         (None, Some(exchange)) => {
             let (registry, lease, works) =
                 (session.registry, arguments.lease, !arguments.coordinate_only);

@@ -169,6 +169,64 @@ fn a_repair_sweeps_the_request_of_an_inconclusive_log() {
 
 #[test]
 #[ignore = "slow"]
+fn a_fault_follows_its_statement_and_only_then_confirms_a_repair() {
+    let folder = counter("retry");
+    let line = "campaign stormglass.toml --seeds 1 --sweep all --fail-fast --json";
+    let report = stormglass(folder.path(), line).object();
+    let log = report["failures"][0]["log"].as_str().expect("it has a log");
+    let replay = |version| {
+        build(&folder, version, 81);
+        stormglass(folder.path(), &format!("replay {log} --json")).object()
+    };
+    assert_eq!(replay("peek-retry")["verdict"], "drifted");
+    let repaired = replay("peek");
+    assert!(repaired["verdict"] == "absent" && repaired["inconclusive"].is_null(), "{repaired}");
+    let other = replay("renamed");
+    assert!(other["inconclusive"].to_string().contains("at `reply to ADD`"), "{other}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_night_continues_the_sweep_of_the_same_build() {
+    let folder = counter("none");
+    let night = || {
+        let ran = stormglass(
+            folder.path(),
+            "campaign stormglass.toml --seeds 1 --sweep 5 --ledger ledger",
+        );
+        assert_eq!(ran.code, 0, "{ran:?}");
+        let last = fs::read(folder.path().join("ledger/reports.jsonl")).expect("it is written");
+        let last: Value = serde_json::from_slice(&last).expect("it is JSON");
+        ["runs", "runs of earlier nights"].map(|name| figure(&last["report"], name))
+    };
+    let write = |file, text| fs::write(folder.path().join(file), text).expect("it is writable");
+    write("error-page.html", "sorry");
+    assert_eq!(night(), [5, 0]);
+    // As in a new checkout, only the times of the files differ.
+    build(&folder, "none", 81);
+    assert_eq!(night(), [10, 5]);
+    write("error-page.html", "No fault-free run reads this.");
+    assert_eq!(night(), [5, 0]);
+    write("ledger/sweeps/counter.checkpoint", "<<<<<<< HEAD");
+    assert_eq!([night(), night()], [[5, 0], [10, 5]]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn errors_of_calls_are_swept_without_any_other_fault() {
+    let folder = counter("busy");
+    let file = folder.path().join("stormglass.toml");
+    let manifest = fs::read_to_string(&file).expect("it is written");
+    fs::write(file, manifest.replacen("faults.off", "faults.only", 1)).expect("it is writable");
+    let report = report(&folder, "--seeds 1 --sweep all --fail-fast -j1");
+    assert!(
+        report["seeds_run"] == 0 && report["failures"].to_string().contains("SIGABRT"),
+        "{report}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_report_without_seeds_is_compared_with_a_later_one() {
     let earlier = report(&counter("retry"), "--seeds 1 --sweep all --fail-fast").to_string();
     let repaired = counter("none");

@@ -67,8 +67,10 @@ static long add(long delta) {
     }
     // No message and no sync comes between the check and the call.
     if (has("check") && access("/tmp/spool", F_OK)) assert(!mkdir("/tmp/spool", 0700) || errno != EEXIST);
-    long sum = ask("ADD", delta);
-    if (sum < 0 && has("retry")) return ask("ADD", delta);
+    // A later version has a further statement, whose answer looks like that of the addition.
+    if ((has("peek") || has("peek-retry")) && ask("GET", 0) < 0) return -1;
+    long sum = ask(has("renamed") ? "AUG" : "ADD", delta);
+    if (sum < 0 && (has("retry") || has("peek-retry"))) return ask("ADD", delta);
     if (sum < 0 && has("leak")) pool--;
     return sum;
 }

@@ -263,6 +263,13 @@ impl Sites {
         site.and_then(|site| site.calls.get(node.index())).copied().unwrap_or(0)
     }
 
+    /// The points that the list of this run names, each with the number of a node's calls.
+    #[doc(hidden)]
+    pub fn listed_calls(&self, node: NodeId) -> impl Iterator<Item = (&'static str, u32)> {
+        let listed = self.sites.iter().filter(|it| it.run == self.run && !it.listed.is_empty());
+        listed.filter_map(move |it| Some((it.point.description, *it.calls.get(node.index())?)))
+    }
+
     /// The counters of each point over all runs.
     pub fn tallies(&self) -> BTreeMap<&'static str, SiteTally> {
         self.allowed().map(|site| (site.point.description, site.tally)).collect()

@@ -25,7 +25,8 @@ pub enum End {
     Loops {
         /// The path of the process's executable.
         executable: String,
-        /// The function of the loop if the file names it, the file, and the address in it.
+        /// The function of the loop if the file names it, the file, and the address in it. For Python and JavaScript, their
+        /// innermost frames.
         place: String,
     },
     /// The node has exceeded one of its limits.

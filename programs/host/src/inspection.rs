@@ -9,6 +9,7 @@ use stormglass_kernel::calls::Memory;
 
 use crate::Processes;
 use crate::code::elf::Elf;
+use crate::interpreters::Interpreter;
 use crate::memory::Space;
 use crate::processor::registers::{DIALECT, DWARF, RETURN_ADDRESS, STACK_POINTER};
 use crate::protocol::Registers;
@@ -31,6 +32,22 @@ impl Processes {
             (self.kernel.describe_thread(thread.id), stack)
         });
         threads.collect()
+    }
+
+    /// Like [`stacks`](Self::stacks), for the threads that have frames of Python or JavaScript, and the tasks of asyncio.
+    #[doc(hidden)]
+    pub fn interpreted_stacks(&self) -> Vec<(String, Vec<String>)> {
+        let mut all = Vec::new();
+        for thread in self.threads.values() {
+            let (space, pid) =
+                (&mut *thread.space.borrow_mut(), self.kernel.pid_of_thread(thread.id));
+            let stacks = Interpreter::of(space).map(|it| it.stacks(space, &thread.registers, pid));
+            all.extend(stacks.into_iter().flatten().map(|it| match it.task {
+                Some(name) => (format!("the task {name} waits"), it.frames),
+                None => (self.kernel.describe_thread(thread.id), it.frames),
+            }));
+        }
+        all
     }
 
     /// Calls a function before the next instruction of any thread. It gets the id of the real process, the address of

@@ -21,6 +21,7 @@ mod end;
 mod forks;
 mod handlers;
 mod inspection;
+mod interpreters;
 mod memory;
 mod mutexes;
 mod native;

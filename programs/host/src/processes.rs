@@ -15,6 +15,7 @@ use crate::code::loader::Program;
 use crate::computation::Counter;
 use crate::forks::Forks;
 use crate::inspection::Pause;
+use crate::interpreters::Interpreter;
 use crate::memory::{NodeMemory, Space, frees_memory};
 use crate::preemption::Stop;
 use crate::processor::code::SYSTEM_CALL;
@@ -355,8 +356,11 @@ impl Processes {
         }
     }
 
-    fn endless_loop(&self, space: &Space, registers: &Registers) -> End {
-        End::Loops { executable: self.executable(), place: space.describe(registers.general[PC]) }
+    fn endless_loop(&self, space: &mut Space, registers: &Registers) -> End {
+        let frames = Interpreter::of(space)
+            .and_then(|it| it.describe_loop(space, registers, self.kernel.pid()));
+        let place = frames.unwrap_or_else(|| space.describe(registers.general[PC]));
+        End::Loops { executable: self.executable(), place }
     }
 
     fn executable(&self) -> String {
@@ -369,7 +373,7 @@ impl Processes {
             && self.kernel.deadline().is_none()
             && !self.kernel.has_processor_timer();
         if is_alone || thread.spun >= LONGEST_SPIN {
-            return Err(self.endless_loop(&thread.space.borrow(), &thread.registers));
+            return Err(self.endless_loop(&mut thread.space.borrow_mut(), &thread.registers));
         }
         let pause = (thread.spun / 4).clamp(Duration::from_millis(1), Duration::from_secs(1));
         thread.spun += pause;

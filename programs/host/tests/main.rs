@@ -4,6 +4,7 @@
 mod aarch64;
 mod cpython;
 mod ends;
+mod interpreters;
 mod like_linux;
 mod loading;
 mod node;

@@ -62,13 +62,18 @@ pub fn finish(processes: &mut Processes) -> (End, String) {
         if let Err(end) = processes.run() {
             return (end, processes.kernel().take_printed());
         }
-        let kernel = processes.kernel();
-        kernel.actions().for_each(drop);
-        let Some(time) = kernel.deadline() else {
-            panic!("all threads wait: {:?}\n{}", kernel.describe_threads(), kernel.take_printed());
-        };
-        kernel.begin_step(time, time + DATE);
+        step(processes);
     }
+}
+
+/// Begins the step of the next deadline.
+pub fn step(processes: &mut Processes) {
+    let kernel = processes.kernel();
+    kernel.actions().for_each(drop);
+    let Some(time) = kernel.deadline() else {
+        panic!("all threads wait: {:?}\n{}", kernel.describe_threads(), kernel.take_printed());
+    };
+    kernel.begin_step(time, time + DATE);
 }
 
 /// The output of a node that succeeds.

@@ -4,6 +4,7 @@
 mod activity;
 mod archive;
 mod commands;
+mod contents;
 mod error;
 mod measurements;
 mod readiness;
@@ -28,6 +29,7 @@ use stormglass_simulator::internal::strategy::Profile;
 
 pub use self::activity::observe_activities;
 use self::commands::Commands;
+use self::contents::Contents;
 pub use self::error::Unprepared;
 use self::measurements::Measurements;
 use self::readiness::{failed_start, time_until_ready};
@@ -73,6 +75,8 @@ pub(crate) struct Prepared {
     scans: Scans,
     /// The result of the [`Study`].
     pub(crate) studied: Option<String>,
+    /// Only a process that has the result of a rehearsal knows them.
+    pub(crate) contents: Option<Contents>,
     /// Tells the snapshots of this scenario from those of others. No run depends on it.
     pub(crate) instance: u64,
     /// The profile that the parent of a worker has learned.
@@ -121,35 +125,15 @@ impl Prepared {
             .into());
         }
         let all = nodes_of(groups).map(|(group, node)| (node, group.programs(node, stage.knobs)));
-        let (all, mut names, mut bases) =
-            (Vec::from_iter(all), Names::default(), BTreeMap::<usize, Base>::new());
+        let (all, mut names) = (Vec::from_iter(all), Names::default());
         all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;
         crate::topology::make_room(Arc::make_mut(&mut names.zone), stage.nodes);
         let dependencies = dependencies(&all)?;
         let mounts = all.iter().flat_map(|(_, programs)| programs).flat_map(|it| &it.mounts);
         let bound = all.iter().flat_map(|(_, programs)| programs[0].disks.bound());
-        let order = FileOrder::of(mounts.map(|(_, real)| real.as_path()).chain(bound));
-        let mountings = volumes::plan(&all)?;
-        // The first node of a shared volume fills it, and Compose creates containers in this order.
-        while let Some(next) = (0..all.len()).find(|next| {
-            !bases.contains_key(next)
-                && (!all[*next].1[0].disks.is_twin || bases.contains_key(&(next - 1)))
-                && dependencies[*next].iter().all(|(it, _)| bases.contains_key(&it.index()))
-        }) {
-            let (node, programs) = &all[next];
-            if programs[0].disks.is_twin {
-                bases.insert(next, bases[&(next - 1)].clone());
-                continue;
-            }
-            let earlier = Vec::from_iter(bases.values().map(|base: &Base| &base.layout));
-            let base = volumes::mount(&programs[0], &mountings[next], &earlier)
-                .map_err(Unprepared::from)
-                .and_then(|layout| Base::new(*node, programs, layout, stage, order.clone()));
-            let base = base.map_err(|error| error.in_node(node.name()))?;
-            bases.values_mut().for_each(|earlier| earlier.layout.adopt_volumes(&base.layout));
-            bases.insert(next, base);
-        }
-        let bases = bases.into_values().collect();
+        let mounted = Vec::from_iter(mounts.map(|(_, real)| real.as_path()).chain(bound));
+        let order = FileOrder::of(mounted.iter().copied());
+        let bases = Base::of_all(&all, &dependencies, &order, stage)?;
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
         let (warm_up, calls, scans, studied, inherited_profile) = Default::default();
@@ -163,6 +147,7 @@ impl Prepared {
             calls,
             scans,
             studied,
+            contents: None,
             instance,
             inherited_profile,
         };
@@ -180,10 +165,12 @@ impl Prepared {
                 ..prepared
             });
         }
-        if let Some(Rehearsed { warm_up, calls, scans, studied, .. }) =
+        if let Some(Rehearsed { warm_up, calls, scans, studied, sources: read }) =
             prepared.rehearsed(&all, stage)?
         {
-            prepared = Prepared { warm_up, calls, scans, studied, ..prepared };
+            let mounted = mounted.into_iter().map(Into::into).collect();
+            let contents = Some(Contents { launches: format!("{all:?}"), mounted, read });
+            prepared = Prepared { warm_up, calls, scans, studied, contents, ..prepared };
         }
         Ok(prepared)
     }
@@ -331,6 +318,35 @@ impl Prepared {
 }
 
 impl Base {
+    fn of_all(
+        all: &[Versions],
+        dependencies: &[Dependencies],
+        order: &FileOrder,
+        stage: &Stage<'_>,
+    ) -> Result<Vec<Base>, Unprepared> {
+        let (mountings, mut bases) = (volumes::plan(all)?, BTreeMap::<usize, Base>::new());
+        // The first node of a shared volume fills it, and Compose creates containers in this order.
+        while let Some(next) = (0..all.len()).find(|next| {
+            !bases.contains_key(next)
+                && (!all[*next].1[0].disks.is_twin || bases.contains_key(&(next - 1)))
+                && dependencies[*next].iter().all(|(it, _)| bases.contains_key(&it.index()))
+        }) {
+            let (node, programs) = &all[next];
+            if programs[0].disks.is_twin {
+                bases.insert(next, bases[&(next - 1)].clone());
+                continue;
+            }
+            let earlier = Vec::from_iter(bases.values().map(|base: &Base| &base.layout));
+            let base = volumes::mount(&programs[0], &mountings[next], &earlier)
+                .map_err(Unprepared::from)
+                .and_then(|layout| Base::new(*node, programs, layout, stage, order.clone()));
+            let base = base.map_err(|error| error.in_node(node.name()))?;
+            bases.values_mut().for_each(|earlier| earlier.layout.adopt_volumes(&base.layout));
+            bases.insert(next, base);
+        }
+        Ok(bases.into_values().collect())
+    }
+
     /// Lays out the files of a node, and checks that each of its versions can start with them.
     fn new(
         node: Node,

@@ -5,6 +5,7 @@ use std::ffi::OsStr;
 use std::fs;
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
+use std::path::PathBuf;
 
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
@@ -52,6 +53,10 @@ impl Sources {
 
     pub(super) fn extend(&mut self, other: Sources) {
         other.0.into_iter().for_each(|(source, stamp)| _ = self.0.entry(source).or_insert(stamp));
+    }
+
+    pub(super) fn paths(&self) -> impl Iterator<Item = PathBuf> {
+        self.0.keys().map(|(path, _)| OsStr::from_bytes(path).into())
     }
 
     pub(super) fn are_unchanged(&self) -> bool {

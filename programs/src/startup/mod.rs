@@ -6,6 +6,7 @@ mod options;
 mod probe;
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_kernel::Kernel;
@@ -190,6 +191,9 @@ impl Startup {
                         ", except on {ip}, which no other node reaches; let it listen on 0.0.0.0"
                     )
                 });
+                let others = BTreeSet::from_iter(kernel.listened().map(|it| it.port()));
+                let others = Vec::from_iter(others.iter().map(u16::to_string)).join(" and ");
+                let remedy = remedy.or((!others.is_empty()).then(|| format!(", but at {others}")));
                 (format!("does not listen at port {port}"), remedy.unwrap_or_default())
             }
             (None, None, Some(probe)) => probe.missing(),

@@ -7,7 +7,7 @@ use std::rc::Rc;
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored, Start};
+use stormglass_simulator::internal::{Anchor, Anchored, Stacks, Start};
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
     Scenario, Signature, Transcript, Watch, World,
@@ -288,7 +288,7 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         self.world.borrow().scenario().inputs()
     }
 
-    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Vec<String>> {
+    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Stacks> {
         let mut world = self.world.borrow_mut();
         let Some(info) = world.scenario().program_info() else { return Vec::new() };
         world.replay_plan(seed, plan, u64::MAX);

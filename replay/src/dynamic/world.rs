@@ -4,7 +4,7 @@ use std::io::Cursor;
 
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored, Start};
+use stormglass_simulator::internal::{Anchor, Anchored, Stacks, Start};
 use stormglass_simulator::{
     Deviation, Difference, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, Signature,
     Transcript, first_difference_of,
@@ -155,7 +155,7 @@ pub trait AnyWorld {
     }
     /// Describes the threads of each node at the end of a plan's run, if the nodes run programs.
     #[doc(hidden)]
-    fn threads(&self, _seed: u64, _plan: &[Deviation]) -> Vec<Vec<String>> {
+    fn threads(&self, _seed: u64, _plan: &[Deviation]) -> Vec<Stacks> {
         Vec::new()
     }
     /// Runs a plan, and calls `pause` before the step of a machine with this number.

@@ -46,7 +46,8 @@ pub struct Place {
     pub begins: Vec<Distance>,
     /// Its end, likewise.
     pub ends: Vec<Distance>,
-    /// The step with the effect that it changes, if it changes one.
+    /// The step with the effect that it changes, if it changes one. For a fault in a call of an executable, this names
+    /// the input of the step by its first words, and counts the calls in such steps.
     pub step: Option<StepName>,
     /// The effect. Of a crash between two effects, the first that was not carried out.
     pub effect: Option<EffectName>,

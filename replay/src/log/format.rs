@@ -199,6 +199,13 @@ impl<R> Log<R> {
 }
 
 impl Log {
+    /// The first words of the input at which one of its faults has hit a call of an executable.
+    pub(crate) fn cause_of(&self, fault: &Deviation) -> Option<&str> {
+        let position = self.deviations.iter().position(|it| it == fault)?;
+        let call = self.places()?.places[position].step.as_ref()?;
+        matches!(fault, Deviation::Site(_)).then_some(&call.kind)
+    }
+
     /// The deviations, with the nearest size of the cluster that the scenario allows.
     pub(crate) fn plan_for(&self, scenario: &dyn AnyScenario) -> Vec<Deviation> {
         let (fewest, most) = scenario.nodes().into_inner();

@@ -1,6 +1,7 @@
 //! Adapts logs to changed code by their context, and runs the results.
 //!
 //! * A removed kind corresponds to the new kind of the same sort, at the same position, with a similar frequency.
+//! * A fault in a call of an executable follows its [cause](crate::trace::causes).
 //! * Episodes keep their distance from the nearest step. If no such run fails, the second nearest step is used for
 //!   the beginnings, the ends, and both.
 //! * If the smallest cluster has another size now, the old number of nodes is tried, and the old difference.
@@ -47,31 +48,39 @@ pub(crate) type Reproduction = Option<(u64, Vec<Deviation>)>;
 /// Gets the seed and the plan of each run before it is made.
 pub(crate) type Announce<'a> = dyn Fn(u64, &[Deviation]) + 'a;
 
-/// Adapts a log to the current code by its context. Returns the first plan that fails like the log,
-/// if there is one, and the number of runs. `keep_going` gets the number of runs so far before each
-/// run.
+/// The result of adapting a log.
+#[derive(Default)]
+pub(crate) struct Adaptations {
+    /// The first plan that fails like the log.
+    pub(crate) found: Reproduction,
+    /// The most plausible plan, if it does not.
+    pub(crate) nearest: Option<Vec<Deviation>>,
+    pub(crate) runs: u64,
+}
+
+/// Adapts a log to the current code by its context. `keep_going` gets the number of runs so far before each run.
 pub(crate) fn adapt(
     world: &dyn AnyWorld,
     log: &Log,
     keep_going: &dyn Fn(u64) -> bool,
     announce: Option<&Announce<'_>>,
-) -> (Reproduction, u64) {
-    let Some(context) = log.places() else { return (None, 0) };
+) -> Adaptations {
+    let Some(context) = log.places() else { return Adaptations::default() };
     let events = most_events(log.expected.event);
     let most_runs = (MOST_WORK / (1 + log.deviations.len() as u64))
         .min(MOST_EVENTS / events)
         .min(MOST_COST / world.cost(events))
         .clamp(LEAST_RUNS, MOST_RUNS);
-    let mut runs = 0;
+    let (mut runs, mut nearest) = (0, None);
     // Some runtimes make the same calls on all processors, so the names as written get their turn, too.
     let found = log.with_own_calls().iter().chain([log]).find_map(|log| {
         let mut adapter =
             Adapter { announce, runs, ..Adapter::new(world, log, context, keep_going) };
-        let found = adapter.search(most_runs);
+        let found = adapter.search(most_runs, &mut nearest);
         runs = adapter.runs;
         found
     });
-    (found, runs)
+    Adaptations { found, nearest, runs }
 }
 
 /// Adapts a log in several ways.
@@ -122,7 +131,7 @@ impl<'r> Adapter<'r> {
     }
 
     /// Tries all adaptations. Then it adds margins to the first one, and to the log as it is written.
-    fn search(&mut self, most_runs: u64) -> Reproduction {
+    fn search(&mut self, most_runs: u64, nearest: &mut Option<Vec<Deviation>>) -> Reproduction {
         let (scenario, seed, keep_going) = (self.world.scenario(), self.log.seed, self.keep_going);
         let mut first = None;
         for adaptation in align::adaptations(self.context, *scenario.nodes().start()) {
@@ -136,6 +145,7 @@ impl<'r> Adapter<'r> {
             }
         }
         let lists = [first?, self.log.plan_for(scenario)];
+        nearest.get_or_insert_with(|| lists[0].clone());
         let mut tried = BTreeSet::from_iter(lists.iter().map(hash_of));
         let variants = lists.iter().flat_map(|list| margins::variants(list, scenario));
         for variant in variants.filter(|it| tried.insert(hash_of(it))).take(most_runs as usize / 2)
@@ -166,7 +176,7 @@ impl<'r> Adapter<'r> {
             let Some(steps) = self.run(seed, &deviations) else {
                 return Adapted { seed, deviations, fails: true };
             };
-            let placed = self.placed(adaptation, &steps);
+            let placed = self.placed(adaptation, &deviations, &steps);
             let next = resized(&placed, fewest, count);
             if next == deviations {
                 break;
@@ -176,12 +186,12 @@ impl<'r> Adapter<'r> {
         Adapted { seed, deviations, fails: false }
     }
 
-    fn placed(&self, adaptation: Adaptation, steps: &Steps) -> Vec<Deviation> {
+    fn placed(&self, adaptation: Adaptation, plan: &[Deviation], steps: &Steps) -> Vec<Deviation> {
         let renamed = renamed(self.context, steps);
         let places = self.log.deviations.iter().zip(&self.context.places).enumerate();
         let placed = places.map(|(position, (deviation, place))| {
             let choice = adaptation.choice_of(position);
-            Seeker { steps, renamed: &renamed, choice }.placed(deviation, place)
+            Seeker { steps, renamed: &renamed, choice, plan }.placed(deviation, place)
         });
         placed.collect()
     }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use stormglass_machine::Time;
-use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN};
+use stormglass_simulator::{Crash, Deviation, LONGEST_SPAN, SiteFires};
 
 use crate::log::context::{Context, Known, Place};
 use crate::log::name::{Distance, EffectName, Sort, StepName};
@@ -129,7 +129,12 @@ pub(crate) struct Seeker<'t> {
     pub(crate) steps: &'t Steps,
     pub(crate) renamed: &'t Renamed<'t>,
     pub(crate) choice: Choice,
+    /// The deviations that have made these steps.
+    pub(crate) plan: &'t [Deviation],
 }
+
+/// The number of a fault that is left out of a run. No run has so many calls.
+const SUSPENDED: u32 = u32::MAX;
 
 impl Seeker<'_> {
     pub(crate) fn placed(&self, deviation: &Deviation, place: &Place) -> Deviation {
@@ -139,6 +144,9 @@ impl Seeker<'_> {
         }
         match &mut placed {
             Deviation::Crash(crash) if place.step.is_some() => self.cut(crash, place),
+            Deviation::Site(fault) if let Some(call) = &place.step => {
+                fault.nth = self.number_of_call(fault, call);
+            }
             _ => {
                 if let Some(nth) = placed.nth_mut() {
                     *nth = self.number(place).unwrap_or(*nth);
@@ -149,8 +157,32 @@ impl Seeker<'_> {
         placed
     }
 
-    /// True if the run has the step that a deviation has hit, or else the last one before it.
-    pub(crate) fn reaches(&self, place: &Place) -> bool {
+    /// The current number of the call that a fault has hit. If the fault hits an earlier call now, it may keep the run
+    /// from reaching its own, so the next run is made without it.
+    fn number_of_call(&self, fault: &SiteFires, call: &StepName) -> u32 {
+        let strays = self.has(fault, fault.nth) && self.steps.causes.name_of(fault).is_some();
+        self.steps.causes.number_of(fault, call).unwrap_or(if strays {
+            SUSPENDED
+        } else {
+            fault.nth
+        })
+    }
+
+    /// True if the plan has a fault with this number.
+    fn has(&self, fault: &SiteFires, nth: u32) -> bool {
+        self.plan.contains(&Deviation::Site(SiteFires { nth, ..fault.clone() }))
+    }
+
+    /// True if the run has the step that a deviation has hit, or else the last one before it. A fault in a call must
+    /// also hit that call.
+    pub(crate) fn reaches(&self, deviation: &Deviation, place: &Place) -> bool {
+        if let (Deviation::Site(fault), Some(call)) = (deviation, &place.step) {
+            return self
+                .steps
+                .causes
+                .number_of(fault, call)
+                .is_some_and(|nth| self.has(fault, nth));
+        }
         let before = place.begins.iter().find(|it| it.after).map(|it| &it.step);
         place.step.as_ref().or(before).is_none_or(|name| self.step(name).is_some())
     }

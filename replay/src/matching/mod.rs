@@ -9,6 +9,6 @@ mod places;
 pub(crate) mod repair;
 pub(crate) mod replay;
 mod similar;
-mod sweep;
+pub(crate) mod sweep;
 pub(crate) mod typed;
 pub(crate) mod verdict;

@@ -41,6 +41,9 @@ impl Place {
                 ..Place::default()
             };
         }
+        if let Deviation::Site(fault) = deviation {
+            return Place { step: steps.causes.name_of(fault), ..Place::default() };
+        }
         if let Some(at) = deviation.at() {
             return Place {
                 begins: around(steps, at, |step| marks_beginning(deviation, step)),

@@ -14,7 +14,7 @@ use stormglass_simulator::internal::strategy::leaves_room;
 use crate::dynamic::runs::{Until, most_events};
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
-use crate::matching::adapter::{Adapter, Reproduction, adapt};
+use crate::matching::adapter::{Adaptations, Adapter, Reproduction, adapt};
 use crate::matching::align;
 use crate::matching::similar::{Change, FARTHEST, Surroundings};
 use crate::matching::sweep::sweep_again;
@@ -99,7 +99,7 @@ impl Search<'_> {
         }
         let (before, keep_going) = (self.tried, self.keep_going);
         let go_on = |runs| keep_going(before + runs);
-        let (adapted, runs) = adapt(self.world, self.log, &go_on, None);
+        let Adaptations { found: adapted, runs, .. } = adapt(self.world, self.log, &go_on, None);
         self.tried += runs;
         if adapted.is_some() {
             self.verdict = Verdict::Drifted;

@@ -5,7 +5,7 @@ use crate::dynamic::world::AnyWorld;
 use crate::log::context::Context;
 use crate::log::format::{Expected, FORMAT, Log};
 use crate::log::inputs::made_by;
-use crate::matching::adapter::adapt;
+use crate::matching::adapter::{Adaptations, adapt};
 use crate::matching::align::{Choice, Seeker, renamed};
 use crate::matching::drift::Drift;
 use crate::matching::verdict::{Verdict, verdict};
@@ -68,15 +68,16 @@ impl dyn AnyWorld + '_ {
         if as_written.verdict != Verdict::Absent {
             return as_written;
         }
-        match adapt(
-            self,
-            log,
-            &|runs| runs < EXPENSIVE_RUNS || !self.scenario().is_expensive(),
-            None,
-        ) {
-            (Some((seed, plan)), _) => self.compare(log, seed, plan, None),
-            (None, _) => as_written,
+        let keep_going = |runs| runs < EXPENSIVE_RUNS || !self.scenario().is_expensive();
+        let Adaptations { found, nearest, .. } = adapt(self, log, &keep_going, None);
+        if let Some((seed, plan)) = found {
+            return self.compare(log, seed, plan, None);
         }
+        // The faults may reach their steps once they are moved. The run that survives them confirms a repair.
+        let is_open = |it: &Comparison| it.timeline.inconclusive.is_some();
+        let moved = nearest.filter(|plan| is_open(&as_written) && *plan != as_written.deviations);
+        let moved = moved.map(|plan| self.compare(log, log.seed, plan, None));
+        moved.filter(|it| !is_open(it) && it.outcome.failure.is_none()).unwrap_or(as_written)
     }
 
     /// Makes the same further runs, and announces each with its seed and plan. So another process can find the one
@@ -144,14 +145,16 @@ impl dyn AnyWorld + '_ {
         let mut missed = Vec::from_iter(unmatched.iter().map(|position| &plan[*position]));
         if let Some(context) = log.places() {
             let renamed = &renamed(context, steps);
-            let seeker = Seeker { steps, renamed, choice: Choice::default() };
+            let seeker = Seeker { steps, renamed, choice: Choice::default(), plan };
             let placed = log.deviations.iter().zip(&context.places);
-            let gone =
-                placed.filter(|(fault, place)| !seeker.reaches(place) && !missed.contains(fault));
+            let gone = placed
+                .filter(|(fault, place)| !seeker.reaches(fault, place) && !missed.contains(fault));
             missed.extend(Vec::from_iter(gone.map(|(fault, _)| fault)));
         }
         missed.retain(|it| is_fault(it));
-        let first = shown(&in_words(missed.first()?, self));
+        let first = *missed.first()?;
+        let cause = log.cause_of(first).map(|it| format!(" at `{it}`")).unwrap_or_default();
+        let first = shown(&(in_words(first, self) + &cause));
         Some(match missed.len() {
             1 => format!("the run no longer reaches the step of its fault: {first}"),
             count => format!(

@@ -1,12 +1,13 @@
-//! Sweeps the requests of a log again, if its faults no longer reach their steps.
+//! Looks for the failure of a log among the swept runs of its requests.
 
-use stormglass_simulator::internal::strategy::sweep::{SEED, Sweep};
+use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::strategy::sweep::{SEED, Sweep, SweptRun};
 
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::matching::adapter::Reproduction;
 
-/// Returns the first swept run that fails like the log. Calls `before_run` before each run, and ends with its error.
+/// Begins a new sweep, if the faults of the log no longer reach their steps.
 pub(crate) fn sweep_again<E>(
     world: &dyn AnyWorld,
     log: &Log,
@@ -17,23 +18,38 @@ pub(crate) fn sweep_again<E>(
     }
     before_run()?;
     let is_inconclusive = world.replay_log(log).timeline.inconclusive().is_some();
-    let Some(mut sweep) = is_inconclusive.then(|| Sweep::new(world.scenario())).flatten() else {
+    let Some(sweep) = is_inconclusive.then(|| Sweep::new(world.scenario())).flatten() else {
         return Ok(None);
     };
+    sweep_for(world, log, (sweep, &|_| true), before_run)
+}
+
+/// Returns the first of the wanted runs that fails like the log. Calls `before_run` before each run, and ends with its error.
+pub fn sweep_for<E>(
+    world: &dyn AnyWorld,
+    log: &Log,
+    (mut sweep, is_wanted): (Sweep, &dyn Fn(&SweptRun) -> bool),
+    before_run: &mut dyn FnMut() -> Result<(), E>,
+) -> Result<Reproduction, E> {
     let types = world.swept_types(&log.deviations);
     while let Some(turn) = sweep.take(u64::MAX) {
-        if !turn.run.concerns(&types) {
+        if !turn.run.concerns(&types) || !is_wanted(&turn.run) {
             sweep.add(world.scenario(), turn, Default::default(), false);
             continue;
         }
         before_run()?;
         world.select_swept(Some(turn.run));
-        let failure = world.search(SEED).failure;
-        let plan = failure
-            .as_ref()
-            .filter(|it| log.expected.is_of(it))
-            .map(|_| world.failing_plan().unwrap_or_else(|| world.record(SEED, None).deviations));
+        let made = cancel::catch(|| {
+            let failure = world.search(SEED).failure;
+            let plan =
+                || world.failing_plan().unwrap_or_else(|| world.record(SEED, None).deviations);
+            (failure.as_ref().is_some_and(|it| log.expected.is_of(it)).then(plan), failure)
+        });
         world.select_swept(None);
+        let Some((plan, failure)) = made else {
+            cancel::check();
+            break;
+        };
         if let Some(plan) = plan {
             return Ok(Some((SEED, plan)));
         }

@@ -112,12 +112,17 @@ impl CausalChain {
         let others = trace.numbers().filter(|it| deviates(it) && !trace.is_crowded());
         open.extend(others.map(|number| (number, LeadsTo::Nothing)));
         chain.follow(trace, &mut open, &latest, MOST_ENTRIES + MOST_DEVIATING);
-        // Paths to the violation come first, then those with deviations.
+        let is_fault = |number: &usize| {
+            let entry = trace.entry(*number);
+            entry.is_outage || entry.kind == EntryKind::Note && deviates(number)
+        };
+        // Paths to the violation come first, then those with deviations. A manifest's last requests cause nothing.
         chain.paths.sort_by_key(|path| match path.leads_to {
             LeadsTo::Violation => 0,
             LeadsTo::Contradiction(_) | LeadsTo::Output => 1,
-            _ if path.entries.iter().any(deviates) => 2,
-            _ => 3,
+            _ if trace.of_manifest && path.entries.iter().any(is_fault) => 2,
+            _ if path.entries.iter().any(deviates) => 3,
+            _ => 4,
         });
         chain
     }

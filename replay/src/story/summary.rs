@@ -5,6 +5,7 @@ use std::iter::repeat;
 
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::Deviation;
+use stormglass_simulator::internal::strategy::Damage;
 
 use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
@@ -227,7 +228,11 @@ impl dyn AnyWorld + '_ {
             let (needed, _) = closest_passing(plan, &needs)?;
             judge.baseline(|position| position != needed)
         });
-        let waiting = programs::waiting(trace, || self.threads(log.seed, plan));
+        let damages =
+            self.scenario().strategy().filter(|it| it.learns).map_or(&[][..], |it| &it.damages);
+        let has_stuck_requests =
+            damages.contains(&(&failure.property, Damage::Stuck)) && keep_going();
+        let waiting = programs::waiting(trace, has_stuck_requests, || self.threads(log.seed, plan));
         Some(Summary {
             violated: programs::violated(trace).unwrap_or(violated),
             steps: programs::steps(trace, baseline.as_ref(), &irrelevant)

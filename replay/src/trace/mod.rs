@@ -2,6 +2,7 @@
 
 pub(crate) mod actions;
 mod cause;
+pub(crate) mod causes;
 mod clients;
 mod connections;
 pub(crate) mod entries;

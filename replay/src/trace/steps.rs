@@ -10,6 +10,7 @@ use stormglass_machine::{Effect, Input, Kind as _, NodeId, Time};
 use stormglass_simulator::{Difference, Event, Step as StepInWords};
 
 use crate::log::name::{EffectName, Sort, StepName};
+use crate::trace::causes::Causes;
 use crate::trace::untyped::{Moment, Observer, Untyped};
 
 /// The steps of a run, to be compared with those of another. Fields that only a run needs are not
@@ -36,6 +37,7 @@ pub(crate) struct Steps {
     /// For each crash between two effects, by its position in the list of deviations: the step, and
     /// how many of its effects happened.
     pub(crate) cuts: BTreeMap<usize, (usize, usize)>,
+    pub(crate) causes: Causes,
     /// True after `MOST_STEPS` steps: later ones are not kept.
     is_full: bool,
     /// The comparison with another run, if one was asked for.
@@ -223,6 +225,7 @@ impl Steps {
 
 impl Observer for Steps {
     fn event(&mut self, moment: &Moment<'_>, event: Event<'_, Untyped<'_>>) {
+        self.causes.event(moment, event);
         if self.all.len() == MOST_STEPS && matches!(event, Event::Input { .. }) {
             self.is_full = true;
         }

@@ -136,6 +136,8 @@ pub(crate) struct Moment<'a> {
     pub(crate) state: &'a dyn Fn(NodeId) -> Option<&'static str>,
     /// State and description of a node's machine, if the node is up.
     pub(crate) describe: &'a dyn Fn(NodeId) -> Option<(&'static str, String)>,
+    /// See [`Cluster::listed_calls`]. `None` unless the scenario has a learned plan.
+    pub(crate) listed_calls: Option<&'a [(&'static str, u32)]>,
     /// The activity of a program in its last step.
     pub(crate) activity: &'a dyn Fn(NodeId) -> Activity,
     /// The payload of the packet that a program receives, or sends with the effect at this position.
@@ -184,6 +186,10 @@ impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
                 let machine = cluster.get(node)?;
                 Some((machine.state(), scenario.describe(machine)))
             },
+            listed_calls: scenario
+                .strategy()
+                .filter(|it| it.learns)
+                .map(|_| cluster.listed_calls()),
             activity: &|node| match (scenario.program_info(), cluster.get(node)) {
                 (Some(info), Some(program)) => (info.activity)(program),
                 _ => Activity::default(),

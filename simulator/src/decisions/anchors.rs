@@ -12,7 +12,7 @@ use stormglass_machine::internal::{SearchState, hash_of};
 use stormglass_machine::{Input, Kind as _, Machine, NodeId, Sites};
 
 use super::{About, Replay};
-use crate::faults::{Change, Onset, parameters};
+use crate::faults::{Change, Onset, point_of};
 use crate::internal::{Payload, ProgramInfo};
 use crate::strategy::{SiteKind, Strategy};
 use crate::{Deviation, Replayed};
@@ -21,8 +21,6 @@ use crate::{Deviation, Replayed};
 const WAITING: u32 = u32::MAX;
 /// A fault has no effect if its step is later than this after the time of its anchor.
 const LATEST: Duration = Duration::from_secs(1);
-/// Number of words by which the data of packets is compared.
-const WORDS: usize = 3;
 
 /// The step at which a counted fault has taken effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -85,8 +83,7 @@ pub(crate) enum Occasion<'e, M: Machine> {
 }
 
 impl<M: Machine> Occasion<'_, M> {
-    /// A digest that is equal for the same statement or answer in different runs. Words with digits may be ids or
-    /// times, and later words may be data that other requests have changed.
+    /// A digest that is equal for the same statement or answer in different runs.
     pub(crate) fn likeness(&self, info: Option<ProgramInfo<M>>) -> u64 {
         let (peer, message) = match *self {
             Occasion::Step(Input::Message { from, message }) => (*from, message),
@@ -95,12 +92,7 @@ impl<M: Machine> Occasion<'_, M> {
         };
         let data = match info.map(|info| (info.payload)(message)) {
             Some(Payload::Data { text, is_opaque: true, .. }) => hash_of(text),
-            Some(Payload::Data { text, .. }) => {
-                let words = text.split(|letter: char| !letter.is_alphanumeric());
-                let words = words.filter(|it| !it.is_empty() && !it.contains(char::is_numeric));
-                hash_of(Vec::from_iter(words.take(WORDS)))
-            }
-            _ => 0,
+            payload => hash_of(payload.and_then(|it| it.first_words())),
         };
         hash_of((peer, message.kind(), data))
     }
@@ -129,13 +121,7 @@ impl Counter {
             Change::Site { node, site, nth } => match strategy.and_then(|it| it.site_kind(fault)) {
                 Some(SiteKind::Choice) => return None,
                 Some(SiteKind::Preemption(place)) => (node, Counter::Passes(place), nth),
-                _ => {
-                    let mut description = site.to_owned();
-                    for (place, _) in Vec::from_iter(parameters(site)).into_iter().rev() {
-                        description.replace_range(place, "{}");
-                    }
-                    (node, Counter::Calls(description), nth)
-                }
+                _ => (node, Counter::Calls(point_of(site)), nth),
             },
             _ => return None,
         })

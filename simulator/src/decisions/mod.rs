@@ -65,6 +65,15 @@ pub(crate) enum Decider<'d> {
 }
 
 impl<'d> Decider<'d> {
+    /// Fills the list of [`Cluster::listed_calls`](crate::Cluster::listed_calls).
+    #[cold]
+    pub(crate) fn count_listed_calls(&self, node: NodeId, calls: &mut Vec<(&'static str, u32)>) {
+        calls.clear();
+        if let Decider::Replay(replay) = self {
+            calls.extend(replay.sites.listed_calls(node));
+        }
+    }
+
     /// The same with a shorter lifetime. The compiler does not shorten that of a trait object in an enum.
     pub(crate) fn shortened<'r>(self) -> Decider<'r>
     where

@@ -103,7 +103,7 @@ pub use replaced_disk::ReplacedDisk;
 pub use rotten_record::RottenRecord;
 pub use shape::Shape;
 pub(crate) use shape::{Handling, Impairment, Links, in_order};
-pub use site::SiteFires;
+pub use site::{SiteFires, point_of};
 pub(crate) use site::{in_words, parameters};
 #[doc(hidden)]
 pub use size::Size;

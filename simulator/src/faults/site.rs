@@ -110,6 +110,15 @@ pub(crate) fn parameters(site: &str) -> impl Iterator<Item = (Range<usize>, u64)
     numbers.take(MOST_PARAMETERS)
 }
 
+/// The description of a firing's point: its name without the values of its parameters.
+pub fn point_of(site: &str) -> String {
+    let mut description = site.to_owned();
+    for (place, _) in Vec::from_iter(parameters(site)).into_iter().rev() {
+        description.replace_range(place, "{}");
+    }
+    description
+}
+
 /// The name of a firing without the braces of its parameters.
 pub(crate) fn in_words(site: &str) -> String {
     let (mut words, mut done) = (String::new(), 0);

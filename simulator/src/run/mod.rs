@@ -266,6 +266,9 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let World { scenario, ghost, cluster, effects, .. } = &mut *self.world;
         scenario.observe(ghost, cluster, event(effects));
         if let Some(watch) = &mut self.watch {
+            if let Event::Stepped { node, .. } = event(effects) {
+                self.decisions.count_listed_calls(node, &mut cluster.listed_calls);
+            }
             watch.event(cluster, event(effects));
         }
     }
@@ -376,6 +379,8 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let fired = self.decisions.sites()?.next_point()?;
         self.decisions.fired(&fired);
         self.world.cluster.last_fired = Some(fired);
+        // A step that ends its program is not reported.
+        self.decisions.count_listed_calls(fired.node, &mut self.world.cluster.listed_calls);
         Some(Event::Misbehaved { node: fired.node, site: fired.point.description })
     }
 

@@ -156,6 +156,13 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
+    /// A hash of the real files and the environment of its programs, without the `ignored` folders. It reads all these
+    /// files. `None` if they are not known.
+    #[doc(hidden)]
+    fn hash_of_sources(&self, _ignored: &[&std::path::Path]) -> Option<String> {
+        None
+    }
+
     /// True if a run takes about a second or more, so that a campaign must make few. It depends on no clock.
     #[doc(hidden)]
     fn is_expensive(&self) -> bool {

@@ -22,7 +22,7 @@ pub struct ProgramInfo<M: Machine> {
     /// The TCP connections of a program.
     pub connections: fn(&mut M) -> Vec<Connection>,
     /// Describes each thread that waits, with its stack.
-    pub threads: fn(&M) -> Vec<String>,
+    pub threads: fn(&M) -> Stacks,
     /// Calls the function before any further code of the program runs.
     pub before_it_runs: fn(&M, AtBreakpoint),
     /// Number of the system calls of an executable since its start. It stands for the real time of its steps.
@@ -114,6 +114,18 @@ pub enum Payload {
     },
 }
 
+impl Payload {
+    /// The words by which readable data is recognized in another run, such as `INSERT INTO orders`. Words with digits
+    /// may be ids or times, and later words may be data that other requests have changed.
+    pub fn first_words(&self) -> Option<String> {
+        const WORDS: usize = 3;
+        let Payload::Data { text, is_opaque: false, .. } = self else { return None };
+        let words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        let words = words.filter(|it| !it.is_empty() && !it.contains(char::is_numeric));
+        Some(Vec::from_iter(words.take(WORDS)).join(" ")).filter(|it| !it.is_empty())
+    }
+}
+
 /// Gets the place at which a debugger can stop a program.
 pub type AtBreakpoint = Box<dyn FnOnce(Breakpoint)>;
 
@@ -125,4 +137,13 @@ pub struct Breakpoint {
     pub address: u64,
     /// The files with code that a debugger cannot find by itself, each with the distance of its relocation.
     pub files: Vec<(PathBuf, u64)>,
+}
+
+/// The threads of a node, each described with its wait and its stack.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Stacks {
+    /// Those that have frames of Python or JavaScript, with these frames. The tasks of asyncio count as threads.
+    pub interpreted: Vec<String>,
+    /// All threads, with the frames of their machine code.
+    pub native: Vec<String>,
 }

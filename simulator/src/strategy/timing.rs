@@ -98,7 +98,13 @@ impl Tuned {
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
     #[doc(hidden)]
     pub fn changes_only_end(&self) -> bool {
-        [EXTENSION, RESPITE].contains(&&*self.name) || self.name.starts_with(BOUND)
+        [EXTENSION, RESPITE].contains(&&*self.name) || self.is_bound()
+    }
+
+    /// True if it is a fact of the fault-free run that a checker needs, and so no cause of a failure.
+    #[doc(hidden)]
+    pub fn is_bound(&self) -> bool {
+        self.name.starts_with(BOUND)
     }
 
     /// True if it only keeps a log as it was. Stories leave it out.

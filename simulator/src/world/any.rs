@@ -1,6 +1,7 @@
 //! Scenarios without the types of their machines, for code that is compiled once.
 
 use std::ops::RangeInclusive;
+use std::path::Path;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
@@ -64,6 +65,11 @@ pub trait AnyScenario: Sync {
     /// See [`Scenario::sharing`].
     #[doc(hidden)]
     fn sharing(&self) -> Option<Sharing<'_>> {
+        None
+    }
+    /// See [`Scenario::hash_of_sources`].
+    #[doc(hidden)]
+    fn hash_of_sources(&self, _ignored: &[&Path]) -> Option<String> {
         None
     }
     /// See [`Scenario::is_expensive`].
@@ -190,6 +196,10 @@ impl<S: Scenario> AnyScenario for S {
 
     fn sharing(&self) -> Option<Sharing<'_>> {
         Scenario::sharing(self)
+    }
+
+    fn hash_of_sources(&self, ignored: &[&Path]) -> Option<String> {
+        Scenario::hash_of_sources(self, ignored)
     }
 
     fn is_expensive(&self) -> bool {

@@ -51,6 +51,8 @@ pub struct Cluster<M: Machine> {
     pub(crate) knobs: Knobs,
     /// The firing that the latest `Event::Misbehaved` has reported.
     pub(crate) last_fired: Option<FiredPoint>,
+    /// See [`Cluster::listed_calls`].
+    pub(crate) listed_calls: Vec<(&'static str, u32)>,
     /// See [`Cluster::common`].
     common: AssertUnwindSafe<OnceLock<Box<dyn Any + Send + Sync>>>,
 }
@@ -87,6 +89,7 @@ impl<M: Machine> Cluster<M> {
             clients: Driver::new(clients),
             knobs,
             last_fired: None,
+            listed_calls: Vec::new(),
             common: Default::default(),
         }
     }
@@ -130,6 +133,12 @@ impl<M: Machine> Cluster<M> {
         let fired = self.last_fired.filter(|fired| fired.point.is_family)?;
         let name = || crate::faults::in_words(&fired.point.logged(&fired.values));
         Some(fired.account.map_or_else(name, ToString::to_string))
+    }
+
+    /// For a watch, after a step: the points that the replayed list names, each with the number of the node's calls.
+    #[doc(hidden)]
+    pub fn listed_calls(&self) -> &[(&'static str, u32)] {
+        &self.listed_calls
     }
 
     /// State that the programs of this run share, and that outlives their crashes. Checkpoints do not save it.

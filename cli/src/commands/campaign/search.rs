@@ -8,6 +8,7 @@ use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
 
 use super::output::Output;
+use crate::arguments::Campaign;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -111,12 +112,12 @@ impl Results {
     }
 }
 
-/// Runs one job after the other on this machine. `sweep` is the user's limit of swept runs.
+/// Runs one job after the other on this machine.
 pub(super) fn here(
     session: &mut Session,
     output: &Output,
     jobs: &[Prepared],
-    sweep: Option<u64>,
+    arguments: &Campaign,
 ) -> Results {
     let mut results = Results::default();
     for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
@@ -126,8 +127,9 @@ pub(super) fn here(
         } else if job.canary {
             results.add_canary(session, job, &Part::search(&**scenario, options));
         } else {
-            let swept_runs = sweep.unwrap_or_else(|| usual_swept_runs(options));
-            let extras = Extras { has_pages: output.has_pages(), swept_runs };
+            let swept_runs = arguments.sweep.unwrap_or_else(|| usual_swept_runs(options));
+            let ledger = arguments.reporting.ledger.as_deref();
+            let extras = Extras { has_pages: output.has_pages(), swept_runs, ledger };
             match cancel::catch(|| scenario.campaign_with(options, extras)) {
                 Some(report) => results.add(session, output, job, report),
                 // Its preparation was cancelled. Without any report, so is the command.

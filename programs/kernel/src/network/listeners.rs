@@ -66,10 +66,14 @@ impl Kernel {
 
     /// The addresses of the TCP sockets that listen at this port.
     pub fn listeners_at(&self, port: u16) -> impl Iterator<Item = IpAddr> {
-        self.descriptors.iter().filter_map(move |(_, open)| match &open.object {
-            Object::Listener(Listener { local, .. }) if local.port() == port => {
-                Some(local.ip().to_canonical())
-            }
+        self.listened().filter(move |it| it.port() == port).map(|it| it.ip().to_canonical())
+    }
+
+    /// The addresses of all TCP sockets that listen.
+    #[doc(hidden)]
+    pub fn listened(&self) -> impl Iterator<Item = SocketAddr> {
+        self.descriptors.iter().filter_map(|(_, open)| match &open.object {
+            Object::Listener(Listener { local, .. }) => Some(*local),
             _ => None,
         })
     }

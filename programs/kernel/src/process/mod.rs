@@ -255,6 +255,12 @@ impl Kernel {
         self.process().parent.map_or(INIT, |parent| self.processes[parent].pid)
     }
 
+    /// The pid of a thread's process.
+    #[doc(hidden)]
+    pub fn pid_of_thread(&self, thread: ThreadId) -> i32 {
+        self.processes[self.process_of(thread)].pid
+    }
+
     /// The number by which programs know a thread. That of the first thread of a process is its pid.
     pub fn tid(&self, thread: ThreadId) -> i32 {
         self.threads[thread].tid

@@ -20,7 +20,7 @@ use std::rc::Rc;
 use stormglass_machine::Time;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored};
+use stormglass_simulator::internal::{Anchor, Anchored, Stacks};
 use stormglass_simulator::{
     Deviation, Failure, FatalStep, Isolation, Menu, Outcome, Recorded, Replayed, RequestNumber,
     STEP_RETURNS, Signature, Transcript, Violation,
@@ -336,7 +336,7 @@ impl AnyWorld for Isolated<'_> {
     }
 
     /// Empty if a step of the run ends its process.
-    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Vec<String>> {
+    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Stacks> {
         if let Some(threads) = self.ask(seed, plan, u64::MAX, Wanted::Threads) {
             return threads;
         }

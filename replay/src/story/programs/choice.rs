@@ -139,6 +139,15 @@ fn serving(trace: &Trace, wrong: &BTreeSet<usize>) -> Vec<usize> {
         let mut seen = BTreeSet::new();
         readable.retain(|it| seen.insert((like(it), trace.entry(*it).owner)));
     }
+    // The last requests of a stuck system are repeated many times.
+    let (recovery, mut seen) = (trace.recovery(), BTreeSet::new());
+    readable.retain(|it| {
+        let (actor, _, input) = like(it);
+        *it < recovery
+            || !trace.of_manifest
+            || seen.insert((actor, input))
+            || trace.entry(*it).owner.is_some_and(|it| wrong.contains(&it))
+    });
     readable.sort_by_key(|it| trace.entry(*it).owner.is_none_or(|owner| !wrong.contains(&owner)));
     opaque.into_iter().take(MOST_OPAQUE).chain(readable.into_iter().take(MOST_SERVING)).collect()
 }

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::internal::quotes::strip_quote;
-use stormglass_simulator::internal::{DEADLOCK, Payload};
+use stormglass_simulator::internal::{DEADLOCK, Payload, Stacks};
 
 use super::choice::chosen;
 use super::output::{Passage, unusual};
@@ -171,13 +171,24 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
     Vec::from_iter(most.map(|nth| describe(trace, steps[nth])))
 }
 
-/// The threads of the nodes if they are stuck, first those of the nodes that the violation names.
-pub(crate) fn waiting(trace: &Trace, threads: impl FnOnce() -> Vec<Vec<String>>) -> Vec<String> {
+/// The threads of the nodes if they are stuck, first those of the nodes that the violation names. If only requests
+/// get no result, most threads are idle, and only the interpreted code of the servers is worth its lines.
+pub(crate) fn waiting(
+    trace: &Trace,
+    has_stuck_requests: bool,
+    threads: impl FnOnce() -> Vec<Stacks>,
+) -> Vec<String> {
     let violation = trace.violation.as_ref();
-    if !violation.is_some_and(|it| it.at.is_none() || it.panic.as_deref() == Some(DEADLOCK)) {
+    let is_stuck =
+        violation.is_some_and(|it| it.at.is_none() || it.panic.as_deref() == Some(DEADLOCK));
+    if !is_stuck && !has_stuck_requests {
         return Vec::new();
     }
-    let mut nodes = Vec::from_iter((0..).zip(threads()));
+    let nodes =
+        (0..).zip(threads()).filter(|(node, _)| is_stuck || trace.is_server(Actor::Node(*node)));
+    let mut nodes = Vec::from_iter(nodes.map(|(node, Stacks { interpreted, native })| {
+        (node, if is_stuck && interpreted.is_empty() { native } else { interpreted })
+    }));
     nodes.sort_by_key(|(node, _)| !trace.violation_names(*node));
     let [of_node, of_all] = MOST_THREADS;
     let (count, mut lines) =

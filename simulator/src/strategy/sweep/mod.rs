@@ -79,6 +79,11 @@ impl SweptRun {
         self.fault.is_none() || self.request.map_or(types.is_empty(), |it| types.contains(&it))
     }
 
+    /// The kind of its first fault at a step.
+    pub fn way(&self) -> Option<Way> {
+        Some(self.fault?.way)
+    }
+
     /// True if it has no fault, and only lists its steps.
     fn only_lists(&self) -> bool {
         self.fault.is_none() && self.procedure.is_none()

@@ -47,13 +47,15 @@ const RUNS_PER_RESTART: usize = 5;
 enum Stage {
     Reset,
     Delay,
+    /// Each request has only one for each node.
+    Silence,
     /// A request is held at a step, while another one of its type runs from beginning to end.
     BesideCopy,
-    RepeatedReset,
-    RepeatedDelay,
     /// An error of the disk is rarer than one of the network, and often stops a server.
     FailedCall,
-    Silence,
+    /// Repeated faults come after single ones, whose failures need no shrinking.
+    RepeatedReset,
+    RepeatedDelay,
     Restart,
     RepeatedFailedCall,
     /// The other request has another type. These runs grow with the square of the number of types.

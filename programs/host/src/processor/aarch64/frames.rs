@@ -73,3 +73,16 @@ pub(crate) fn leave(registers: &mut Registers, memory: &mut dyn Memory) -> Resul
     registers.general[FLAGS] &= PROGRAM_FLAGS;
     Ok(mask)
 }
+
+/// Sets the registers for a call of a function, which returns to an address.
+pub(crate) fn call(
+    registers: &mut Registers,
+    [function, back]: [u64; 2],
+    arguments: [u64; 3],
+    _: &mut dyn Memory,
+) -> Result<()> {
+    let general = &mut registers.general;
+    general[..3].copy_from_slice(&arguments);
+    (general[PC], general[LR], general[SP]) = (function, back, general[SP] & !15);
+    Ok(())
+}

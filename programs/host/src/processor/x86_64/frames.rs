@@ -51,6 +51,20 @@ pub(crate) fn enter(
     Ok(())
 }
 
+/// Sets the registers for a call of a function, which returns to an address.
+pub(crate) fn call(
+    registers: &mut Registers,
+    [function, back]: [u64; 2],
+    arguments: [u64; 3],
+    memory: &mut dyn Memory,
+) -> Result<()> {
+    let general = &mut registers.general;
+    general[RSP] = (general[RSP].wrapping_sub(RED_ZONE) & !15).wrapping_sub(8);
+    (general[RIP], [general[RDI], general[RSI], general[RDX]]) = (function, arguments);
+    general[FLAGS] &= !DIRECTION;
+    memory.put(general[RSP], back)
+}
+
 /// Clears the fields of the vector registers that depend on the host, or on its switches between processes.
 fn portable(mut vectors: [u8; VECTORS]) -> [u8; VECTORS] {
     vectors[6..24].fill(0);
