@@ -6,6 +6,7 @@ import json
 import math
 import os
 import re
+import shlex
 import shutil
 import signal
 import statistics
@@ -16,7 +17,6 @@ import tomllib
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
-from typing import Literal
 
 import metered
 
@@ -27,10 +27,13 @@ CAMPAIGN = ["campaign", "stormglass.toml", "--jobs", "1"]
 SEARCH = [*CAMPAIGN, "--shrink-runs", "1"]
 FIRST_LOG = re.compile(r"VIOLATED in (?:seed (?P<seed>\d+)|the sweep): (?P<signature>.*): (?P<log>\S+), not yet shrunk")
 SWEEPS = re.compile(r": sweeps \d+ step")
-SHRUNK = re.compile(r"(\d+) deviations? shrunk to (\d+)")
-UNFINISHED = re.compile(r": (\d+) deviations left.*: (\d+) deviations? left", re.DOTALL)
+# The most deviations of a summary that counts as short.
+SHORT = 6
+# About as many runs as a campaign takes to remove deviations. The command `shrink` would simplify them for hundreds more.
+REMOVAL_RUNS = 30
 # A replay that passes tries variants of its log for minutes.
 REPLAY_SECONDS = 30
+EXACT_REPLAY_SECONDS = 180
 
 
 @dataclass(frozen=True)
@@ -58,31 +61,38 @@ class Bug:
     """Matches the full story, which has the output of the nodes."""
     without: str = ""
     """The log must still fail without the deviations that have this text."""
+    minimum: int = 0
+    """The fewest deviations that are known to show the bug. Only a number above `SHORT` has an effect."""
+
+
+@dataclass(frozen=True)
+class Find:
+    """A failure with the signature of the bug."""
+
+    seed: int | None
+    """None for the sweep."""
+    cpu_seconds: float
+    """The time from the start of its campaign to its first log."""
+    log: Path
+    """Shrinking overwrites this file."""
+
+    @property
+    def first_log(self) -> Path:
+        return self.log.with_suffix(".first.json")
+
+    def __str__(self) -> str:
+        return "the sweep" if self.seed is None else f"seed {self.seed}"
 
 
 @dataclass(frozen=True)
 class Hunt:
     cpu_seconds: float
     """The limit, if the bug was missed."""
-    seed: int | Literal["sweep"] | None
+    found: bool
+    remark: str = ""
 
     def __str__(self) -> str:
-        finder = "the sweep" if self.seed == "sweep" else f"seed {self.seed}"
-        return "missed" if self.seed is None else f"{self.cpu_seconds:.1f} s, {finder}"
-
-
-@dataclass(frozen=True)
-class Shrinking:
-    """The work from the first log of a failure to its shrunk log, summary and page."""
-
-    cpu_seconds: float
-    run_seconds: float
-    """The time of the processes that have started the system and run the seed. 0 for old commands, which have none."""
-    before: int
-    after: int
-
-    def __str__(self) -> str:
-        return f"{self.before} to {self.after} deviations, {self.cpu_seconds:.1f} s"
+        return ", ".join(filter(None, [f"{self.cpu_seconds:.1f} s" if self.found else "missed", self.remark]))
 
 
 class Unmeasured(Exception):
@@ -108,11 +118,12 @@ class Project:
             shutil.copytree(prefix / "deps", self.folder / "deps", symlinks=True, copy_function=os.link)
         path = [prefix / "bin", prefix / "usr/bin", "/usr/bin", *Path("/usr/lib/postgresql").glob("*/bin"), os.environ["PATH"]]
         self.env = {**os.environ, "PATH": ":".join(map(str, path)), "STORMGLASS_CACHE": str(parent / "cache")}
+        self.campaigns = 0
 
     def run(self, words: list[str], limit: float, until: Callable[[str], object] = lambda _: False) -> metered.Ran:
         ran = metered.run([self.command, *words], self.folder, self.env, limit, until)
         with (self.folder.parent / "output").open("a") as file:
-            file.write(ran.output)
+            file.write(f"$ {shlex.join([self.command, *words])}  # {ran.cpu_seconds:.1f} CPU s\n{ran.output}\n")
         if ran.status not in (None, 0, 1):
             raise Unmeasured(ran.output)
         return ran
@@ -121,59 +132,111 @@ class Project:
         """The first failure with the signature of the bug."""
         return next((it for it in FIRST_LOG.finditer(output) if re.search(self.bug.signature, it["signature"])), None)
 
-    def shows_bug(self, path: Path) -> bool:
+    def may_show_bug(self, path: Path) -> bool:
+        """Tests the patterns that need no replay."""
         bug, log = self.bug, json.loads(path.read_text())
-        if not (re.search(bug.detail, log["expected"]["detail"]) and re.search(bug.fault, json.dumps(log["deviations"]))):
+        return bool(re.search(bug.detail, log["expected"]["detail"]) and re.search(bug.fault, json.dumps(log["deviations"])))
+
+    def shows_bug(self, path: Path) -> bool:
+        if not self.may_show_bug(path):
             return False
+        bug, log = self.bug, json.loads(path.read_text())
         kept = [it for it in log["deviations"] if not bug.without or bug.without not in json.dumps(it)]
         if kept != log["deviations"]:
             path = path.with_suffix(".without.json")
             path.write_text(json.dumps({**log, "deviations": kept}))
         elif not bug.output:
             return True
-        replay = self.run(["replay", str(path), "--story", "--full", "--json"], REPLAY_SECONDS)
+        limit = EXACT_REPLAY_SECONDS if kept == log["deviations"] else REPLAY_SECONDS
+        replay = self.run(["replay", str(path), "--story", "--full", "--json"], limit)
         # A story wraps its lines.
         return replay.status == 0 and bool(re.search(bug.output, re.sub(r'",\n\s*"\s*', " ", replay.output)))
 
-    def hunt(self, seed: int, limit: float) -> Hunt:
-        """Searches until the first log of the bug. The time that tells it from other failures does not count."""
-        spent = 0.0
+    def campaign(self, flags: list[str], limit: float, shrinks: bool) -> tuple[metered.Ran, Find | None]:
+        """Runs until the first find. If it `shrinks`, it ends at any first failure, with a summary if that may be the bug."""
+        find: Find | None = None
+        before = metered.ended_seconds()
+
+        def is_over(output: str) -> bool:
+            nonlocal find
+            if find:
+                return False
+            if not (line := self.candidate(output)):
+                return shrinks and bool(FIRST_LOG.search(output))
+            seconds = sum(metered.descendants().values()) + metered.ended_seconds() - before
+            find = Find(int(line["seed"]) if line["seed"] else None, seconds, self.folder / line["log"])
+            shutil.copy(find.log, find.first_log)
+            return not (shrinks and self.may_show_bug(find.first_log))
+
+        self.campaigns += 1
+        words = [*CAMPAIGN, "--fail-fast"] if shrinks else SEARCH
+        ran = self.run([*words, *flags, "--out", f"../logs-{self.campaigns}"], limit, is_over)
+        is_over(ran.output)
+        return ran, find
+
+    def shrink(self, find: Find, limit: float) -> tuple[float, Path | None]:
+        """Shrinks a find whose campaign was stopped. Returns the time, and the shrunk log if its summary is complete."""
+        if find.seed is None:
+            # No flag repeats one run of the sweep.
+            log = find.log.with_suffix(".shrunk.json")
+            ran = self.run(["shrink", str(find.log), "--jobs", "1", "--runs", str(REMOVAL_RUNS), "--out", str(log)], limit)
+            if ran.status != 0:
+                return ran.cpu_seconds, None
+            summary = self.run(["replay", str(log)], limit - ran.cpu_seconds)
+            return ran.cpu_seconds + summary.cpu_seconds, log if summary.status == 0 else None
+        ran, again = self.campaign(["--seeds", f"{find.seed}..{find.seed + 1}"], limit + find.cpu_seconds, shrinks=True)
+        if not again:
+            raise Unmeasured(f"{find} does not fail again; see {self.folder.parent}")
+        return ran.cpu_seconds - again.cpu_seconds, None if ran.status is None else again.log
+
+    def hunt(self, seed: int, limit: float, wants_summary: bool) -> Hunt:
+        """Searches until the first log of the bug, or a short summary. The time that tells it from other failures does not count."""
+        print(self.folder.parent, file=sys.stderr)
+        spent, remark, fails_fast = 0.0, "", wants_summary
         sweep: list[str] = []
         while spent < limit:
-            ran = self.run([*SEARCH, *sweep, "--seeds", f"{seed}.."], limit - spent, self.candidate)
-            spent += ran.cpu_seconds
-            if not (found := self.candidate(ran.output)):
+            ran, find = self.campaign([*sweep, "--seeds", f"{seed}.."], limit - spent, fails_fast)
+            if not find and fails_fast and (FIRST_LOG.search(ran.output) or ran.status == 1):
+                # Another failure has come first. The campaign begins again, and now continues after such failures.
+                fails_fast = False
+                if not spent:
+                    shutil.rmtree(self.env["STORMGLASS_CACHE"], ignore_errors=True)
+                continue
+            if not find:
                 if ran.status is not None:
                     raise Unmeasured(ran.output)
                 break
-            if spent <= limit and self.shows_bug(self.folder / found["log"]):
-                print(self.folder / found["log"], file=sys.stderr)
-                return Hunt(spent, int(found["seed"]) if found["seed"] else "sweep")
+            found_at = spent + find.cpu_seconds
+            spent += ran.cpu_seconds
+            if not wants_summary:
+                if spent <= limit and self.shows_bug(find.log):
+                    print(find.log, file=sys.stderr)
+                    return Hunt(spent, True, str(find))
+            elif self.may_show_bug(find.first_log):
+                log = None if ran.status is None else find.log
+                if not fails_fast and spent < limit:
+                    seconds, log = self.shrink(find, limit - spent)
+                    spent += seconds
+                if self.shows_bug(best := log or find.log):
+                    print(best, file=sys.stderr)
+                    remark = f"{find} after {found_at:.1f} s, {deviations(find.first_log)} to {deviations(best)} deviations"
+                    if log and spent <= limit and deviations(log) <= max(SHORT, self.bug.minimum):
+                        return Hunt(spent, True, remark)
             # The same campaign would write no further log for this signature.
-            seed = int(found["seed"]) + 1 if found["seed"] else seed
-            sweep = ["--sweep", "0"] if SWEEPS.search(ran.output) else sweep
-        return Hunt(limit, None)
+            seed = seed if find.seed is None else find.seed + 1
+            sweep = ["--sweep", "0"] if find.seed is None or SWEEPS.search(ran.output) else sweep
+        return Hunt(limit, False, remark)
 
-    def shrink(self, seed: int | Literal["sweep"], limit: float) -> Shrinking:
-        found = run = 0.0
 
-        def note_times(output: str) -> None:
-            nonlocal found, run
-            if not found and FIRST_LOG.search(output):
-                found, run = sum(metered.descendants().values()), metered.seconds_below_command()
-
-        runs = ["1", "--sweep", "all", "--fail-fast"] if seed == "sweep" else [f"{seed}..{seed + 1}"]
-        ran = self.run([*CAMPAIGN, "--seeds", *runs], limit, note_times)
-        if not found or not (sizes := SHRUNK.search(ran.output) or UNFINISHED.search(ran.output)):
-            raise Unmeasured(f"the shrinking of seed {seed} is too short or too long; see {self.folder.parent}")
-        return Shrinking(ran.cpu_seconds - found, run, int(sizes[1]), int(sizes[2]))
+def deviations(log: Path) -> int:
+    return len(json.loads(log.read_text())["deviations"])
 
 
 def row(*cells: object) -> None:
     print("|", " | ".join(map(str, cells)), "|", flush=True)
 
 
-def measure(commands: list[str], bugs: list[Bug], first_seed: int, limit: float) -> bool:
+def measure(commands: list[str], bugs: list[Bug], first_seed: int, limit: float, wants_summary: bool) -> bool:
     """Prints the hunts, and their means for each half. Returns false if a bug had to be left out."""
     row("bug", "half", *commands)
     row("---", "---", *["---:"] * len(commands))
@@ -181,7 +244,7 @@ def measure(commands: list[str], bugs: list[Bug], first_seed: int, limit: float)
     for bug in bugs:
         hunts: list[Hunt] = []
         try:
-            hunts.extend(Project(command, bug, bug.bad).hunt(first_seed, limit) for command in commands)
+            hunts.extend(Project(command, bug, bug.bad).hunt(first_seed, limit, wants_summary) for command in commands)
             halves.setdefault(bug.half, []).append(hunts)
         except Unmeasured as error:
             print(f"{bug.name}: {error}", file=sys.stderr)
@@ -189,36 +252,9 @@ def measure(commands: list[str], bugs: list[Bug], first_seed: int, limit: float)
     for half, rows in halves.items():
         columns = list(zip(*rows, strict=True))
         means = [statistics.geometric_mean(hunt.cpu_seconds for hunt in column) for column in columns]
-        row("found", half, *(f"{sum(hunt.seed is not None for hunt in column)} of {len(rows)}" for column in columns))
-        row("geometric mean", half, f"{means[0]:.1f} s", *(f"{it:.1f} s, {it / means[0]:.1f} times as long" for it in means[1:]))
+        row("found", half, *(f"{sum(hunt.found for hunt in column)} of {len(rows)}" for column in columns))
+        row("geometric mean", half, f"{means[0]:.1f} s", *(f"{it:.1f} s, {it / means[0]:.2f} times as long" for it in means[1:]))
     return sum(map(len, halves.values())) == len(bugs)
-
-
-def measure_shrinking(commands: list[str], bugs: list[Bug], first_seed: int, limit: float) -> bool:
-    """Prints how each command shrinks its first find, and the time of the first command in runs of that seed."""
-
-    def shrink(command: str, bug: Bug) -> Shrinking | None:
-        try:
-            project = Project(command, bug, bug.bad)
-            if (seed := project.hunt(first_seed, limit).seed) is None:
-                raise Unmeasured("it is missed")
-            return project.shrink(seed, limit)
-        except Unmeasured as error:
-            print(f"{bug.name}: {error}", file=sys.stderr)
-            return None
-
-    row("bug", "time in runs", *commands)
-    row("---", *["---:"] * (1 + len(commands)))
-    ratios = []
-    for bug in bugs:
-        results = [shrink(command, bug) for command in commands]
-        ratio = ""
-        if (first := results[0]) and first.run_seconds:
-            ratios.append(first.cpu_seconds / first.run_seconds)
-            ratio = f"{ratios[-1]:.0f}"
-        row(bug.name, ratio, *(it or "not measured" for it in results))
-    row("median", f"{statistics.median(ratios):.0f}" if ratios else "", *[""] * len(commands))
-    return len(ratios) == len(bugs)
 
 
 def check_fixed(command: str, bug: Bug, seeds: str) -> bool:
@@ -250,7 +286,7 @@ def main() -> bool:
     mode = parser.add_mutually_exclusive_group()
     mode.add_argument("--against", type=executable, metavar="COMMAND", help="also measure this command, and compare")
     mode.add_argument("--fixed", type=int, metavar="SEEDS", help="run so many seeds of each fixed release instead")
-    parser.add_argument("--shrinking", action="store_true", help="measure the shrinking of each find instead")
+    parser.add_argument("--shrinking", action="store_true", help=f"measure until a summary with at most {SHORT} deviations")
     options = parser.parse_intermixed_args()
     if unknown := set(options.bugs) - {name for bug in bugs for name in (bug.name, bug.half)}:
         parser.error(f"there is no bug {min(unknown)}; see {HERE / 'bugs.toml'}")
@@ -261,7 +297,7 @@ def main() -> bool:
     bugs = [bug for bug in bugs if not options.bugs or {bug.name, bug.half} & set(options.bugs)]
     if options.fixed is None:
         commands = list(filter(None, [options.command, options.against]))
-        return (measure_shrinking if options.shrinking else measure)(commands, bugs, options.first_seed, options.limit)
+        return measure(commands, bugs, options.first_seed, options.limit, options.shrinking)
     seeds = f"{options.first_seed}..{options.first_seed + options.fixed}"
     if not (passed := [check_fixed(options.command, bug, seeds) for bug in bugs if bug.fixed]):
         parser.error("none of these bugs has a fixed release")

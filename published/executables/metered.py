@@ -22,8 +22,8 @@ class Ran:
     """None if the command was stopped."""
 
 
-def descendants(root: int | None = None) -> dict[int, float]:
-    """The processes below `root` or this one, each with its CPU seconds and those of its ended children."""
+def descendants() -> dict[int, float]:
+    """The processes below this one, each with its CPU seconds and those of its ended children."""
     children: dict[int, dict[int, float]] = {}
     for name in filter(str.isdigit, os.listdir("/proc")):
         with contextlib.suppress(OSError):
@@ -31,18 +31,12 @@ def descendants(root: int | None = None) -> dict[int, float]:
             seconds = sum(map(int, fields[11:15])) / os.sysconf("SC_CLK_TCK")
             children.setdefault(int(fields[1]), {})[int(name)] = seconds
     found: dict[int, float] = {}
-    parents = [root or os.getpid()]
+    parents = [os.getpid()]
     while parents:
         below = children.pop(parents.pop(), {})
         found |= below
         parents += below
     return found
-
-
-def seconds_below_command() -> float:
-    """The CPU seconds of the running processes that the command has started, such as its workers."""
-    commands = Path("/proc/thread-self/children").read_text().split()
-    return sum(sum(descendants(int(it)).values()) for it in commands)
 
 
 def ended_seconds() -> float:
