@@ -54,6 +54,17 @@ static void unwind(int signal) {
     SEE(backtrace(frames, 20));
 }
 
+// True if `smaps` has shared dirty memory in the mapping around an address.
+static int is_dirty(void *address) {
+    FILE *file = fopen("/proc/self/smaps", "r");
+    char line[512];
+    for (void *start, *end, *found = 0; fgets(line, sizeof line, file);) {
+        if (sscanf(line, "%p-%p", &start, &end) == 2 && start <= address && address < end) found = start;
+        if (found && !strncmp(line, "Shared_Dirty:", 13)) return atoi(line + 13) > 0;
+    }
+    return 0;
+}
+
 int main(int count, char **arguments) {
     shows_times = count > 1;
     WAIT("all", SEE(wait_with_all(&flag)));
@@ -80,6 +91,11 @@ int main(int count, char **arguments) {
         asm volatile(".arch_extension sve; ptrue p1.b, vl1; mov x0, 1 << 26; 1: subs x0, x0, 1; b.ne 1b; cntp %0, p1, p1.b"
                      : "=r"(is_kept) : : "x0", "cc");
     SEE(is_kept);
+
+    // Redis starts on ARM only if a freed page that is written again is dirty in a child.
+    char *page = map(4096, MAP_PRIVATE);
+    *page = 1, madvise(page, 4096, MADV_FREE), *page = 2;
+    SEE(status_of(CHILD(_exit(is_dirty(page)))));
 
     signal(SIGUSR1, unwind);
     raise(SIGUSR1);

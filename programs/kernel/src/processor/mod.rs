@@ -14,7 +14,8 @@ use self::aarch64 as this;
 pub use self::this::calls::{ELF_MACHINE, MACHINE, clone_arguments};
 #[cfg(system_calls)]
 pub(crate) use self::this::calls::{
-    EPOLL_WAIT, EpollEvent, PAUSES_BY_POLL, READS_REGISTERS, encode_stat, modernize,
+    EPOLL_WAIT, EpollEvent, PAUSES_BY_POLL, READS_REGISTERS, SHOWS_DIRTY_PAGE, encode_stat,
+    modernize,
 };
 #[cfg(system_calls)]
 pub(crate) use self::this::identity::{CLOCK_SOURCE, describe};

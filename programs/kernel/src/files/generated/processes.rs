@@ -11,6 +11,7 @@ use crate::files::{Handle, PathAt};
 use crate::process::INIT;
 use crate::process::credentials::Ids;
 use crate::process::threads::name_of;
+use crate::processor::SHOWS_DIRTY_PAGE;
 use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
 
 const NAMES: [&str; 22] = [
@@ -146,7 +147,7 @@ impl Kernel {
             ["net"] => link("/proc/net"),
             ["oom_score_adj"] => text(format!("{}\n", process.inherited.oom_score)),
             ["root"] => link("/"),
-            ["smaps"] => text(self.stack_line(id) + &sizes(&[("Rss", USED), ("Private_Dirty", 0)])),
+            ["smaps"] => text(self.mapping_sizes(id)),
             ["stat"] => text(self.stat_line(id, thread)),
             ["statm"] => text(format!("{0} {0} 0 0 0 {0} 0\n", USED / PAGE)),
             ["status"] => text(self.status_lines(id, thread)),
@@ -257,7 +258,17 @@ impl Kernel {
         line("Limit", ["Soft Limit", "Hard Limit"], "Units") + &lines.concat()
     }
 
-    /// The only mapping that is listed.
+    fn mapping_sizes(&self, id: ProcessId) -> String {
+        let stack = self.stack_line(id) + &sizes(&[("Rss", USED), ("Private_Dirty", 0)]);
+        let end = self.processes[id].inherited.stack.start;
+        if !SHOWS_DIRTY_PAGE || end <= PAGE {
+            return stack;
+        }
+        let dirty = sizes(&[("Rss", PAGE), ("Shared_Dirty", PAGE), ("Private_Dirty", 0)]);
+        format!("{PAGE:08x}-{end:x} rw-p 00000000 00:00 0 \n{dirty}{stack}")
+    }
+
+    /// The only line of `maps`.
     fn stack_line(&self, id: ProcessId) -> String {
         match &self.processes[id].inherited.stack {
             stack if stack.is_empty() => String::new(),
