@@ -7,8 +7,7 @@ use std::io::Read as _;
 use std::net::TcpStream;
 use std::os::unix::fs::{MetadataExt as _, PermissionsExt as _};
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::path::PathBuf;
 use std::time::Duration;
 
 use rustix::process::{getpid, set_child_subreaper};
@@ -20,6 +19,7 @@ use stormglass_replay::{Form, Verdict, log_of, replay};
 use stormglass_simulator::{Deviation, Faults, Scenario, Settings, SiteFires, ensure};
 
 use crate::programs::Word;
+pub use crate::support::{build, compile};
 use crate::{assert_contains, each_seed, search, with};
 
 /// Answers each connection to port 80 with its argument.
@@ -37,20 +37,6 @@ int main(int count, char **arguments) {
         close(client);
     }
 }"#;
-
-pub fn compile(folder: &Path, source: &str, flags: &[&str]) -> PathBuf {
-    build(folder, ("main.c", source), &[&["cc"], flags].concat())
-}
-
-/// Builds a program from one file, with a compiler and its arguments.
-pub fn build(folder: &Path, (file, source): (&str, &str), command: &[&str]) -> PathBuf {
-    fs::write(folder.join(file), source).unwrap();
-    let mut compiler = Command::new(command[0]);
-    compiler.current_dir(folder).args(&command[1..]).args(["-o", "program", file]);
-    compiler.env("GOCACHE", Path::new(env!("CARGO_TARGET_TMPDIR")).join("go"));
-    assert!(compiler.status().unwrap().success());
-    folder.join("program")
-}
 
 pub fn shell(script: &str) -> Executable {
     Executable::new("sh").args(["-c", script])

@@ -15,8 +15,7 @@ use stormglass_replay::{AnyWorld, Simulate as _, Verdict};
 use stormglass_simulator::{Deviation, Faults, Scenario, Settings, Tuned, WrongClock, ensure};
 use tempfile::TempDir;
 
-use crate::executables::compile;
-use crate::{forked, sleep};
+use crate::support::{compile, forked, sleep};
 
 /// Writes to a file all that copies of a process could share by mistake: shared memory, a file that is mapped both
 /// shared and privately, and the position in a large real file.

@@ -29,6 +29,7 @@ mod programs;
 mod races;
 mod snapshots;
 mod summaries;
+mod support;
 mod temporary;
 mod threads;
 mod ticks;
@@ -39,6 +40,8 @@ mod workloads;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_simulator::{Failure, Faults, Scenario, Settings, World};
+
+use self::support::{forked, sleep};
 
 /// The default settings with these faults.
 fn with(faults: Faults) -> Settings {
@@ -56,24 +59,9 @@ fn each_seed<S: Scenario, T: Serialize + DeserializeOwned>(
     (0..seeds).map(move |seed| forked(seed, || run(&mut world, seed)))
 }
 
-/// The result of a run of this seed in a forked process.
-fn forked<T: Serialize + DeserializeOwned>(seed: u64, mut run: impl FnMut() -> T) -> T {
-    let mut result = None;
-    let ended = stormglass_symbols::fork(
-        &mut |out| serde_json::to_writer(out, &run()).unwrap(),
-        &mut |from| result = serde_json::from_reader(from).ok(),
-    );
-    result.unwrap_or_else(|| panic!("seed {seed} has no result: {ended:?}"))
-}
-
 /// The failures of the first seeds.
 fn search(scenario: &impl Scenario, seeds: u64) -> Vec<Failure> {
     each_seed(scenario, seeds, |world, seed| world.search(seed).failure).flatten().collect()
-}
-
-#[expect(clippy::disallowed_methods, reason = "a node has the virtual clock")]
-fn sleep(milliseconds: u64) {
-    std::thread::sleep(bugs::ms(milliseconds));
 }
 
 /// Runs this test in a new process with these variables. Returns true if it passes, and its errors.
