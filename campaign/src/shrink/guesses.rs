@@ -104,6 +104,26 @@ pub(super) fn guesses(list: &List, end: Duration) -> Vec<List> {
     guesses
 }
 
+/// The lists to try first if a run has only one or two faults, as a swept run has. They keep the faults, and of the last
+/// requests only the final one. The first list also lacks the requests that no fault has touched.
+pub(super) fn cores(list: &List, end: Duration) -> Vec<List> {
+    let faults = list.values().filter(|it| !it.is_request() && !it.is_setting());
+    if !(1..=2).contains(&faults.clone().count()) {
+        return Vec::new();
+    }
+    let touched = Vec::from_iter(faults.flat_map(|it| touched_by(it, list)));
+    let is_last = |it: &Item| it.is_request() && it.deviation.at() > Some(end);
+    let last = list.iter().filter(|it| is_last(it.1)).max_by_key(|it| it.1.deviation.at());
+    let mut wide = list.clone();
+    wide.retain(|position, item| !is_last(item) || last.is_some_and(|it| it.0 == position));
+    let mut narrow = wide.clone();
+    narrow.retain(|position, item| match &item.deviation {
+        Deviation::Knob(knob) => !knob.is_bound(),
+        _ => !item.is_request() || is_last(item) || touched.contains(position),
+    });
+    vec![narrow, wide]
+}
+
 fn without_noise(list: &List) -> List {
     let mut rest = list.clone();
     rest.retain(|_, item| {

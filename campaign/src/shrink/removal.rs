@@ -15,7 +15,7 @@ use stormglass_simulator::internal::{Anchored, Anchors};
 use stormglass_simulator::{Deviation, Replayed};
 
 use super::candidates::Failing;
-use super::guesses::{Item, List, guesses, touched_by};
+use super::guesses::{Item, List, cores, guesses, touched_by};
 use super::helper::Mode;
 use super::observer::Observer;
 use super::runs::Runs;
@@ -30,6 +30,8 @@ const FEW_REQUESTS: usize = 4;
 /// A summary runs a log of at most so many deviations without each of them.
 const FEW: usize = 10;
 
+/// A list of so few deviations is shrunk fastest by removing each one.
+const LARGEST_CORE: usize = 6;
 /// Long lists are nearly the same if one has at most so many further deviations.
 const SIMILAR: usize = 2;
 
@@ -105,10 +107,22 @@ struct Removal<'r> {
 }
 
 impl Removal<'_> {
-    /// Faults come before requests, since the needed faults show which requests matter.
     fn run(&mut self) {
         // A forgotten connection that stayed could replace the cause of this failure.
         self.remove(&self.positions(|it| it.severity == Severity::Forgotten));
+        let mut cores = cores(&without(&self.best, &self.unused), self.end_of_faults()).into_iter();
+        if !cores.any(|it| it.len() <= LARGEST_CORE && self.adopt(it, &mut empty())) {
+            self.remove_in_groups();
+        }
+        if self.best.len() <= FEW {
+            // The summary needs the last round of these runs, too, and a log has no anchors.
+            self.best.values_mut().for_each(|item| item.anchor = None);
+            while self.remove_each() {}
+        }
+    }
+
+    /// Faults come before requests, since the needed faults show which requests matter.
+    fn remove_in_groups(&mut self) {
         self.guess();
         self.loosen_crashes();
         self.remove_faults();
@@ -116,11 +130,6 @@ impl Removal<'_> {
         self.remove_requests();
         self.remove(&self.positions(|it| matches!(it.deviation, Deviation::Clock(_))));
         while self.best.len() > FEW && self.remove_each() {}
-        if self.best.len() <= FEW {
-            // The summary needs the last round of these runs, too, and a log has no anchors.
-            self.best.values_mut().for_each(|item| item.anchor = None);
-            while self.remove_each() {}
-        }
     }
 
     fn positions(&self, is_wanted: impl Fn(&Item) -> bool) -> Vec<usize> {

@@ -11,8 +11,9 @@ use stormglass_simulator::{Deviation, Signature};
 
 use crate::child::wire::{receive, send};
 use crate::dynamic::queries::{Query, Starts, Wanted};
-use crate::dynamic::runs::Until;
+use crate::dynamic::runs::{Traced, Until};
 use crate::dynamic::snapshots::serve;
+use crate::dynamic::traces::Traces;
 use crate::dynamic::warm::Warm;
 use crate::dynamic::world::{AnyWorld, Simulate};
 use crate::log::format::Log;
@@ -54,10 +55,11 @@ impl KeptStart {
         let process = starts.snapshots.listen(&starts.name(start), &mut |copies| {
             // Never dropped: the process ends after this.
             let world = Box::leak(starts.scenario.world_here(false));
+            let traces = Traces::new();
             if let Some(warm) = world.warm_up(start, digests).map(Box::leak)
                 && let Some(mut link) = copies(&|| warm.detach())
             {
-                answer(starts, world, warm, &mut *link);
+                answer(starts, world, warm, &traces, &mut *link);
             }
         });
         Some(KeptStart { _process: process? })
@@ -69,6 +71,7 @@ fn answer(
     starts: Starts<'_>,
     world: &dyn AnyWorld,
     warm: &mut dyn Warm,
+    traces: &Traces,
     link: &mut dyn Link,
 ) -> Option<()> {
     link.write_all(&[0]).ok()?;
@@ -81,17 +84,31 @@ fn answer(
             send(&(), link);
             serve(world, starts.snapshots, link, warm.events());
         }
-        Query::Plan { seed, plan, most_events: most, wanted } => {
-            let plan = &world.of_json(&plan).ok().filter(|_| warm.events() < most)?;
+        Query::Plan { seed, plan: json, most_events: most, wanted } => {
+            let plan = &world.of_json(&json).ok().filter(|_| warm.events() < most)?;
+            let is_whole = |it: &Traced| it.replayed.outcome.events < most;
+            let earlier = || traces.get(seed, &json).filter(is_whole);
             match wanted {
-                Wanted::Replay => send(&(world.replay(seed, plan, most), world.totals()), link),
+                Wanted::Replay => {
+                    let replayed =
+                        earlier().map_or_else(|| world.replay(seed, plan, most), |it| it.replayed);
+                    send(&(replayed, world.totals()), link);
+                }
                 Wanted::ReplayPast(properties) => {
                     send(&(world.replay_past(seed, plan, &properties, most), world.totals()), link);
                 }
                 Wanted::Trace { ends_exactly, digests } => {
                     let until =
                         if ends_exactly { Until::Exactly(most) } else { Until::Events(most) };
-                    let traced = warm.trace(seed, plan, until, digests.as_deref())?;
+                    let digests = digests.as_deref();
+                    let compared = |it: Traced| {
+                        Some(Traced { steps: it.steps.continued_with(digests)?, ..it })
+                    };
+                    let traced = earlier().and_then(compared).or_else(|| {
+                        let new = warm.trace(seed, plan, until, digests)?;
+                        is_whole(&new).then(|| traces.add(seed, &json, &new));
+                        Some(new)
+                    })?;
                     send(&(traced, world.totals()), link);
                 }
                 Wanted::Threads => send(&(world.threads(seed, plan), world.totals()), link),

@@ -15,6 +15,7 @@ mod rewound;
 pub(crate) mod runs;
 pub(crate) mod snapshots;
 pub(crate) mod totals;
+mod traces;
 pub(crate) mod typed;
 pub(crate) mod warm;
 pub(crate) mod world;

@@ -1,10 +1,9 @@
 //! Asks the copies of [kept starts](super::kept) for runs. Each method returns nothing if no process keeps the start of
 //! its run, or if the copy fails. The caller then starts the system itself.
 
-use std::hash::{DefaultHasher, Hasher as _};
-
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use stormglass_machine::internal::hash_of;
 use stormglass_simulator::Signature;
 use stormglass_simulator::internal::strategy::{Baseline, Profile};
 use stormglass_simulator::internal::{Link, Sharing, Snapshots, Start, cancel};
@@ -48,9 +47,7 @@ impl<'s> Starts<'s> {
 
     /// The name of the process that keeps a start.
     pub(super) fn name(&self, start: &Start) -> String {
-        let mut hasher = DefaultHasher::new();
-        hasher.write(format!("{start:?}").as_bytes());
-        format!("stormglass-start-{:x}-{:x}", self.sharing.instance, hasher.finish())
+        format!("stormglass-start-{:x}-{:x}", self.sharing.instance, hash_of(format!("{start:?}")))
     }
 
     /// Returns the first answer of a new copy, and the link to that copy.

@@ -120,7 +120,9 @@ impl Payload {
     pub fn first_words(&self) -> Option<String> {
         const WORDS: usize = 3;
         let Payload::Data { text, is_opaque: false, .. } = self else { return None };
-        let words = text.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
+        // The port of an unknown protocol stands before the quoted data.
+        let data = text.split_once('"').map_or(&**text, |it| it.1);
+        let words = data.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
         let words = words.filter(|it| !it.is_empty() && !it.contains(char::is_numeric));
         Some(Vec::from_iter(words.take(WORDS)).join(" ")).filter(|it| !it.is_empty())
     }
