@@ -419,7 +419,7 @@ where
     }
 
     fn hash_of_sources(&self, ignored: &[&std::path::Path]) -> Option<String> {
-        self.preparation().as_ref().ok()?.contents.as_ref()?.hash(ignored).ok()
+        self.preparation().as_ref().ok()?.contents.as_ref()?.hash(ignored)
     }
 
     fn is_expensive(&self) -> bool {

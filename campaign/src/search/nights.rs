@@ -43,9 +43,15 @@ impl KeptSweep {
     }
 
     /// The sweep of the earlier nights, unless the file is of another build, or damaged as by a merge.
-    pub(super) fn read(&self) -> Option<SweptPart> {
+    pub(super) fn read(&self, progress: bool) -> Option<SweptPart> {
         let (build, part) = read_checked::<String, SweptPart>(&self.path)?;
-        let part = part.filter(|_| build == self.build)?;
+        let Some(part) = part.filter(|_| build == self.build) else {
+            let reason = "a file, a program or a known failure has changed";
+            progress.then(|| {
+                note(&format!("{}: the sweep begins anew, since {reason}", self.path.display()))
+            });
+            return None;
+        };
         Some(SweptPart { earlier_runs: part.sweep.completeness().made, ..part })
     }
 

@@ -109,9 +109,14 @@ impl<'r> Reducer<'r> {
         let written = journal.read(world, signature);
         let shrunk = match &written {
             Some(log) if !has_budget && log.seed == first.seed => None,
-            _ => {
-                cancel::catch(|| self.shrink(world, (first, others, before), &keep_going, &interim))
-            }
+            _ => cancel::catch(|| {
+                self.shrink(
+                    world,
+                    (first, others, before),
+                    (options.shrink_attempts, &keep_going),
+                    &interim,
+                )
+            }),
         };
         let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));
         let Some((mut shrunk, trouble)) = shrunk else {
@@ -154,10 +159,16 @@ impl<'r> Reducer<'r> {
             may
         };
         let run = search_anew(world, &shrunk.log, sweep, &mut may_run)?;
-        let (new, _) = self.shrink(world, (run, &[], size.before), keep_going, interim)?;
-        (size.after, size.attempts) = (new.size.after, size.attempts + new.size.attempts);
-        (size.elapsed_s, shrunk.log) = (size.elapsed_s + new.size.elapsed_s, new.log);
-        Some(())
+        let left = self.campaign.options.shrink_attempts - size.attempts;
+        let new = cancel::catch(|| {
+            Some(self.shrink(world, (run, &[], size.before), (left, keep_going), interim)?.0)
+        });
+        let new = new.unwrap_or_else(|| interim.best(None, size.before))?;
+        (size.attempts, size.elapsed_s) =
+            (size.attempts + new.size.attempts.min(left), size.elapsed_s + new.size.elapsed_s);
+        (new.size.after.deviations < size.after.deviations).then(|| {
+            (size.after, size.minimal, shrunk.log) = (new.size.after, new.size.minimal, new.log);
+        })
     }
 
     fn keep_start(&mut self, seed: u64, plan: &[Deviation]) {
@@ -170,13 +181,13 @@ impl<'r> Reducer<'r> {
         &mut self,
         world: &dyn AnyWorld,
         (first, others, before): (FailingRun, &[u64], Size),
-        keep_going: &dyn Fn() -> bool,
+        (attempts, keep_going): (u64, &dyn Fn() -> bool),
         interim: &Interim<'_>,
     ) -> Option<(ShrunkLog, Option<String>)> {
         let Campaign { scenario, options, deadline, .. } = *self.campaign;
         let cost = deadline.map_or(MOST_COST, Deadline::cost);
         let effort = Effort { only_removes: self.only_removes, cost, threads: options.jobs.get() };
-        let (attempts, watch) = (options.shrink_attempts, Stopwatch::start());
+        let watch = Stopwatch::start();
         let reduced =
             self.shrinker.shrink(world, (&first, others), (attempts, effort), keep_going, interim);
         reduced.and_then(|reduced| self.log_of(world, reduced, before, watch.elapsed())).or_else(

@@ -58,7 +58,7 @@ impl Sweeper {
         let mut part = earlier.or_else(new)?;
         let kept = KeptSweep::of(campaign);
         if part.sweep.completeness().made == 0 {
-            part = kept.as_ref().and_then(KeptSweep::read).unwrap_or(part);
+            part = kept.as_ref().and_then(|it| it.read(options.progress)).unwrap_or(part);
         }
         Some(Sweeper {
             most: most.saturating_add(part.earlier_runs),

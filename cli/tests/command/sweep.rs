@@ -187,6 +187,22 @@ fn a_fault_follows_its_statement_and_only_then_confirms_a_repair() {
 
 #[test]
 #[ignore = "slow"]
+fn a_swept_run_replaces_a_log_whose_removals_stall() {
+    let deviations = |runs: u32| {
+        let (folder, line) = (counter("weary"), "campaign stormglass.toml --seeds 1 -j1 --json");
+        let report = stormglass(folder.path(), &format!("{line} --sweep {runs}")).object();
+        let log = report["failures"][0]["log"].as_str().expect("it has a log");
+        let replayed = stormglass(folder.path(), &format!("replay {log} --json")).object();
+        assert_eq!(replayed["verdict"], "exact");
+        replayed["deviations"].as_u64().expect("a number")
+    };
+    // Three swept runs only list the steps. The seed needs ten resets.
+    let [stalled, replaced] = [0, 3].map(deviations);
+    assert!(stalled > 10 && replaced <= 3, "{stalled} and {replaced}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_night_continues_the_sweep_of_the_same_build() {
     let folder = counter("none");
     let night = || {

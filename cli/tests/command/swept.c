@@ -92,11 +92,13 @@ static void *serve(void *argument) {
     return 0;
 }
 
-// Gives up after half a minute without the database. No timer shows that limit.
+// Gives up after half a minute without the database. No timer shows that limit. A weary one also gives up after ten errors.
 static void *watch(void *argument) {
-    for (time_t seen = time(0);; sleep(2)) {
+    int errors = 0;
+    for (time_t seen = time(0);; usleep(has("weary") ? 100000 : 2000000)) {
         if (ask("GET", 0) >= 0) seen = time(0);
-        if (time(0) - seen > 30) has_given_up = 1;
+        else errors++;
+        if (time(0) - seen > 30 || (has("weary") && errors == 10)) has_given_up = 1;
     }
     return argument;
 }
@@ -119,7 +121,7 @@ int main(int words, char **word) {
     bug = word[words - 1];
     signal(SIGPIPE, SIG_IGN);
     pthread_t thread;
-    if (has("silence")) pthread_create(&thread, 0, watch, 0);
+    if (has("silence") || has("weary")) pthread_create(&thread, 0, watch, 0);
     if (has("recovery")) rewrite_settings();
     if (has("stop")) signal(SIGTERM, stop);
     int listener = socket(AF_INET, SOCK_STREAM, 0);

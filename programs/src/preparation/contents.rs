@@ -2,12 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::fs;
-use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 
 use stormglass_kernel::internal::UNLISTED;
+use stormglass_simulator::internal::cancel;
 
 use super::sources::Sources;
+use crate::cache::stamp;
 use crate::inputs::hash_of_content;
 
 /// The real inputs of a scenario's nodes.
@@ -21,14 +22,14 @@ pub(crate) struct Contents {
 }
 
 impl Contents {
-    /// A hash that depends on no time and no inode.
-    pub(crate) fn hash(&self, ignored: &[&Path]) -> io::Result<String> {
+    /// A hash that depends on no time and no inode. `None` if a mount lies in an `ignored` folder.
+    pub(crate) fn hash(&self, ignored: &[&Path]) -> Option<String> {
         let ignored = Vec::from_iter(ignored.iter().filter_map(|it| it.canonicalize().ok()));
         let mounted =
             BTreeSet::from_iter(self.mounted.iter().filter_map(|it| it.canonicalize().ok()));
         let is_below = |path: &Path, folder: &PathBuf| path.starts_with(folder);
         if mounted.iter().any(|path| ignored.iter().any(|it| is_below(path, it))) {
-            return Err(ErrorKind::InvalidInput.into());
+            return None;
         }
         let is_ignored = |path: &Path| {
             ignored.iter().any(|it| is_below(path, it))
@@ -36,22 +37,27 @@ impl Contents {
         };
         let mut hasher = blake3::Hasher::new();
         hasher.update(self.launches.as_bytes());
-        let mut open = BTreeSet::from_iter(self.read.paths().chain(mounted.iter().cloned()));
-        while let Some(path) = open.pop_first() {
+        let mut open = BTreeSet::from_iter(self.read.paths());
+        open.extend(mounted.iter().map(|it| (it.clone(), false)));
+        while let Some((path, is_listed)) = open.pop_first() {
+            cancel::check();
             let content = match fs::symlink_metadata(&path) {
                 _ if is_ignored(&path) => continue,
-                Ok(it) if it.is_file() => hash_of_content(&path).unwrap_or_default(),
-                Ok(it) if it.is_symlink() => format!("{:?}", path.read_link()?),
                 Ok(it) if it.is_dir() && mounted.iter().any(|it| is_below(&path, it)) => {
-                    open.extend(
-                        fs::read_dir(&path).into_iter().flatten().flatten().map(|it| it.path()),
-                    );
+                    let entries = fs::read_dir(&path).into_iter().flatten().flatten();
+                    open.extend(entries.map(|it| (it.path(), false)));
                     continue;
                 }
-                _ => continue,
+                // The names in a folder of packages have their versions.
+                Ok(it) if it.is_dir() => stamp(&path, is_listed),
+                Ok(_) => {
+                    let content = path.is_file().then(|| hash_of_content(&path).ok());
+                    format!("{:?} {content:?}", path.read_link().ok())
+                }
+                Err(_) => continue,
             };
             hasher.update(format!("{path:?} {content}\n").as_bytes());
         }
-        Ok(hasher.finalize().to_string())
+        Some(hasher.finalize().to_string())
     }
 }

@@ -55,8 +55,8 @@ impl Sources {
         other.0.into_iter().for_each(|(source, stamp)| _ = self.0.entry(source).or_insert(stamp));
     }
 
-    pub(super) fn paths(&self) -> impl Iterator<Item = PathBuf> {
-        self.0.keys().map(|(path, _)| OsStr::from_bytes(path).into())
+    pub(super) fn paths(&self) -> impl Iterator<Item = (PathBuf, bool)> {
+        self.0.keys().map(|(path, is_listed)| (OsStr::from_bytes(path).into(), *is_listed))
     }
 
     pub(super) fn are_unchanged(&self) -> bool {

@@ -77,7 +77,10 @@ impl dyn AnyWorld + '_ {
         let is_open = |it: &Comparison| it.timeline.inconclusive.is_some();
         let moved = nearest.filter(|plan| is_open(&as_written) && *plan != as_written.deviations);
         let moved = moved.map(|plan| self.compare(log, log.seed, plan, None));
-        moved.filter(|it| !is_open(it) && it.outcome.failure.is_none()).unwrap_or(as_written)
+        let decides = |it: &Comparison| {
+            it.verdict != Verdict::Absent || !is_open(it) && it.outcome.failure.is_none()
+        };
+        moved.filter(decides).unwrap_or(as_written)
     }
 
     /// Makes the same further runs, and announces each with its seed and plan. So another process can find the one

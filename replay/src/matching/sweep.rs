@@ -1,11 +1,14 @@
 //! Looks for the failure of a log among the swept runs of its requests.
 
+use stormglass_simulator::Deviation;
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::internal::strategy::sweep::{SEED, Sweep, SweptRun};
 
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::matching::adapter::Reproduction;
+
+type Filter<'f, T> = &'f dyn Fn(&T) -> bool;
 
 /// Begins a new sweep, if the faults of the log no longer reach their steps.
 pub(crate) fn sweep_again<E>(
@@ -21,14 +24,16 @@ pub(crate) fn sweep_again<E>(
     let Some(sweep) = is_inconclusive.then(|| Sweep::new(world.scenario())).flatten() else {
         return Ok(None);
     };
-    sweep_for(world, log, (sweep, &|_| true), before_run)
+    sweep_for(world, log, sweep, (&|_| true, &|_| true), before_run)
 }
 
-/// Returns the first of the wanted runs that fails like the log. Calls `before_run` before each run, and ends with its error.
+/// Returns the first of the wanted runs that fails like the log, with deviations that it `accepts`.
+/// Calls `before_run` before each run, and ends with its error.
 pub fn sweep_for<E>(
     world: &dyn AnyWorld,
     log: &Log,
-    (mut sweep, is_wanted): (Sweep, &dyn Fn(&SweptRun) -> bool),
+    mut sweep: Sweep,
+    (is_wanted, accepts): (Filter<SweptRun>, Filter<[Deviation]>),
     before_run: &mut dyn FnMut() -> Result<(), E>,
 ) -> Result<Reproduction, E> {
     let types = world.swept_types(&log.deviations);
@@ -50,7 +55,7 @@ pub fn sweep_for<E>(
             cancel::check();
             break;
         };
-        if let Some(plan) = plan {
+        if let Some(plan) = plan.filter(|it| accepts(it)) {
             return Ok(Some((SEED, plan)));
         }
         let has_failed = failure.is_some_and(|it| !it.violation.known);

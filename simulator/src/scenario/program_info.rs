@@ -142,7 +142,7 @@ pub struct Breakpoint {
 }
 
 /// The threads of a node, each described with its wait and its stack.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stacks {
     /// Those that have frames of Python or JavaScript, with these frames. The tasks of asyncio count as threads.
     pub interpreted: Vec<String>,

@@ -40,7 +40,8 @@ impl Exports {
     }
 }
 
-/// A copy of one thread and its memory. It has no kernel: it can only get memory and print.
+/// A copy of one thread and its memory. It has no kernel: it can only get memory and print. Shared
+/// mappings stay shared, so only the code of a node that has failed may [continue](Guest::run) in it.
 pub(super) struct Guest {
     space: Space,
     registers: Box<Registers>,
