@@ -1,10 +1,11 @@
 //! Runs a test as an executable node, for processors without functions.
 //!
 //! The node starts the test program again, for only the calling test. There, the test's earlier nodes do not run: their
-//! observations come from files.
+//! observations come from a file.
 
 use std::cell::RefCell;
 use std::io::{Read as _, Write as _};
+use std::sync::LazyLock;
 use std::{env, fs, io};
 
 use stormglass_host::{End, Processes};
@@ -35,8 +36,10 @@ pub(super) fn is_wanted() -> bool {
 /// Replaces the observations of a node that has differed from Linux. A test may catch that panic, and try again.
 pub(super) const DIFFERS: &str = "differs";
 
-pub(super) fn note_difference() {
-    OBSERVED.with_borrow_mut(|all| all.last_mut().map(|last| DIFFERS.clone_into(last)));
+/// Keeps only the verdict on the last node, since each later node of a long series reads all that is kept.
+pub(super) fn note_verdict(is_same: bool) {
+    let verdict = if is_same { "" } else { DIFFERS };
+    OBSERVED.with_borrow_mut(|all| all.last_mut().map(|last| verdict.clone_into(last)));
 }
 
 /// True in the test program that a node runs.
@@ -46,9 +49,14 @@ pub(super) fn is_inside() -> bool {
 
 /// The observations of a test as an executable. The last line tells how it has ended.
 pub(super) fn as_executable(test: impl Fn(&Seen)) -> String {
+    static KEPT: LazyLock<Vec<String>> = LazyLock::new(|| {
+        let all = fs::read_to_string(format!("{EARLIER}/all")).unwrap();
+        all.split_terminator('\0').map(str::to_owned).collect()
+    });
     let seen = match is_inside() {
-        true => fs::read_to_string(format!("{EARLIER}/{}", OBSERVED.with_borrow(Vec::len)))
-            .unwrap_or_else(|_| run_inside(test)),
+        true => {
+            KEPT.get(OBSERVED.with_borrow(Vec::len)).cloned().unwrap_or_else(|| run_inside(test))
+        }
         false => start_again(),
     };
     OBSERVED.with_borrow_mut(|all| all.push(seen.clone()));
@@ -57,9 +65,9 @@ pub(super) fn as_executable(test: impl Fn(&Seen)) -> String {
 
 fn start_again() -> String {
     let (earlier, program) = (tempfile::tempdir().unwrap(), env::current_exe().unwrap());
-    for (nth, seen) in OBSERVED.with_borrow(Vec::clone).iter().enumerate() {
-        fs::write(earlier.path().join(nth.to_string()), seen).unwrap();
-    }
+    let all: String =
+        OBSERVED.with_borrow(|all| all.iter().flat_map(|seen| [seen.as_str(), "\0"]).collect());
+    fs::write(earlier.path().join("all"), all).unwrap();
     let (path, test) = (program.to_str().unwrap(), std::thread::current());
     let mut launch = Launch::default();
     launch.executable = path.into();

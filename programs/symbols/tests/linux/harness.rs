@@ -90,9 +90,7 @@ pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
         }
     }
     lines.for_each(|line| writeln!(differences, " node: {line}").unwrap());
-    if !differences.is_empty() {
-        executable::note_difference();
-    }
+    executable::note_verdict(differences.is_empty());
     assert!(differences.is_empty(), "the node differs:\n{differences}");
 }
 
