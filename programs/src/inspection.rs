@@ -3,12 +3,12 @@
 use std::cell::Cell;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use stormglass_kernel::internal::{Class, DatedFile, Family, NamedFault};
+use stormglass_kernel::internal::{Class, DatedFile, DescribedFileCall, Family, NamedFault};
 use stormglass_kernel::{Kernel, Packet, Segment};
 use stormglass_machine::{Machine, Time};
 use stormglass_simulator::internal::{
-    Activity, AtBreakpoint, Breakpoint, Connection, FileCall, Gravity, Payload, ProgramInfo,
-    Stacks, Unsynced,
+    Activity, AtBreakpoint, Breakpoint, Connection, FileAccess, FileCall, Gravity, Payload,
+    ProgramInfo, Stacks, Unsynced,
 };
 
 use crate::Program;
@@ -65,8 +65,15 @@ impl Inspection {
     #[inline]
     pub(crate) fn collect(&mut self, running: &mut Running) {
         if self.notes_activity.get() {
-            for (sends, progress, texts) in running.kernel().take_file_calls() {
-                self.activity.get_mut().file_calls.push(FileCall { sends, later: [0; 2], texts });
+            for call in running.kernel().take_file_calls() {
+                let DescribedFileCall { sends, progress, texts, is_read, error } = call;
+                let access = match error {
+                    Some(_) => FileAccess::Failure,
+                    None if is_read => FileAccess::Read,
+                    None => FileAccess::Change,
+                };
+                let call = FileCall { sends, later: [0; 2], texts, access };
+                self.activity.get_mut().file_calls.push(call);
                 self.progress.push(progress);
             }
         }

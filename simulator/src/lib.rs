@@ -154,8 +154,8 @@ pub mod internal {
     pub use crate::scenario::isolation::{Copies, Link, Sharing, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{
-        Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileCall, Gravity, Payload,
-        ProgramInfo, Stacks, Unsynced,
+        Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileAccess, FileCall, Gravity,
+        Payload, ProgramInfo, Stacks, Unsynced,
     };
     pub use crate::scenario::{USUAL_STEP_LIMIT, measurements};
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};

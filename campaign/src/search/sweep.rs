@@ -19,6 +19,8 @@ use crate::worker::{Ended, Runner};
 
 /// The least length of the first turn. The seeds start the system in each of their turns, so each further turn is twice as long.
 const FIRST_TURN: Duration = Duration::from_secs(30);
+/// The same for flows. One of their seeds costs as much as twenty swept runs, and its failure takes minutes to shrink.
+const FIRST_TURN_OF_FLOWS: Duration = Duration::from_secs(300);
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
 /// Most swept runs for each seed by default. They cost about as much as the seed.
@@ -53,8 +55,11 @@ impl Sweeper {
         let is_wanted = most > 0 && !options.beyond && has_time;
         let new =
             || is_wanted.then(|| Sweep::new(scenario.scenario())).flatten().map(SweptPart::new);
+        let workload = scenario.scenario().strategy().and_then(|it| it.swept.as_ref());
+        let has_flows = workload.is_some_and(|it| it.is_self_contained);
+        let least = if has_flows { FIRST_TURN_OF_FLOWS } else { FIRST_TURN };
         // The campaign has made the fault-free run so far, so a start takes about as long.
-        let turn = FIRST_TURN.max(limit.elapsed() * FEWEST_STARTS);
+        let turn = least.max(limit.elapsed() * FEWEST_STARTS);
         let mut part = earlier.or_else(new)?;
         let kept = KeptSweep::of(campaign);
         if part.sweep.completeness().made == 0 {
@@ -99,9 +104,8 @@ impl Sweeper {
 
     /// Adds the real time of a turn, and returns the results so far.
     pub(super) fn end_turn(&self, began: Stopwatch) -> SweptPart {
-        let mut part = self.lock();
-        part.elapsed += began.elapsed();
-        part.clone()
+        self.lock().elapsed += began.elapsed();
+        self.results()
     }
 
     /// Makes runs until none is left or the turn ends.

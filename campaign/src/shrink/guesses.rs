@@ -44,6 +44,11 @@ impl Item {
         matches!(self.deviation, Deviation::Clock(_) | Deviation::Knob(_))
     }
 
+    /// True for a request after the `end` of the fault phase.
+    pub(super) fn is_last(&self, end: Duration) -> bool {
+        self.is_request() && self.deviation.at() > Some(end)
+    }
+
     pub(super) fn is_named(&self) -> bool {
         self.role.is_some_and(|role| role.is_named)
     }
@@ -85,16 +90,15 @@ pub(super) fn guesses(list: &List, end: Duration) -> Vec<List> {
             *at = role.begins;
         }
     }
-    let is_last = |item: &Item| item.deviation.at().is_some_and(|at| at > end);
     let has_failed = |item: &Item| item.is_named() || item.role.is_some_and(|it| it.has_failed);
     let mut guesses = Vec::new();
     for is_suspect in [&Item::is_named as &dyn Fn(&Item) -> bool, &has_failed] {
-        if !list.values().any(|item| is_suspect(item) && !is_last(item)) {
+        if !list.values().any(|item| is_suspect(item) && !item.is_last(end)) {
             continue;
         }
         let mut guess = list.clone();
         guess.retain(|_, item| match item.is_request() {
-            true => is_suspect(item) || is_last(item),
+            true => is_suspect(item) || item.is_last(end),
             false if item.span().is_none() || item.severity == Severity::Crash => true,
             false => touched_by(item, &list).iter().any(|it| is_suspect(&list[it])),
         });
@@ -112,14 +116,13 @@ pub(super) fn cores(list: &List, end: Duration) -> Vec<List> {
         return Vec::new();
     }
     let touched = Vec::from_iter(faults.flat_map(|it| touched_by(it, list)));
-    let is_last = |it: &Item| it.is_request() && it.deviation.at() > Some(end);
-    let last = list.iter().filter(|it| is_last(it.1)).max_by_key(|it| it.1.deviation.at());
+    let last = list.iter().filter(|it| it.1.is_last(end)).max_by_key(|it| it.1.deviation.at());
     let mut wide = list.clone();
-    wide.retain(|position, item| !is_last(item) || last.is_some_and(|it| it.0 == position));
+    wide.retain(|position, item| !item.is_last(end) || last.is_some_and(|it| it.0 == position));
     let mut narrow = wide.clone();
     narrow.retain(|position, item| match &item.deviation {
         Deviation::Knob(knob) => !knob.is_bound(),
-        _ => !item.is_request() || is_last(item) || touched.contains(position),
+        _ => !item.is_request() || item.is_last(end) || touched.contains(position),
     });
     vec![narrow, wide]
 }

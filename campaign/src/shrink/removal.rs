@@ -212,7 +212,7 @@ impl Removal<'_> {
             match &self.best[&position] {
                 request if request.is_named() => named.push(position),
                 _ if touched.contains(&position) => struck.push(position),
-                request if request.deviation.at() > Some(end) => last.push(position),
+                request if request.is_last(end) => last.push(position),
                 _ => bystanders.push(position),
             }
         }

@@ -52,6 +52,7 @@ pub use released::Wait;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::calls::file_calls::DescribedFileCall;
     #[cfg(system_calls)]
     pub use crate::calls::operations::{Operation, Support};
     #[cfg(system_calls)]

@@ -200,14 +200,14 @@ impl Judges {
             let may_be_undone = finding.as_ref().is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
             let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
-            if let Some(Finding { property, name, detail, call }) = finding
+            if let Some(Finding { property, name, detail, calls }) = finding
                 && let Some(violation) =
                     manifest
                         .checks
                         .automatic
                         .report(&mut self.warnings, name, || format!("{detail}{hint}"))
             {
-                self.report(property, violation.shown_by(*call));
+                self.report(property, violation.shown_by(calls.iter().copied()));
             }
         });
     }

@@ -71,6 +71,10 @@ impl LastWorkload<Request, Answer> for Clients {
         Some(type_of(&body(request)?).to_owned())
     }
 
+    fn double_click(&self, request: &Request) -> Option<Request> {
+        crate::flows::double_click(request)
+    }
+
     fn is_self_contained(&self) -> bool {
         self.has_flows
     }

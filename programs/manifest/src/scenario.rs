@@ -244,7 +244,7 @@ impl Manifest {
                 let patience = self.phases.patience;
                 match self.flows.clone() {
                     Some(all) => {
-                        Box::new(RefCell::new(flows::client::Client::new(all, index, patience)))
+                        Box::new(RefCell::new(flows::client::Client::new(self, all, index)))
                     }
                     None => {
                         Box::new(RefCell::new(Client::new(self.http.clone()?, index, patience)))

@@ -94,6 +94,15 @@ fn a_lost_update_is_found_without_a_fault() {
 
 #[test]
 #[ignore = "slow"]
+fn a_double_click_must_not_do_more_than_a_repetition() {
+    let shop = |flaw| shop_with(flaw, "'delay'", "'POST /coupons/{fresh}'", "");
+    shop("twice").assert_swept(&["[rows: items]", "A double click has sent step 1 twice"]);
+    let correct = shop("none").swept();
+    assert!(correct.passed, "{correct}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn work_that_a_crash_loses_after_its_answer_is_found() {
     let signature = "answered steps take effect once [values: orders.state]";
     assert_found(&shop("forgets", "'crash'", ""), signature, "with state = \"paid\"");

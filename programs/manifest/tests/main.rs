@@ -39,6 +39,7 @@ mod outside;
 mod places;
 mod plan;
 mod pressed;
+mod races;
 mod reading;
 mod sanitizers;
 mod sdks;

@@ -70,6 +70,12 @@ def route(db, path, user, body):
         except (OSError, ValueError):
             return 424, {}
         return 201, {}
+    if path.startswith("/coupons/"):
+        if not db.execute("select 1 from users where name = ?", (path,)).fetchall():
+            cost = price()
+            if db.execute("insert or ignore into users values (?)", (path,)).rowcount or FLAW == "twice":
+                db.execute("insert into items values (0, ?)", (cost,))
+        return 200, {}
     if path.startswith("/pages/"):
         return 200, f"<p class={BANNERS.get(path.split('/')[2], 'green')}>"
     if not user:

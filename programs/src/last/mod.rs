@@ -65,6 +65,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         false
     }
 
+    /// For such a workload: the request that repeats the current step of this one.
+    fn double_click(&self, _request: &Q) -> Option<Q> {
+        None
+    }
+
     /// True if a request changes no data.
     fn is_read(&self, request: &Q) -> bool;
 
@@ -249,6 +254,10 @@ where
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
         let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
         Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
+    }
+
+    fn double_click(&self, request: &Q) -> Option<Q> {
+        self.last().workload.double_click(request)
     }
 
     fn type_of(&self, request: &Q) -> Option<u32> {

@@ -7,6 +7,7 @@ use stormglass_machine::{NodeId, Time};
 use crate::story::causal_chain::{CausalChain, Hop, LeadsTo, Path};
 use crate::story::decisive::describe;
 use crate::story::omitted::omitted;
+use crate::story::programs::blame::{LikelyCause, likely_causes};
 use crate::story::programs::{self, output};
 use crate::story::repetition::{by_importance, listed};
 use crate::text::escape::shown_line;
@@ -86,8 +87,10 @@ pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
 
 /// The lines of a story with this causal chain.
 pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec<String> {
-    let all = listed(trace, chain);
-    let whole = written(Lines::new(trace, form), chain, &all);
+    let causes = likely_causes(trace);
+    let evidence = BTreeSet::from_iter(causes.iter().flat_map(|it| it.steps(trace)));
+    let all = &listed(trace, chain) | &evidence;
+    let whole = written(Lines::new(trace, form), (chain, &causes), &all);
     if form.full {
         return whole;
     } else if whole.len() <= MOST_LINES {
@@ -95,10 +98,10 @@ pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec
     }
     // No story leaves out an outage.
     let outages = BTreeSet::from_iter(trace.numbers().filter(|it| trace.entry(*it).is_outage));
-    let order = by_importance(trace, chain, &all - &outages);
+    let order = by_importance(trace, (chain, &evidence), &all - &outages);
     let with = |count: usize| {
         let lines = Lines { is_brief: true, ..Lines::new(trace, form) };
-        written(lines, chain, &order[..count].iter().chain(&outages).copied().collect())
+        written(lines, (chain, &causes), &order[..count].iter().chain(&outages).copied().collect())
     };
     let limit = match trace.of_programs {
         true => MOST_LINES.max(with(0).len() + LEAST_OTHERS),
@@ -111,7 +114,11 @@ pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec
 }
 
 /// Writes a story that lists these entries.
-fn written(mut lines: Lines<'_>, chain: &CausalChain, listed: &BTreeSet<usize>) -> Vec<String> {
+fn written(
+    mut lines: Lines<'_>,
+    (chain, causes): (&CausalChain, &[LikelyCause]),
+    listed: &BTreeSet<usize>,
+) -> Vec<String> {
     let trace = lines.trace;
     lines.entries(listed);
     let Some(violation) = &trace.violation else {
@@ -123,6 +130,7 @@ fn written(mut lines: Lines<'_>, chain: &CausalChain, listed: &BTreeSet<usize>) 
     lines.whole(|lines| lines.put(trace.end, None, &violated));
     if let Some(answer) = violation.at
         && let Some(operation) = trace.operation(answer)
+        && !trace.is_of_judge(answer)
     {
         let (asked, answered) = (operation.begins + 1, answer + 1);
         // The answer that accepts a job is right, even if the job is lost later.
@@ -136,7 +144,11 @@ fn written(mut lines: Lines<'_>, chain: &CausalChain, listed: &BTreeSet<usize>) 
     lines.all.extend(others.map(|line| format!("{:margin$}{line}", "").trim_end().to_owned()));
     lines.whole(|lines| trace.dead_connections.iter().for_each(|wait| lines.below(wait)));
     lines.nodes("final states");
-    lines.chain(chain);
+    lines.likely_causes(causes);
+    // One line of a program's chain has only the last packets of a check.
+    if causes.is_empty() || !lines.is_brief {
+        lines.chain(chain);
+    }
     lines.finish()
 }
 
@@ -280,6 +292,19 @@ impl<'t> Lines<'t> {
         }
         if last.len() > most {
             self.all.push(format!("    and {} more nodes", last.len() - most));
+        }
+    }
+
+    fn likely_causes(&mut self, causes: &[LikelyCause]) {
+        if !causes.is_empty() {
+            self.all.extend([String::new(), "  likely causes, by this run alone:".to_owned()]);
+        }
+        for cause in causes {
+            let fault = format!("{} {}", cause.fault + 1, self.trace.entry(cause.fault).text);
+            for (indent, text) in [(4, fault), (8, cause.reason(self.trace))] {
+                let lines = wrap(&text, self.form.room(8));
+                self.all.extend(lines.iter().map(|line| format!("{:indent$}{line}", "")));
+            }
         }
     }
 

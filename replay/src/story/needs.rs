@@ -21,6 +21,11 @@ fn is_request(deviation: &Deviation) -> bool {
     matches!(deviation, Deviation::Request { .. })
 }
 
+/// True for a fact of the fault-free run that a checker needs. It is no cause.
+fn is_bound(deviation: &Deviation) -> bool {
+    matches!(deviation, Deviation::Knob(it) if it.is_bound())
+}
+
 /// The deviations of a list, each with the outcome without it. Of long lists, requests are only counted.
 pub(super) fn tried(world: &dyn AnyWorld, plan: &[Deviation], judge: &mut Judge<'_>) -> Vec<Need> {
     let [listed, rest] = listed_and_counted(plan);
@@ -30,7 +35,9 @@ pub(super) fn tried(world: &dyn AnyWorld, plan: &[Deviation], judge: &mut Judge<
     }));
     needs.extend(count(plan, &rest));
     if !plan.is_empty()
-        && plan.iter().all(|it| is_request(it) || matches!(it, Deviation::Nodes { .. }))
+        && plan
+            .iter()
+            .all(|it| is_request(it) || is_bound(it) || matches!(it, Deviation::Nodes { .. }))
     {
         needs.push(Need::remark("no fault"));
     }
@@ -46,7 +53,8 @@ pub(super) fn by_gravity(
 ) -> Vec<Need> {
     let gravity = |position: usize| trace.gravities[position].as_ref();
     let is_noise = |it: usize| matches!(gravity(it), Some(Gravity::Noise(_))) && trace.is_noisy();
-    let mut all = Vec::from_iter((0..plan.len()).filter(|it| !is_noise(*it)));
+    let mut all =
+        Vec::from_iter((0..plan.len()).filter(|it| !is_noise(*it) && !is_bound(&plan[*it])));
     all.retain(|it| matched.get(*it) != Some(&false) || gravity(*it).is_none());
     all.sort_by_key(|&it| {
         let at = plan[it].at();
@@ -76,7 +84,7 @@ fn count(plan: &[Deviation], positions: &[usize]) -> Option<Need> {
 
 /// The positions of the deviations that have a [`Need`] of their own, and of the others.
 fn listed_and_counted(plan: &[Deviation]) -> [Vec<usize>; 2] {
-    let mut order: Vec<_> = (0..plan.len()).collect();
+    let mut order = Vec::from_iter((0..plan.len()).filter(|it| !is_bound(&plan[*it])));
     order.sort_by_key(|position| is_request(&plan[*position]));
     let rest = match order.len() > MOST_NEEDS {
         true => order.split_off(MOST_NEEDS - 1),

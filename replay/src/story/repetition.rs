@@ -66,11 +66,11 @@ fn struck_step(trace: &Trace, number: usize) -> Option<usize> {
     (entry.receives_data() || !is_idle(entry)).then_some(step)
 }
 
-/// Orders entries for a story with too many: faults and the violation first, then the causal chain from its
-/// end, requests, changes of state, and the rest. Noise is left out.
+/// Orders entries for a story with too many: faults, the violation and the evidence for its likely causes first, then the
+/// causal chain from its end, requests, changes of state, and the rest. Noise is left out.
 pub(crate) fn by_importance(
     trace: &Trace,
-    chain: &CausalChain,
+    (chain, evidence): (&CausalChain, &BTreeSet<usize>),
     numbers: BTreeSet<usize>,
 ) -> Vec<usize> {
     let violation = trace.violation.as_ref();
@@ -86,7 +86,8 @@ pub(crate) fn by_importance(
         let is_fault = entry.weight == Weight::Deviates && !is_request;
         let rank = match entry.kind {
             _ if [ends, begins].contains(&Some(*number)) || contradicts.contains(number) => 0,
-            _ if is_fault && !trace.is_crowded() => 0,
+            _ if is_fault && !trace.is_crowded() || evidence.contains(number) => 0,
+            _ if !is_fault && trace.is_crowded() && !evidence.is_empty() => 4,
             _ if is_fault || chain.lists(*number) => 1,
             // The note of a fault stands for its step.
             _ if related.as_ref().is_some_and(|it| it.contains(number))

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, NodeId};
-use stormglass_simulator::internal::{Names, Payload};
+use stormglass_simulator::internal::{FileAccess, Names, Payload};
 
 use super::untyped::Untyped;
 use super::words::{brief, in_full, message_briefly, message_in_full, span};
@@ -37,6 +37,7 @@ pub(crate) enum Verb {
         sends: usize,
         later: [usize; 2],
         brief: String,
+        access: FileAccess,
     },
 }
 
@@ -103,6 +104,11 @@ impl Action {
     /// True if a program sends data with it.
     pub(crate) fn sends_data(&self) -> bool {
         matches!(self.verb, Verb::Send { payload: Some(Payload::Data { .. }), .. })
+    }
+
+    /// True if that data is no reply.
+    pub(crate) fn sends_request(&self) -> bool {
+        matches!(self.verb, Verb::Send { payload: Some(Payload::Data { is_reply: false, .. }), .. })
     }
 
     /// True for a call on a file, and for the work of the disk.

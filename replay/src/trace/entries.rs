@@ -131,6 +131,8 @@ pub(crate) struct Entry {
     pub(crate) interrupts: Option<(usize, usize)>,
     /// Number of unflushed records that a crash loses.
     pub(crate) lost_records: usize,
+    /// It is a power failure that loses changes of files.
+    pub(crate) loses_changes: bool,
     /// The timer that fires, if faults can delay it.
     pub(crate) timer: Option<TimerName>,
     pub(crate) weight: Weight,
@@ -344,6 +346,7 @@ impl Entry {
             retries: None,
             interrupts: None,
             lost_records: 0,
+            loses_changes: false,
             weight: Weight::Matters,
             is_outage: false,
             is_small_fault: false,

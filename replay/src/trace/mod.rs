@@ -9,7 +9,7 @@ pub(crate) mod entries;
 mod faults;
 mod flights;
 pub(crate) mod gravity;
-mod owners;
+pub(crate) mod owners;
 pub(crate) mod printed;
 pub(crate) mod programs;
 pub(crate) mod recorder;

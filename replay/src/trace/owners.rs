@@ -9,7 +9,7 @@ use std::time::Duration;
 use super::entries::{Actor, EntryKind, Trace};
 
 /// A server that wakes so soon after a packet still works on that. Later wakes are mostly its routine.
-const SOON: Duration = Duration::from_millis(50);
+pub(crate) const SOON: Duration = Duration::from_millis(50);
 
 impl Trace {
     /// Sets the owners of all entries, and finds the operations of judges.

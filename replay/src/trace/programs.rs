@@ -5,7 +5,7 @@
 use std::mem::take;
 
 use stormglass_machine::NodeId;
-use stormglass_simulator::internal::{Activity, FileCall, Names, Payload};
+use stormglass_simulator::internal::{Activity, FileAccess, FileCall, Names, Payload};
 
 use super::actions::{Action, Verb, in_program_order};
 use super::entries::{Actor, Entry, EntryKind, Trace};
@@ -30,9 +30,9 @@ impl Entry {
     pub(super) fn add_activity(&mut self, activity: Activity, names: &Names) {
         self.actions.retain(|it| !matches!(it.verb, Verb::SetTimer { .. } | Verb::CancelTimer));
         self.actions.extend(activity.file_calls.into_iter().map(
-            |FileCall { sends, later, texts }| {
+            |FileCall { sends, later, texts, access }| {
                 let [value, brief] = texts.map(|text| as_it_is(&text));
-                Action { verb: Verb::FileCall { sends, later, brief }, value }
+                Action { verb: Verb::FileCall { sends, later, brief, access }, value }
             },
         ));
         self.describe_actions(names);
@@ -98,6 +98,15 @@ impl Entry {
 
     pub(crate) fn sends_data(&self) -> bool {
         self.actions.iter().any(Action::sends_data)
+    }
+
+    pub(crate) fn accesses_files(&self, wanted: FileAccess) -> bool {
+        let mut verbs = self.actions.iter().map(|it| &it.verb);
+        verbs.any(|it| matches!(it, Verb::FileCall { access, .. } if *access == wanted))
+    }
+
+    pub(crate) fn changes_files(&self) -> bool {
+        self.accesses_files(FileAccess::Change)
     }
 }
 

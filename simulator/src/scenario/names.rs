@@ -150,6 +150,11 @@ impl Names {
         later.shell_of(client).is_none().then_some(client)
     }
 
+    /// True for the node of a client.
+    pub fn is_of_client(&self, node: NodeId) -> bool {
+        self.clients.contains(&node.0)
+    }
+
     /// True for the node of a client or of a command.
     pub fn is_of_test(&self, node: NodeId) -> bool {
         (self.clients.start as usize..self.hosts.len()).contains(&node.index())

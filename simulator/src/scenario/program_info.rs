@@ -92,6 +92,19 @@ pub struct FileCall {
     pub later: [usize; 2],
     /// Its text in full and in brief.
     pub texts: [String; 2],
+    /// Its effect.
+    pub access: FileAccess,
+}
+
+/// The effect of a call on a file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FileAccess {
+    /// It leaves the file as it is.
+    Read,
+    /// It changes or syncs the file.
+    Change,
+    /// The disk has failed it.
+    Failure,
 }
 
 /// The meaning of a packet for the application.

@@ -5,12 +5,16 @@ use stormglass_machine::internal::is_number;
 use super::http2::Request;
 use super::name::Name;
 
+/// That of WebDAV's `UPDATEREDIRECTREF`.
+const LONGEST_METHOD: usize = 17;
+
 /// `GET /order/#`: method and path, with identifiers as `#`.
 pub(super) fn request(bytes: &[u8]) -> Option<Name> {
     bytes.first().filter(|first| first.is_ascii_uppercase())?;
     let mut words = bytes.splitn(3, |byte| *byte == b' ');
     let (method, path, rest) = (words.next()?, words.next()?, words.next()?);
-    let is_method = (3..=7).contains(&method.len()) && method.iter().all(u8::is_ascii_uppercase);
+    let is_method =
+        (3..=LONGEST_METHOD).contains(&method.len()) && method.iter().all(u8::is_ascii_uppercase);
     (is_method && rest.starts_with(b"HTTP/1.")).then(|| target(method, path))
 }
 

@@ -24,6 +24,20 @@ pub(crate) struct FileCall {
     error: Option<Errno>,
 }
 
+/// A call on a file, as a story needs it.
+pub struct DescribedFileCall {
+    /// Number of the step's packets before it. Writes are no such mark, since the page cache adds, moves and drops them.
+    pub sends: usize,
+    /// The progress of the step after its first and its last part.
+    pub progress: [usize; 2],
+    /// Its text in full and in brief.
+    pub texts: [String; 2],
+    /// It only reads.
+    pub is_read: bool,
+    /// The error of the disk.
+    pub error: Option<Errno>,
+}
+
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Verb {
     Read,
@@ -69,20 +83,19 @@ impl Kernel {
         (self.file_calls, self.dated_files) = (None, None);
     }
 
-    /// Takes the calls on files in full and in brief, each with the number of the step's packets before it. Writes are no
-    /// such mark, since the page cache adds, moves and drops them. Each also has the step's progress after its first and last part.
+    /// Takes the calls on files.
     #[doc(hidden)]
-    pub fn take_file_calls(&mut self) -> Vec<(usize, [usize; 2], [String; 2])> {
+    pub fn take_file_calls(&mut self) -> Vec<DescribedFileCall> {
         let calls = self.file_calls.iter_mut().flat_map(std::mem::take);
         let sends = (0..self.actions.len()).filter(|at| is_send(&self.actions[*at]));
         let sends = Vec::from_iter(sends);
         calls
-            .map(|call| {
-                (
-                    sends.partition_point(|at| *at < call.position),
-                    call.progress,
-                    [shown, briefly].map(|form| call.describe(form)),
-                )
+            .map(|call| DescribedFileCall {
+                sends: sends.partition_point(|at| *at < call.position),
+                progress: call.progress,
+                texts: [shown, briefly].map(|form| call.describe(form)),
+                is_read: call.verb == Verb::Read,
+                error: call.error,
             })
             .collect()
     }

@@ -13,7 +13,7 @@ mod controls;
 mod copies;
 mod descriptors;
 pub(crate) mod faults;
-mod file_calls;
+pub(crate) mod file_calls;
 mod files;
 mod futexes;
 pub(crate) mod identity;

@@ -7,6 +7,7 @@ use stormglass_kernel::internal::{Family, NamedFault};
 use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::{ClientEvent, Cluster, Event, Fate};
 
+use super::races::Stall;
 use crate::judges::Node;
 use crate::requests::Request;
 
@@ -24,6 +25,7 @@ const HARMLESS: [Family; 5] = [
 pub(super) struct Faults {
     /// Their number.
     pub(super) count: u64,
+    pub(super) stall: Stall,
     /// The latest of their known ends.
     until: Time,
     /// A link, a disk or a node is out of order.
@@ -45,7 +47,8 @@ impl Faults {
     ) {
         let now = cluster.now();
         match event {
-            Event::Fated { fate: Fate::Delayed { by } | Fate::Duplicated { by }, .. }
+            Event::Fated { fate: Fate::Delayed { by }, .. } => self.note_stall(now, by),
+            Event::Fated { fate: Fate::Duplicated { by }, .. }
             | Event::HeldUp { by, .. }
             | Event::Late { by, .. }
             | Event::Slow { by, .. } => self.note(now + by),
@@ -84,6 +87,8 @@ impl Faults {
     fn note_family(&mut self, node: NodeId, site: &str, now: Time) {
         match NamedFault::read(site).map(|it| it.family) {
             Some(family) if HARMLESS.contains(&family) => return,
+            // Only the preemptions of threads have no family.
+            None | Some(Family::SLOW_SYNC) => return self.note_stall(now, Duration::ZERO),
             Some(Family::GRACEFUL_STOP) => drop(self.stopping.insert(node)),
             // No packet shows its end.
             Some(Family::CONNECTION_FORGOTTEN) => self.dead_connections += 1,
@@ -92,8 +97,15 @@ impl Faults {
         self.note(now);
     }
 
+    fn note_stall(&mut self, now: Time, by: Duration) {
+        let stall = self.stall.with(now, by);
+        self.note(now + by);
+        self.stall = stall;
+    }
+
     /// Notes a fault that ends at a time.
     pub(super) fn note(&mut self, end: Time) {
+        self.stall = Stall::Worse;
         (self.count, self.until) = (self.count + 1, self.until.max(end));
     }
 

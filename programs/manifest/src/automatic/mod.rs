@@ -4,6 +4,7 @@ mod errors;
 mod faults;
 pub(crate) mod footprint;
 mod levels;
+mod races;
 pub(crate) mod timers;
 mod traffic;
 pub(crate) mod watch;

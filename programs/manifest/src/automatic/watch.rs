@@ -3,7 +3,7 @@
 //! They read packets and count the resources of kernels, so they work for all clients that speak plain HTTP. A finding
 //! counts only if the fault-free run does not show the same [`Subject`]. Seeds and logs list those subjects as bounds.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -14,6 +14,7 @@ use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned};
 use super::errors::Errors;
 use super::faults::Faults;
 use super::levels::{Levels, Resource};
+use super::races::Races;
 use super::traffic::{Change, Connection, State, Traffic};
 use super::{Mode, Warnings};
 use crate::Manifest;
@@ -95,6 +96,9 @@ pub(crate) struct Watch {
     faults: Faults,
     traffic: Traffic,
     errors: Errors,
+    races: Races,
+    /// The first error of each client's replay. It waits for the end of the replay, since it may turn out to be a race.
+    postponed: BTreeMap<u32, (String, String)>,
     levels: Levels,
     in_flight: u32,
     /// Number of the HTTP requests of clients that have ended.
@@ -127,7 +131,12 @@ impl Watch {
                 let (change, before) =
                     self.traffic.follow((node, *to), message, self.now, is_disturbed)?;
                 if clients.contains(&before.dialer.0) {
-                    return self.follow_client(manifest, cluster, change, &before);
+                    let finding = self.follow_client(manifest, cluster, change, &before)?;
+                    if manifest.flows.is_none() || self.errors.crowded.is_none() {
+                        return Some(finding);
+                    }
+                    self.postponed.entry(before.dialer.0 - clients.start).or_insert(finding);
+                    return None;
                 }
                 self.follow_server(manifest, change, &before);
             }
@@ -147,6 +156,7 @@ impl Watch {
                 self.in_flight += 1;
             }
             Event::Client {
+                client,
                 what: ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp,
                 ..
             } => {
@@ -154,6 +164,7 @@ impl Watch {
                 if self.in_flight == 1 {
                     self.errors.crowded = Some(self.now);
                 }
+                return self.postponed.remove(&client);
             }
             Event::Crashed { node, .. } => self.traffic.forget(node),
             Event::Healed => {
@@ -165,6 +176,15 @@ impl Watch {
                 self.has_failed = self.has_failed
                     || [PROGRESS, CHANGES].iter().any(|it| cluster.meets_demands(it).is_err());
                 self.levels.recount(cluster, node);
+            }
+            Event::Stepped { node, .. } if clients.contains(&node.0) => {
+                let client = node.0 - clients.start;
+                let facts = (self.faults.stall, self.errors.crowded.is_some());
+                let finding =
+                    self.races.judge((manifest, cluster), (node, client as usize), facts)?;
+                self.postponed.remove(&client);
+                // The search learns from the whole fault-free run.
+                return cluster.bound(REQUESTS).map(|_| finding);
             }
             _ => {}
         }
@@ -206,6 +226,9 @@ impl Watch {
     }
 
     fn follow_server(&mut self, manifest: &Manifest, change: Change<'_>, before: &Connection) {
+        if matches!(change, Change::Left | Change::Aborted | Change::Dropped) {
+            self.faults.stall.note_close(before.used, self.now);
+        }
         if before.state == State::InTransaction {
             self.seen.extend(self.overdue(manifest, before));
         }

@@ -8,12 +8,15 @@ use std::time::Duration;
 
 use stormglass_flows::{Form, Marks, Progress, Replay};
 use stormglass_kernel::Kernel;
-use stormglass_machine::{RequestId, Time};
-use stormglass_process::internal::{Agent, Exchange, Failure, Response};
+use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_process::internal::{Agent, Exchange, Failure, Peers, Response};
 
+use super::double::DoubleClick;
 use super::study::Studied;
 use super::{Flows, Ledger, Mishap, StepId};
+use crate::Manifest;
 use crate::http::{Meaning, content};
+use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 use crate::workload::type_of;
@@ -30,6 +33,9 @@ pub(crate) struct Client {
     studied: Studied,
     ledger: Ledger,
     open: Vec<Open>,
+    /// The nodes of the other clients.
+    others: Vec<NodeId>,
+    double_clicks: Vec<DoubleClick>,
 }
 
 /// A replay that is under way.
@@ -52,7 +58,8 @@ struct Open {
 
 enum State {
     WaitsUntil(Time),
-    Asks(Box<Exchange>),
+    /// It has begun this exchange at that time.
+    Asks(Box<Exchange>, Time),
 }
 
 /// The sequel of an attempt.
@@ -65,27 +72,31 @@ enum Sequel {
 }
 
 impl Client {
-    pub(crate) fn new(flows: Arc<Flows>, index: usize, patience: Duration) -> Client {
-        let (studied, ledger, open) = Default::default();
-        Client { flows, index, patience, studied, ledger, open }
+    pub(crate) fn new(manifest: &Manifest, flows: Arc<Flows>, index: usize) -> Client {
+        let (studied, ledger, open, double_clicks) = Default::default();
+        let (patience, mut others) = (manifest.phases.patience, manifest.nodes_of(Role::Client));
+        others.remove(index);
+        Client { flows, index, patience, studied, ledger, open, others, double_clicks }
     }
 
     /// Continues a replay. Returns its end, which has no answer if the time is up.
     fn play(&mut self, open: &mut Open, kernel: &mut Kernel) -> Option<Option<Answer>> {
         let now = kernel.now();
         while let Some(step) = open.replay.step().map(|step| StepId { flow: open.flow, step }) {
-            let ended = match &mut open.state {
+            let (ended, took) = match &mut open.state {
                 State::WaitsUntil(time) if now < *time => return None,
                 State::WaitsUntil(_) => {
                     let mut request = self.flows.request(self.index, &open.replay);
                     self.flows.site.balance(&mut request, kernel);
-                    open.state = State::Asks(Exchange::new(request, open.deadline).into());
+                    open.state = State::Asks(Exchange::new(request, open.deadline).into(), now);
+                    self.ledger.waiting.insert(open.number, open.replay.clone());
                     *self.attempts(step, open.sent) += 1;
                     open.sent += 1;
                     continue;
                 }
-                State::Asks(exchange) => exchange.advance(kernel, now)?,
+                State::Asks(exchange, began) => (exchange.advance(kernel, now)?, now.since(*began)),
             };
+            self.ledger.waiting.remove(&open.number);
             let error = match &ended {
                 Ok(response) => {
                     (response.status >= 400).then(|| format!("HTTP {}", response.status))
@@ -94,10 +105,10 @@ impl Client {
                 Err(failure) => Some(failure.to_string()),
             };
             if let Some(text) = error {
-                self.ledger.errors.entry(step).or_insert(Mishap { replay: open.number, text });
+                self.ledger.errors.entry((step, open.number)).or_insert(text);
             }
             let sequel = match ended {
-                Ok(response) => self.read(open, step, &content::decompressed(response)),
+                Ok(response) => self.read(open, step, &content::decompressed(response), took),
                 Err(Failure::TimedOut) => return Some(None),
                 Err(Failure::Broken(reason)) => Sequel::Error(reason),
                 Err(Failure::NotSent(reason)) => {
@@ -165,7 +176,13 @@ impl Client {
         }
     }
 
-    fn read(&mut self, open: &mut Open, step: StepId, response: &Response) -> Sequel {
+    fn read(
+        &mut self,
+        open: &mut Open,
+        step: StepId,
+        response: &Response,
+        took: Duration,
+    ) -> Sequel {
         let Response { status, headers, body, may_be_cut, .. } = response;
         let is_retry = open.errors > 0 && open.sent > 1;
         let progress = match is_retry {
@@ -181,7 +198,13 @@ impl Client {
                 .extend(lack.map(|text| (step, Mishap { replay: open.number, text })));
         }
         self.count(open, step, response, progress == Progress::Next);
-        match (progress, self.flows.site.meaning(*status)) {
+        let meaning = self.flows.site.meaning(*status);
+        let is_refused =
+            matches!(progress, Progress::Differs(_)) && !matches!(meaning, Meaning::Declined);
+        if is_refused && open.first_error.is_none() {
+            self.ledger.refusals.extend(self.studied.refusal((step, open.number), *status, took));
+        }
+        match (progress, meaning) {
             (Progress::Next, _) => Sequel::NextStep,
             (Progress::Again(pause), _) => Sequel::Poll(pause),
             (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => {
@@ -206,13 +229,22 @@ impl Agent<Request, Answer> for Client {
         Some(&self.ledger)
     }
 
+    fn look_around(&mut self, peers: &dyn Peers) {
+        self.double_clicks.iter_mut().for_each(|it| it.look_around(peers, &self.others));
+    }
+
     fn take(&mut self, id: RequestId, request: Request, kernel: &mut Kernel) -> bool {
         let Some(fields) = body(&request) else { return false };
         let flow = self.flows.all().position(|flow| flow.name() == type_of(&fields));
         let (Some(flow), Some(number)) = (flow, fields["number"].as_u64()) else { return false };
+        let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
+        self.ledger.begun += 1;
+        if DoubleClick::is_asked_by(&fields) {
+            self.double_clicks.push(DoubleClick::new(id, (flow, number), kernel.now(), deadline));
+            return true;
+        }
         let replay =
             Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
-        let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
         self.open.push(Open {
             id,
             flow,
@@ -225,7 +257,6 @@ impl Agent<Request, Answer> for Client {
             first_error: None,
             unseen: None,
         });
-        self.ledger.begun += 1;
         true
     }
 
@@ -241,14 +272,23 @@ impl Agent<Request, Answer> for Client {
             false
         });
         self.open = all;
+        self.double_clicks.retain_mut(|it| {
+            let client = (&*self.flows, self.index, &self.studied);
+            let answer = it.advance(client, &mut self.ledger, kernel);
+            answer.map(|answer| answers.push((it.id, answer))).is_none()
+        });
         Ok(())
     }
 
     fn deadline(&self) -> Option<Time> {
         let deadline = |open: &Open| match open.state {
             State::WaitsUntil(time) => time,
-            State::Asks(_) => open.deadline,
+            State::Asks(..) => open.deadline,
         };
-        self.open.iter().map(deadline).min()
+        self.open
+            .iter()
+            .map(deadline)
+            .chain(self.double_clicks.iter().map(DoubleClick::deadline))
+            .min()
     }
 }

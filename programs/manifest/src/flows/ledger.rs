@@ -1,8 +1,12 @@
 //! The requests that the steps of flows have sent, by their outcomes.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_flows::Replay;
+use stormglass_machine::NodeId;
+use stormglass_process::internal::Peers;
 
 /// The positions of a flow and of one of its steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -29,8 +33,26 @@ pub(crate) struct Ledger {
     tallies: BTreeMap<StepId, Tally>,
     /// The steps with a success of an unusual form.
     pub(crate) unusual: BTreeMap<StepId, Mishap>,
-    /// The first error that each step has met after it was sent.
-    pub(crate) errors: BTreeMap<StepId, Mishap>,
+    /// The first error that each step has met after it was sent, by the number of its replay.
+    pub(crate) errors: BTreeMap<(StepId, u64), String>,
+    /// The step that a second client has sent, too, by the number of its replay.
+    pub(crate) doubled: BTreeMap<u64, StepId>,
+    /// The refusals of one client, in their order.
+    pub(crate) refusals: Vec<Refusal>,
+    /// The replays of one client that wait for an answer, by their numbers.
+    pub(super) waiting: BTreeMap<u64, Replay>,
+}
+
+/// The first error of a replay, if its step never gets that status while requests take turns.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Refusal {
+    pub(crate) step: StepId,
+    pub(crate) replay: u64,
+    pub(crate) status: u16,
+    /// The time from the request to its answer.
+    pub(crate) took: Duration,
+    /// A repetition of the request does not get that status either.
+    pub(crate) is_unusual_if_repeated: bool,
 }
 
 /// A bad answer, and the number of the replay that has got it.
@@ -48,6 +70,19 @@ impl Ledger {
         ledger
     }
 
+    /// The sum of the ledgers of these nodes.
+    pub(crate) fn of_clients(peers: &dyn Peers, nodes: impl IntoIterator<Item = NodeId>) -> Ledger {
+        let mut sum = Ledger::default();
+        for node in nodes {
+            peers.read_notes(node, &mut |it| {
+                it.downcast_ref().into_iter().for_each(|it| sum.add(it))
+            });
+        }
+        // The later of two equal requests may rightly get another answer.
+        sum.unusual.retain(|_, it| !sum.doubled.contains_key(&it.replay));
+        sum
+    }
+
     pub(crate) fn of(&self, step: StepId) -> Tally {
         self.tallies.get(&step).copied().unwrap_or_default()
     }
@@ -59,6 +94,7 @@ impl Ledger {
     pub(crate) fn add(&mut self, other: &Ledger) {
         self.begun += other.begun;
         self.unusual.extend(other.unusual.clone());
+        self.doubled.extend(&other.doubled);
         self.errors.extend(other.errors.clone());
         for (step, its) in &other.tallies {
             let own = self.tally(*step);

@@ -1,6 +1,7 @@
 //! Flows as the requests of clients: each request replays one user's way through the application.
 
 pub(crate) mod client;
+mod double;
 mod ledger;
 pub(crate) mod study;
 
@@ -11,7 +12,8 @@ use stormglass_flows::{Flow, Replay};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::HttpRequest;
 
-pub(crate) use self::ledger::{Ledger, Mishap, StepId};
+pub(crate) use self::double::double_click;
+pub(crate) use self::ledger::{Ledger, Mishap, Refusal, StepId};
 use crate::Manifest;
 use crate::http::Endpoint;
 

@@ -1,7 +1,9 @@
 //! Runs of programs in the terms of their authors: output, requests and answers, calls on files, and waiting threads.
 
+pub(crate) mod blame;
 pub(crate) mod choice;
 pub(crate) mod comparison;
+mod interruption;
 pub(crate) mod output;
 pub(crate) mod summary;
 pub(crate) mod words;

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use super::blame::likely_causes;
 use super::words::pattern;
 use crate::text::escape::shown_line;
 use crate::text::wrap::{shortened, without_middle};
@@ -19,6 +20,8 @@ const OF_TRACEBACK: [usize; 2] = [16, 26];
 const OF_OTHERS: [usize; 2] = [2, 3];
 /// With at most so many grave faults, each traceback may belong to the failure.
 const FEW_FAULTS: usize = 3;
+/// The time after a fault in which a traceback counts as its effect.
+const AFTERMATH: Duration = Duration::from_secs(1);
 /// Most characters of a line.
 const LONGEST_LINE: usize = 300;
 
@@ -143,7 +146,16 @@ fn first_deviation(trace: &Trace) -> usize {
 /// The most telling passage with a stack in a failing run of programs, as far as this run alone shows.
 pub(crate) fn first_traceback(trace: &Trace) -> Option<Passage> {
     trace.violation.as_ref().filter(|_| trace.of_programs)?;
-    unusual(trace, None).into_iter().find(|passage| passage.has_stack)
+    let causes = if trace.is_crowded() { likely_causes(trace) } else { Vec::new() };
+    let follows_cause = |passage: &Passage| {
+        let steps = causes.iter().flat_map(|it| [vec![it.fault], it.steps(trace)].concat());
+        let mut times = steps.map(|it| trace.entry(it).time);
+        times.any(|it| (it..=it + AFTERMATH).contains(&trace.entry(passage.step).time))
+    };
+    let mut tracebacks = unusual(trace, None).into_iter().filter(|it| it.has_stack);
+    tracebacks.find(|it| {
+        causes.is_empty() || it.is_last_words || it.step >= trace.recovery() || follows_cause(it)
+    })
 }
 
 /// That passage as a section of a story. Empty if there is none.

@@ -6,6 +6,7 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::internal::quotes::strip_quote;
 use stormglass_simulator::internal::{DEADLOCK, Payload, Stacks};
 
+use super::blame::likely_causes;
 use super::choice::chosen;
 use super::output::{Passage, unusual};
 use super::words::{describe, losses, pattern, without_output};
@@ -50,6 +51,12 @@ pub(crate) fn steps(trace: &Trace, baseline: Option<&Trace>, irrelevant: &[usize
             false => describe(trace, number),
         };
         (number, text + &losses(trace, number) + &panic(trace, number))
+    }));
+    // The summary of a shorter list has the outcome without each fault.
+    let causes = if trace.is_crowded() { likely_causes(trace) } else { Vec::new() };
+    items.extend(causes.iter().map(|it| {
+        let fault = &trace.entry(it.fault).name;
+        (it.fault, shown(&format!("LIKELY CAUSE: {fault}; {}", it.reason(trace))))
     }));
     items.extend(trace.judges.iter().map(|begins| (*begins, polls(trace, *begins))));
     items.extend(passages.into_iter().map(|Passage { step, lines, times, .. }| {

@@ -193,7 +193,9 @@ impl Recorder {
             .ok()
             .map(|mut it| std::mem::take(&mut *it))
             .filter(|_| !(moment.has_power)(node));
-        if let Some(files) = unsynced.and_then(|it| faults::lost_files(it, lost)) {
+        let files = unsynced.and_then(|it| faults::lost_files(it, lost));
+        let loses_changes = files.is_some();
+        if let Some(files) = files {
             text.push_str(&format!(", losing {files}"));
         } else if lost > 0 {
             let noun = if self.trace.of_programs { "unsynced change" } else { "unflushed record" };
@@ -203,7 +205,8 @@ impl Recorder {
         let before = slot.snapshot.clone();
         let entry = Entry::new(now, actor, EntryKind::Crash, text);
         let entry = Entry { predicate: "crashes".to_owned(), ..entry }.by(self.trace.name(actor));
-        let (weight, entry) = (Weight::Deviates, Entry { lost_records: lost, ..entry });
+        let (weight, entry) =
+            (Weight::Deviates, Entry { lost_records: lost, loses_changes, ..entry });
         let number = self.trace.push(Entry { before, cause, interrupts, weight, ..entry });
         self.trace.rank_latest(&Gravity::Outage);
         let crash = self.flights.crashed(node, now, (moment.has_power)(node));

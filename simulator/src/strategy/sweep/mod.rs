@@ -9,11 +9,13 @@
 //! | module | job |
 //! |---|---|
 //! | `queue` | turns the steps that runs have listed into further runs, the cheapest first; begin here |
+//! | `order` | the order of the runs with one fault |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
 //! | `requests` | the requests of a run |
 //! | `sharing` | the beginnings that runs share, for snapshots |
 //! | `tracker` | counts the steps while a run is under way, and tells the programs which one to break |
 
+mod order;
 mod procedures;
 mod queue;
 mod requests;
@@ -140,6 +142,8 @@ enum Sequel {
     Nothing,
     /// A second client sends a request of this type, while the first request is held.
     Request(u32),
+    /// A second client sends the held step of a flow again.
+    DoubleClick,
     /// The request and its fault are repeated.
     Repetition {
         times: u32,
@@ -163,6 +167,8 @@ pub struct Step {
     node: NodeId,
     /// It is a call that can fail, and no message or change of a file.
     is_call: bool,
+    /// It changes a file.
+    is_change: bool,
     /// It closely follows a change of a file. A fault there can leave half of a request's work on a disk.
     follows_change: bool,
     /// The kind of each fault that fits it.

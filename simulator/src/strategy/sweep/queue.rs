@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
+use super::order::{Stage, distance, in_order};
 use super::requests::INTERVAL;
 use super::{Break, Procedure, Sequel, Step, Swept, SweptRun, Way, Workload};
 use crate::Settings;
@@ -36,31 +37,6 @@ const REPETITIONS: u32 = 20;
 const FEWEST_REPETITIONS: u32 = 5;
 /// The time after a restart in which the steps of the recovery are listed.
 const RECOVERY: Duration = Duration::from_secs(2);
-
-/// A sweep of flows with more runs takes many minutes to reach its restarts, which leave most of the half-done steps.
-const LONG_SWEEP: usize = 400;
-/// In such a sweep, one restart follows so many other runs, which cost about as much together.
-const RUNS_PER_RESTART: usize = 5;
-
-/// The order of the runs that break one step. A restart costs as much as many requests.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Stage {
-    Reset,
-    Delay,
-    /// Each request has only one for each node.
-    Silence,
-    /// A request is held at a step, while another one of its type runs from beginning to end.
-    BesideCopy,
-    /// An error of the disk is rarer than one of the network, and often stops a server.
-    FailedCall,
-    /// Repeated faults come after single ones, whose failures need no shrinking.
-    RepeatedReset,
-    RepeatedDelay,
-    Restart,
-    RepeatedFailedCall,
-    /// The other request has another type. These runs grow with the square of the number of types.
-    BesideOther,
-}
 
 /// The runs that a sweep has yet to make, and the knowledge from those that it has made.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -238,7 +214,7 @@ impl Sweep {
         for (position, swept) in listed.iter().enumerate().cycle().skip(1).take(listed.len()) {
             let request = (position as u32).checked_sub(1);
             let mut silenced = BTreeSet::new();
-            for step in &swept.steps {
+            for (nth, step) in swept.steps.iter().enumerate() {
                 let is_awaited = swept.request.is_some_and(|(_, end)| step.at <= end);
                 if request.is_some() && !is_awaited && background.contains(&step.key) {
                     continue;
@@ -248,20 +224,14 @@ impl Sweep {
                 own.retain(|(stage, ..)| *stage != Stage::Silence || silenced.insert(step.node));
                 let target = (!own.is_empty()).then(|| self.add_target(step));
                 runs.extend(own.into_iter().map(|(stage, fault, sequel)| {
-                    (
-                        (stage, !step.follows_change),
-                        bounds.run(request, Some(fault), sequel),
-                        target,
-                    )
+                    let rank = (stage, distance(stage, &swept.steps[nth..]));
+                    (rank, (bounds.run(request, Some(fault), sequel), target))
                 }));
             }
             self.known.extend(keys(swept));
         }
-        runs.sort_by_key(|(rank, ..)| *rank);
-        if bounds.workload.is_self_contained {
-            runs = with_early_restarts(runs, |((stage, _), ..)| *stage == Stage::Restart);
-        }
-        runs.into_iter().for_each(|(_, run, target)| self.push(run, target));
+        let runs = in_order(runs, bounds.workload.is_self_contained);
+        runs.for_each(|(run, target)| self.push(run, target));
         self.plan_procedures(bounds, false);
         self.listed =
             listed.iter().map(|it| Swept { is_whole: it.is_whole, ..Swept::default() }).collect();
@@ -303,19 +273,6 @@ impl Sweep {
             left: (self.waiting.len() + self.under_way) as u64,
         }
     }
-}
-
-/// Spreads the restarts of a [long sweep](LONG_SWEEP) among its first runs. Both kinds keep their order.
-fn with_early_restarts<T>(runs: Vec<T>, restarts: impl Fn(&T) -> bool) -> Vec<T> {
-    if runs.len() <= LONG_SWEEP {
-        return runs;
-    }
-    let (late, others): (Vec<_>, Vec<_>) = runs.into_iter().partition(restarts);
-    let (mut late, mut others, mut all) = (late.into_iter(), others.into_iter(), Vec::new());
-    while late.len() + others.len() > 0 {
-        all.extend(others.by_ref().take(RUNS_PER_RESTART).chain(late.next()));
-    }
-    all
 }
 
 /// The faults that fit a step. Delays and silences have no lengths yet.
@@ -391,11 +348,16 @@ impl<'s> Bounds<'s> {
         lasts: impl Fn(u32) -> Duration,
     ) -> impl Iterator<Item = (Stage, Break, Sequel)> {
         let has_pairs = awaiting.is_some() && self.workload.has_second_client;
-        (0..self.workload.requests.len() as u32).filter(move |_| has_pairs).map(move |other| {
+        let double_click =
+            awaiting.filter(|_| has_pairs && self.workload.is_self_contained).map(|own| {
+                (Stage::DoubleClick, Break { lasts: lasts(own), ..fault }, Sequel::DoubleClick)
+            });
+        let others = (0..self.workload.requests.len() as u32).filter(move |_| has_pairs);
+        double_click.into_iter().chain(others.map(move |other| {
             let stage =
                 if Some(other) == awaiting { Stage::BesideCopy } else { Stage::BesideOther };
             (stage, Break { lasts: lasts(other), ..fault }, Sequel::Request(other))
-        })
+        }))
     }
 
     /// The runs that break a step. `awaiting` is the type of the request that is in flight.
@@ -456,20 +418,5 @@ impl<'s> Bounds<'s> {
             }
         }
         runs
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn only_a_long_sweep_has_early_restarts() {
-        let order = |count| with_early_restarts(Vec::from_iter(0..count), |run| *run >= 300);
-        assert!(order(400).is_sorted());
-        let mut long = order(500);
-        assert_eq!(long[..12], [0, 1, 2, 3, 4, 300, 5, 6, 7, 8, 9, 301]);
-        long.sort_unstable();
-        assert_eq!(long, Vec::from_iter(0..500));
     }
 }

@@ -49,6 +49,10 @@ impl SweptRun {
                 let is_apart = other <= own || workload.is_some_and(|it| it.is_self_contained);
                 ask(1, (is_apart.into(), other), after);
             }
+            Sequel::DoubleClick => asked.extend(
+                last.example((0, own), 1, after)
+                    .and_then(|it| Some(Asked { request: last.double_click(&it.request)?, ..it })),
+            ),
             Sequel::Repetition { times, interval, .. } => {
                 (1..times).for_each(|nth| ask(0, (nth, own), after + interval * nth));
             }

@@ -172,7 +172,9 @@ impl Aims {
         let name = self.places.get(&place).map(|it| it.name.clone()).unwrap_or_default();
         let slot = tracker.passes[&key].min(FIRST_PASSES + 1);
         let (is_call, follows_change) = (pass.class == Class::Call, tracker.close_messages > 0);
-        let step = Step { number, place, key, name, at, node, is_call, follows_change, ways };
+        let is_change = pass.class == Class::File;
+        let step =
+            Step { number, place, key, name, at, node, is_call, is_change, follows_change, ways };
         tracker.steps.insert((key, slot), step);
     }
 

@@ -38,6 +38,9 @@ pub trait LastRequests<M: Machine, G> {
     /// The position of a request's type among the [examples](LastRequests::example).
     fn type_of(&self, request: &M::Request) -> Option<u32>;
 
+    /// The request that repeats the current step of this one, if that has several steps.
+    fn double_click(&self, request: &M::Request) -> Option<M::Request>;
+
     /// The request that begins one of the [procedures](crate::internal::strategy::sweep::Workload::procedures).
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<M::Request>>;
 

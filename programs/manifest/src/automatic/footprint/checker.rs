@@ -1,10 +1,11 @@
 //! Reads the databases after the faults, in rounds, until they fit the footprints or the time is up.
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_history::{CallId, History};
+use stormglass_history::{CallId, ClientId, History};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Agent, Peers};
@@ -52,8 +53,8 @@ pub(crate) struct Finding {
     pub(crate) property: &'static str,
     pub(crate) name: String,
     pub(crate) detail: String,
-    /// The replay that has probably gone wrong.
-    pub(crate) call: Option<CallId>,
+    /// The replay that has probably gone wrong. If there are several, the check comes first, as it contradicts one of them.
+    pub(crate) calls: Vec<CallId>,
 }
 
 pub(crate) struct Checker {
@@ -66,6 +67,9 @@ pub(crate) struct Checker {
     notes: Notes,
     /// The calls of flows, each with the number of its replay.
     calls: Vec<(CallId, Option<u64>)>,
+    /// Its own client, and the latest call of that client.
+    client: Option<ClientId>,
+    check: Option<CallId>,
     task: Task,
     begins: Time,
     round: Option<Result<Round, String>>,
@@ -95,15 +99,19 @@ struct Round {
 
 impl Checker {
     pub(crate) fn new(manifest: &Manifest, flows: Arc<Flows>) -> Checker {
+        let clients = manifest.nodes_of(Role::Client);
+        let own = manifest.data_checker().zip(clients.first());
         Checker {
+            client: own.map(|(node, first)| ClientId(node.0 - first.0)),
             flows,
             automatic: manifest.checks.automatic.clone(),
-            clients: manifest.nodes_of(Role::Client),
+            clients,
             outside: manifest.nodes_of(Role::Outside).pop(),
             logins: manifest.logins(),
             studied: Studied::default(),
             notes: Notes::default(),
             calls: Vec::new(),
+            check: None,
             task: Task::Starts,
             begins: Time::ZERO,
             round: None,
@@ -111,12 +119,8 @@ impl Checker {
     }
 
     fn begin_round(&self, peers: &dyn Peers) -> Result<Round, String> {
-        let (mut ledger, mut census) = (Ledger::default(), Census::default());
-        for &client in &self.clients {
-            peers.read_notes(client, &mut |notes| {
-                notes.downcast_ref().into_iter().for_each(|it| ledger.add(it))
-            });
-        }
+        let ledger = Ledger::of_clients(peers, self.clients.iter().copied());
+        let mut census = Census::default();
         if ledger.begun != self.calls.len() {
             return Err("a client has crashed, and has forgotten its steps".to_owned());
         }
@@ -132,7 +136,7 @@ impl Checker {
             property: HONEST,
             name: format!("answer: {}", self.flows.label(*step)),
             detail: format!("{} has a status of success, but {text}", self.flows.describe(*step)),
-            call: self.call_of(*replay),
+            calls: Vec::from_iter(self.call_of(*replay)),
         });
         let mut all = data.map(|it| self.describe(it, ledger)).into_iter().chain(answers);
         all.find(|it| !self.automatic.accepts(&it.name))
@@ -179,11 +183,19 @@ impl Checker {
                 (WHOLE, half_done(&self.flows, step), detail, vec![step])
             }
         };
-        let error = steps.iter().find_map(|step| Some((step, ledger.errors.get(step)?)));
-        detail.extend(error.map(|(step, it)| {
-            format!(". An attempt of step {} has failed: {}", step.step + 1, it.text)
-        }));
-        Finding { property, name, detail, call: error.and_then(|(_, it)| self.call_of(it.replay)) }
+        let errors = Vec::from_iter(ledger.errors.iter().filter(|((it, _), _)| steps.contains(it)));
+        let replays = errors.iter().filter_map(|((_, replay), _)| self.call_of(*replay));
+        let mut calls = Vec::from_iter(BTreeSet::from_iter(replays));
+        if calls.len() > 1 {
+            detail += &format!(". Attempts have failed in {} replays", calls.len());
+            calls.splice(..0, self.check);
+        } else if let Some(((step, _), error)) = errors.first() {
+            detail += &format!(". An attempt of step {} has failed: {error}", step.step + 1);
+        }
+        if let Some(step) = ledger.doubled.values().find(|it| steps.contains(it)) {
+            detail += &format!(". A double click has sent step {} twice", step.step + 1);
+        }
+        Finding { property, name, detail, calls }
     }
 
     fn list(&self, steps: &[StepId]) -> String {
@@ -256,9 +268,10 @@ impl Agent<Request, Answer> for Checker {
 
     fn read_history(&mut self, history: &History<Request, Answer>, _: bool) {
         let later = history.numbered().skip(self.calls.last().map_or(0, |(it, _)| it.index() + 1));
-        let flows =
-            later.filter_map(|(id, it)| Some((id, body(&it.operation)?["number"].as_u64())));
-        self.calls.extend(flows);
+        for (id, call) in later {
+            self.calls.extend(body(&call.operation).map(|it| (id, it["number"].as_u64())));
+            self.check = (Some(call.client) == self.client).then_some(id).or(self.check);
+        }
     }
 
     fn look_around(&mut self, peers: &dyn Peers) {

@@ -31,7 +31,7 @@ const TRIES: usize = 10;
 pub(super) struct Stuck {
     pub(super) problem: String,
     /// The server has probably printed the cause.
-    is_error_of_server: bool,
+    pub(super) is_error_of_server: bool,
 }
 
 pub(super) struct Bench<'s, 'l> {

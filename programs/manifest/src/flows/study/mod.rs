@@ -6,11 +6,12 @@
 //! | step by step | the footprint of each step, with the background work that follows it |
 //! | each changing step twice | the footprint of a client's retry |
 //! | two replays in turns | the data that users share, whose footprints do not add up |
+//! | whole replays after each write of another one | whether users disturb each other even if their requests take turns |
 //! | none | the data that change by themselves |
 
 mod bench;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -19,7 +20,7 @@ use stormglass_machine::NodeId;
 use stormglass_process::internal::{Laboratory, Response, Study};
 
 use self::bench::{Bench, Stuck};
-use super::{Flows, Ledger, StepId};
+use super::{Flows, Ledger, Refusal, StepId};
 use crate::Manifest;
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::stores::Stores;
@@ -27,6 +28,34 @@ use crate::automatic::footprint::verdict::Footprints;
 
 /// The time for which the idle system is watched, before the trials and after them.
 const IDLE: Duration = Duration::from_secs(10);
+
+/// Most writes of a flow after which all flows are replayed. That trial grows with the square of their length.
+const MOST_INTERRUPTIONS: usize = 5;
+
+/// The status of an unhandled error. Higher ones may report an overload.
+const INTERNAL_ERROR: u16 = 500;
+/// The statuses for a login or an item that is gone. Others, such as 409, may report a conflict on purpose.
+const GONE: [u16; 2] = [401, 404];
+
+/// The answers that steps get while the requests of users take turns.
+#[derive(Default, Serialize, Deserialize)]
+struct InTurns {
+    /// The steps that have got an error of the server.
+    fragile: BTreeSet<StepId>,
+    /// The steps whose repetition has got none.
+    repeatable: BTreeSet<StepId>,
+    /// The steps that have succeeded although whole replays have followed each earlier write.
+    undisturbed: BTreeSet<StepId>,
+    /// Some step has failed, so users share data or a login.
+    has_failure: bool,
+}
+
+impl InTurns {
+    fn note_failure(&mut self, step: StepId, stuck: &Stuck) {
+        self.has_failure = true;
+        self.fragile.extend(stuck.is_error_of_server.then_some(step));
+    }
+}
 
 /// The result of the study.
 #[derive(Default, Serialize, Deserialize)]
@@ -38,6 +67,9 @@ pub(crate) struct Studied {
     /// The marks of all successes of each step, unless each replay has new ones.
     #[serde(default)]
     marks: Vec<(StepId, Marks)>,
+    /// `None` if no answers are compared.
+    #[serde(default)]
+    in_turns: Option<InTurns>,
     pub(crate) stores: Stores,
     pub(crate) footprints: Footprints,
     /// The data that no checker compares, each with the reason.
@@ -52,6 +84,26 @@ impl Studied {
     /// True if an answer has a mark that the step never has without faults.
     pub(super) fn is_news(&self, step: StepId, marks: &Marks) -> bool {
         self.marks.iter().any(|(its, usual)| *its == step && marks.exceed(usual))
+    }
+
+    /// The refusal of a replay's step, if the step never gets this status while requests take turns.
+    pub(super) fn refusal(
+        &self,
+        (step, replay): (StepId, u64),
+        status: u16,
+        took: Duration,
+    ) -> Option<Refusal> {
+        let InTurns { fragile, repeatable, undisturbed, has_failure } = self.in_turns.as_ref()?;
+        let is_error = status == INTERNAL_ERROR && !fragile.contains(&step);
+        let is_loss = GONE.contains(&status) && !has_failure && undisturbed.contains(&step);
+        let is_unusual_if_repeated = is_error && repeatable.contains(&step);
+        (is_error || is_loss).then_some(Refusal {
+            step,
+            replay,
+            status,
+            took,
+            is_unusual_if_repeated,
+        })
     }
 
     /// The form of a step's answer without faults, if that has this status.
@@ -72,9 +124,10 @@ impl Study for Manifest {
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
         let flows = self.flows.as_deref().expect("only flows need a study");
-        let (bench, (trials, forms, marks, variants)) =
+        let (bench, (trials, forms, marks, variants, in_turns)) =
             (Bench::new(self, flows, laboratory)?, Default::default());
-        let student = Student { flows, bench, trials, forms, marks, variants, replays: 0 };
+        let student =
+            Student { flows, bench, trials, forms, marks, variants, in_turns, replays: 0 };
         let studied = student.run(self.compares_data(), self.phases.patience)?;
         Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
     }
@@ -89,6 +142,7 @@ struct Student<'s, 'l> {
     /// The marks of each step's answers, and whether its latest answer has added any.
     marks: BTreeMap<StepId, (Marks, bool)>,
     variants: Vec<usize>,
+    in_turns: InTurns,
     replays: u64,
 }
 
@@ -106,6 +160,7 @@ impl Student<'_, '_> {
             all.clone().try_for_each(|flow| trial(&mut self, flow))?;
         }
         self.watch_idle()?;
+        self.with_interruptions()?;
         let (footprints, (stores, mut gaps)) =
             (self.trials.footprints(self.bench.base()), self.bench.into_stores());
         if gaps.is_empty() && footprints.quantities().next().is_none() {
@@ -120,7 +175,8 @@ impl Student<'_, '_> {
             .into_iter()
             .filter_map(|(step, (all, grows))| (!grows).then_some((step, all)));
         let (forms, marks) = (forms.collect(), marks.collect());
-        Ok(Studied { variants: self.variants, forms, marks, stores, footprints, gaps })
+        let (variants, in_turns) = (self.variants, Some(self.in_turns));
+        Ok(Studied { variants, forms, marks, in_turns, stores, footprints, gaps })
     }
 
     fn watch_idle(&mut self) -> Result<(), String> {
@@ -230,7 +286,7 @@ impl Student<'_, '_> {
         Ok(())
     }
 
-    /// Sends each step that changes data twice, and goes on as a client whose first answer was lost.
+    /// Sends each write twice, and goes on as a client whose first answer was lost.
     fn with_retries(&mut self, flow: usize) -> Result<(), String> {
         let mut replay = self.begin(flow, self.variants[flow]);
         for step in self.steps(flow) {
@@ -241,8 +297,12 @@ impl Student<'_, '_> {
             let change = self.bench.settle(!self.is_read(step))?;
             let has_changed = self.bench.is_significant(&change);
             self.trials.add_step(step, change);
-            if has_changed {
+            self.in_turns.repeatable.insert(step);
+            if has_changed || !self.is_read(step) {
                 let answer = self.bench.ask(&retry)?.ok();
+                if answer.as_ref().is_none_or(|it| it.status >= INTERNAL_ERROR) {
+                    self.in_turns.repeatable.remove(&step);
+                }
                 self.trials.add_repetition(step, self.bench.settle(true)?);
                 let progress =
                     answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
@@ -262,7 +322,10 @@ impl Student<'_, '_> {
             for mut replay in std::mem::take(&mut replays) {
                 match self.step(step, &mut replay)? {
                     Ok(()) => replays.push(replay),
-                    Err(_) => ledger.tally(step).unanswered += 1,
+                    Err(stuck) => {
+                        self.in_turns.note_failure(step, &stuck);
+                        ledger.tally(step).unanswered += 1;
+                    }
                 }
             }
             ledger.tally(step).answered = replays.len() as u32;
@@ -270,5 +333,38 @@ impl Student<'_, '_> {
             self.trials.add(ledger, change);
         }
         Ok(())
+    }
+
+    /// Advances one replay of each flow from write to write, and replays all flows between these writes.
+    fn with_interruptions(&mut self) -> Result<(), String> {
+        let all = 0..self.flows.variants.len();
+        let mut slow =
+            Vec::from_iter(all.clone().map(|it| (it, self.begin(it, self.variants[it]))));
+        for round in 0..=MOST_INTERRUPTIONS {
+            for flow in all.clone().filter(|_| round > 0) {
+                let mut replay = self.begin(flow, self.variants[flow]);
+                while self.take_turn(flow, &mut replay)?.is_some() {}
+            }
+            for (flow, replay) in &mut slow {
+                while let Some(step) = self.take_turn(*flow, replay)? {
+                    self.in_turns.undisturbed.insert(step);
+                    if !self.is_read(step) {
+                        break;
+                    }
+                }
+            }
+            if slow.iter().all(|(_, it)| it.step().is_none()) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes the next step of a replay, and returns it. Returns nothing at the end, and once any step has failed.
+    fn take_turn(&mut self, flow: usize, replay: &mut Replay) -> Result<Option<StepId>, String> {
+        let step = replay.step().filter(|_| !self.in_turns.has_failure);
+        let Some(step) = step.map(|step| StepId { flow, step }) else { return Ok(None) };
+        let answer = self.bench.step(replay)?;
+        Ok(answer.inspect_err(|it| self.in_turns.note_failure(step, it)).ok().map(|_| step))
     }
 }

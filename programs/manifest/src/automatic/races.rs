@@ -1,0 +1,104 @@
+//! Finds the steps of flows that fail only because they overlap with another request.
+//!
+//! The [study](crate::flows::study) shows the answers that steps get if their requests take turns. A run that has had no
+//! fault, or only one *stall* of a message or a thread, must not give worse ones. A stall can also cause a timeout, whose
+//! error is no race. [`Stall::explains`] tells them apart.
+
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Time};
+use stormglass_process::internal::Peers as _;
+use stormglass_simulator::Cluster;
+
+use crate::Manifest;
+use crate::flows::{Ledger, Refusal};
+use crate::judges::Node;
+
+/// No usual timeout of a lock or a pool is shorter.
+const SHORTEST_TIMEOUT: Duration = Duration::from_secs(1);
+
+/// The faults of a run so far, as far as they are one stall.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Stall {
+    #[default]
+    None,
+    /// A hold of a thread is at most as long as the shortest timeout, and so counts as a moment.
+    One { begins: Time, ends: Time },
+    /// The run has had other faults, or a server has given up a connection during the stall.
+    Worse,
+}
+
+impl Stall {
+    /// Adds a delay. All messages of one step are one stall.
+    pub(super) fn with(self, now: Time, by: Duration) -> Stall {
+        match self {
+            Stall::None => Stall::One { begins: now, ends: now + by },
+            Stall::One { begins, ends } if begins == now => {
+                Stall::One { begins, ends: ends.max(now + by) }
+            }
+            _ => Stall::Worse,
+        }
+    }
+
+    /// Notes the end of a connection between servers, whose last data was sent at the time `used`.
+    pub(super) fn note_close(&mut self, used: Time, now: Time) {
+        if matches!(*self, Stall::One { begins, ends } if used == begins && begins < now && now < ends)
+        {
+            *self = Stall::Worse;
+        }
+    }
+
+    /// True if the error of a request that has taken so long may be a timeout, or the effect of another fault.
+    fn explains(self, now: Time, took: Duration) -> bool {
+        match self {
+            Stall::None => false,
+            Stall::One { begins, ends } => {
+                now < ends && (begins + took > now || took >= SHORTEST_TIMEOUT)
+            }
+            Stall::Worse => true,
+        }
+    }
+}
+
+/// The ghost state of this checker.
+#[derive(Default)]
+pub(super) struct Races {
+    /// Number of the refusals that it has judged, for each client.
+    judged: Vec<usize>,
+}
+
+impl Races {
+    /// Judges a step of a client's node. Returns the name and the detail of a finding.
+    ///
+    /// `has_overlapped` is true once several requests have been in flight.
+    pub(super) fn judge(
+        &mut self,
+        (manifest, cluster): (&Manifest, &Cluster<Node>),
+        (node, client): (NodeId, usize),
+        (stall, has_overlapped): (Stall, bool),
+    ) -> Option<(String, String)> {
+        let flows = manifest.flows.as_ref().filter(|_| stall != Stall::Worse)?;
+        self.judged.resize(self.judged.len().max(client + 1), 0);
+        let (judged, mut refusal) = (&mut self.judged[client], None);
+        cluster.read_notes(node, &mut |notes| {
+            let all = notes.downcast_ref::<Ledger>().map_or(&[][..], |it| &it.refusals);
+            refusal = all.get(std::mem::replace(judged, all.len())).copied();
+        });
+        let Refusal { step, replay, status, took, is_unusual_if_repeated } = refusal?;
+        let ledger = Ledger::of_clients(cluster, manifest.client_nodes().map(NodeId));
+        let other = match ledger.doubled.get(&replay) {
+            // The later steps of that user may rightly fail, as after a second login.
+            Some(doubled) if *doubled != step || !is_unusual_if_repeated => return None,
+            Some(_) => "its user sends it twice at the same time, as by a double click",
+            None => "another user's requests overlap with those of this user",
+        };
+        let now = cluster.now();
+        (has_overlapped && !stall.explains(now, took)).then(|| {
+            let detail = format!(
+                "{} gets status {status} if {other}. It does not if the requests take turns",
+                flows.describe(step)
+            );
+            (format!("race: {} gets {status}", flows.label(step)), detail)
+        })
+    }
+}

@@ -1,0 +1,101 @@
+//! Sends the request for which another client waits a second time, as a double click or an early retry does.
+
+use std::time::Duration;
+
+use serde_json::Value;
+use stormglass_flows::Replay;
+use stormglass_kernel::Kernel;
+use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_process::internal::{Exchange, Peers};
+
+use super::study::Studied;
+use super::{Flows, Ledger, StepId};
+use crate::protocol::body;
+use crate::requests::{Answer, Request, Text};
+
+/// The key that turns the request of a replay into its double click.
+const KEY: &str = "double_click";
+/// The other nodes are visible only at the beginning of a step, so a double click begins with one of its own.
+const FIRST_PAUSE: Duration = Duration::from_micros(1);
+
+/// The double click for the replay that a request begins.
+pub(crate) fn double_click(request: &Request) -> Option<Request> {
+    let mut fields = body(request)?;
+    fields.as_object_mut()?.insert(KEY.to_owned(), true.into());
+    Some(Request::Listed(Text(fields.to_string())))
+}
+
+/// A double click that is under way.
+pub(super) struct DoubleClick {
+    pub(super) id: RequestId,
+    flow: usize,
+    number: u64,
+    begins: Time,
+    deadline: Time,
+    /// The replay of the other client, if that waits for an answer.
+    original: Option<Replay>,
+    exchange: Option<Exchange>,
+}
+
+impl DoubleClick {
+    pub(super) fn is_asked_by(fields: &Value) -> bool {
+        fields[KEY] == true
+    }
+
+    pub(super) fn new(
+        id: RequestId,
+        (flow, number): (usize, u64),
+        now: Time,
+        deadline: Time,
+    ) -> Self {
+        let begins = now + FIRST_PAUSE;
+        DoubleClick { id, flow, number, begins, deadline, original: None, exchange: None }
+    }
+
+    /// Looks for the original among the replays of these nodes.
+    pub(super) fn look_around(&mut self, peers: &dyn Peers, others: &[NodeId]) {
+        for node in others.iter().filter(|_| self.exchange.is_none()) {
+            peers.read_notes(*node, &mut |notes| {
+                let found =
+                    notes.downcast_ref().and_then(|it: &Ledger| it.waiting.get(&self.number));
+                self.original = found.cloned().or(self.original.take());
+            });
+        }
+    }
+
+    /// Continues it for the client with this index. Returns its answer at its end.
+    pub(super) fn advance(
+        &mut self,
+        (flows, index, studied): (&Flows, usize, &Studied),
+        ledger: &mut Ledger,
+        kernel: &mut Kernel,
+    ) -> Option<Answer> {
+        let now = Some(kernel.now()).filter(|now| *now >= self.begins)?;
+        let name = flows.variants[self.flow][0].name();
+        let original = self.original.as_ref().filter(|it| it.flow().name() == name);
+        let Some((original, step)) = original.and_then(|it| Some((it, it.step()?))) else {
+            return Some(Answer::Declined(Text("no request of that replay is open".to_owned())));
+        };
+        let step = StepId { flow: self.flow, step };
+        let exchange = self.exchange.get_or_insert_with(|| {
+            let mut request = flows.request(index, original);
+            flows.site.balance(&mut request, kernel);
+            ledger.tally(step).repeated += 1;
+            ledger.doubled.insert(self.number, step);
+            Exchange::new(request, self.deadline)
+        });
+        let label = flows.label(step);
+        Some(match exchange.advance(kernel, now)? {
+            Ok(response) => {
+                let (status, took) = (response.status, now.since(self.begins));
+                ledger.refusals.extend(studied.refusal((step, self.number), status, took));
+                Answer::Answered(Text(format!("{label}: HTTP {status}")))
+            }
+            Err(failure) => Answer::Unknown(Text(format!("{label}: {failure}"))),
+        })
+    }
+
+    pub(super) fn deadline(&self) -> Time {
+        if self.exchange.is_some() { self.deadline } else { self.begins }
+    }
+}

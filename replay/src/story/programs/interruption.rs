@@ -1,0 +1,116 @@
+//! Finds the work that a fault of a program interrupts.
+
+use std::iter::successors;
+use std::time::Duration;
+
+use stormglass_simulator::internal::FileAccess;
+
+use crate::trace::entries::{Actor, Entry, EntryKind, Lasting, Span, Trace, Weight};
+use crate::trace::owners::SOON;
+
+/// The longest time for which a small fault holds a thread.
+const LONGEST_HOLD: Duration = Duration::from_secs(1);
+
+/// The steps of the work that a fault interrupts, by the numbers of their entries.
+#[derive(Clone, Copy)]
+pub(super) struct Interruption {
+    /// The step that the fault hits.
+    pub(super) step: usize,
+    /// The last step of the work that has changed a file.
+    pub(super) write: Option<usize>,
+    /// The step in which a server has received the work from a client. Background work has none.
+    pub(super) request: Option<usize>,
+}
+
+impl Interruption {
+    /// `None` if the fault hits an idle node or link.
+    pub(super) fn by(trace: &Trace, fault: usize) -> Option<Interruption> {
+        let step = struck_step(trace, fault)?;
+        let is_request = |it: usize| {
+            let Entry { actor, packet, .. } = trace.entry(it);
+            trace.is_server(*actor)
+                && trace.entry(it).receives_data()
+                && packet.as_ref().is_some_and(|(from, _)| trace.names.is_of_client(*from))
+        };
+        let earlier = |&it: &usize| previous_step(trace, it).filter(|_| !is_request(it));
+        let work = Vec::from_iter(successors(Some(step), earlier));
+        let request = work.last().copied().filter(|it| is_request(*it));
+        let write = work.iter().copied().find(|it| trace.entry(*it).changes_files());
+        Some(Interruption { step, write, request })
+    }
+}
+
+/// The step whose work continues in this one.
+fn previous_step(trace: &Trace, step: usize) -> Option<usize> {
+    let entry = trace.entry(step);
+    match entry.kind {
+        EntryKind::Message => trace.cause(step).map(|it| trace.step_of(it)),
+        EntryKind::Timer => unfinished_step(trace, entry.actor, step),
+        _ => None,
+    }
+}
+
+/// The last step of a node before an entry, unless the node has answered its client or has become idle since.
+fn unfinished_step(trace: &Trace, node: Actor, before: usize) -> Option<usize> {
+    let mut patience = SOON;
+    for number in (trace.forgotten..before).rev() {
+        let entry = trace.entry(number);
+        let age = trace.entry(before).time.since(entry.time);
+        if age > LONGEST_HOLD + SOON {
+            break;
+        } else if entry.actor == node && entry.is_small_fault {
+            patience = LONGEST_HOLD + SOON;
+        } else if entry.actor == node && entry.is_step() {
+            let mut sent = entry.actions.iter().filter(|it| it.sends_data());
+            if sent.any(|it| it.receiver().is_some_and(|to| trace.names.is_of_client(to))) {
+                break;
+            }
+            // The write-back of the page cache, and the end of an earlier connection, belong to no work.
+            if entry.receives_data() || entry.sends_data() || entry.changes_files() {
+                return (age <= patience).then_some(number);
+            }
+        }
+    }
+    None
+}
+
+fn span_of(trace: &Trace, fault: usize) -> Option<&Span> {
+    trace.spans.iter().find(|it| it.from == fault && it.state != Lasting::Flushing)
+}
+
+/// The entries in which faults begin, other than small ones.
+pub(super) fn grave_faults(trace: &Trace) -> Vec<usize> {
+    let is_grave = |number: &usize| {
+        let entry = trace.entry(*number);
+        let is_fault = match entry.kind {
+            EntryKind::Crash | EntryKind::Note => true,
+            // The others are settings.
+            EntryKind::Begin => entry.is_outage || span_of(trace, *number).is_some(),
+            _ => false,
+        };
+        is_fault && entry.weight == Weight::Deviates && !entry.is_small_fault
+    };
+    trace.numbers().filter(is_grave).collect()
+}
+
+/// The first step that a fault hits.
+pub(super) fn struck_step(trace: &Trace, fault: usize) -> Option<usize> {
+    let Entry { kind, actor, interrupts, .. } = *trace.entry(fault);
+    let step_of_note = |note: usize| trace.cause(note).map(|it| trace.step_of(it));
+    if kind == EntryKind::Note {
+        return step_of_note(fault);
+    } else if let Some((step, _)) = interrupts {
+        return trace.get(step).map(|_| trace.step_of(step));
+    }
+    let span = span_of(trace, fault)?;
+    match span.state {
+        Lasting::Cut | Lasting::Clogged => {
+            let mut steps = span.hits.iter().filter_map(|it| step_of_note(*it));
+            steps.find(|it| trace.entry(*it).sends_data())
+        }
+        Lasting::BadDisk => (fault..span.to.unwrap_or(trace.numbers().end)).find(|it| {
+            trace.entry(*it).actor == actor && trace.entry(*it).accesses_files(FileAccess::Failure)
+        }),
+        _ => unfinished_step(trace, actor, fault),
+    }
+}
