@@ -242,3 +242,46 @@ fn a_wait_on_a_connection_that_the_peer_has_lost_is_named() {
         assert_has(&with_faults(&project, faults)[0], &[], &["has waited"]);
     }
 }
+
+/// The likely causes in the stored story of a run with these faults, on one line.
+fn likely_causes(project: &Project, faults: impl IntoIterator<Item = Deviation>) -> String {
+    let [_, story] = with_faults(project, faults);
+    let (_, causes) = story.split_once("likely causes").unwrap_or_else(|| panic!("{story}"));
+    Vec::from_iter(causes.split("\n\n").next().unwrap().split_whitespace()).join(" ")
+}
+
+fn kill(node: u32, millis: u64) -> Deviation {
+    let [at, down] = [millis, 400].map(Duration::from_millis);
+    Deviation::Crash(Crash { nodes: vec![NodeId(node)], at, after_effects: None, down, lose: 0 })
+}
+
+#[test]
+fn a_story_blames_the_fault_after_which_a_worker_stops_or_exits() {
+    let causes = |worker: &str| {
+        let project = shop(&format!(
+            "name = 'shop'
+            faults = {{ only = [], lasts = '5s' }}
+            nodes.web.run = './shop web'
+            nodes.worker.run = './shop {worker}'
+            nodes.idle.run = 'sleep 999'
+            checks.finally = './shop audit'"
+        ));
+        likely_causes(&project, [kill(2, 1_000), kill(0, 2_000), kill(0, 4_000)])
+    };
+    let (cause, others) = ("at 2s web-0 CRASHES", ["idle-0", "at 4s"]);
+    assert_has(&causes("worker"), &[cause, "worker-0 has polled until"], &others);
+    assert_has(&causes("worker exits"), &[cause, "last fault that reaches worker-0"], &others);
+}
+
+#[test]
+fn a_story_blames_the_crash_between_two_writes() {
+    let manifest = "name = 'pair'
+        faults = { only = [], lasts = '5s' }
+        nodes.db.run = 'sh db.sh'
+        checks.finally = 'false'";
+    let script = "sleep 1; for n in $(seq 20); do echo >/tmp/$n; sleep 0.02; done; sleep 999";
+    let project = Project::new(manifest).with("db.sh", script);
+    // Each start takes 1.4 s, so only the second kill meets the writes.
+    let causes = likely_causes(&project, [kill(0, 600), kill(0, 2_200), kill(0, 4_600)]);
+    assert_has(&causes, &["at 2.2s db-0 CRASHES", "after the write of db-0"], &["600ms", "4.6s"]);
+}

@@ -10,6 +10,7 @@ use crate::story::omitted::omitted;
 use crate::story::programs::blame::{LikelyCause, likely_causes};
 use crate::story::programs::{self, output};
 use crate::story::repetition::{by_importance, listed};
+use crate::story::stored::numbered;
 use crate::text::escape::shown_line;
 use crate::text::wrap::{ending, shortened, wrap};
 use crate::trace::entries::{
@@ -88,7 +89,7 @@ pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
 /// The lines of a story with this causal chain.
 pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec<String> {
     let causes = likely_causes(trace);
-    let evidence = BTreeSet::from_iter(causes.iter().flat_map(|it| it.steps(trace)));
+    let evidence = BTreeSet::from_iter(causes.iter().flat_map(LikelyCause::steps));
     let all = &listed(trace, chain) | &evidence;
     let whole = written(Lines::new(trace, form), (chain, &causes), &all);
     if form.full {
@@ -300,7 +301,7 @@ impl<'t> Lines<'t> {
             self.all.extend([String::new(), "  likely causes, by this run alone:".to_owned()]);
         }
         for cause in causes {
-            let fault = format!("{} {}", cause.fault + 1, self.trace.entry(cause.fault).text);
+            let fault = numbered(self.trace, cause.fault, &self.trace.entry(cause.fault).text);
             for (indent, text) in [(4, fault), (8, cause.reason(self.trace))] {
                 let lines = wrap(&text, self.form.room(8));
                 self.all.extend(lines.iter().map(|line| format!("{:indent$}{line}", "")));

@@ -105,7 +105,7 @@ impl Client {
                 Err(failure) => Some(failure.to_string()),
             };
             if let Some(text) = error {
-                self.ledger.errors.entry((step, open.number)).or_insert(text);
+                self.ledger.errors.entry((step, open.number)).or_insert((now, text));
             }
             let sequel = match ended {
                 Ok(response) => self.read(open, step, &content::decompressed(response), took),

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_flows::Replay;
-use stormglass_machine::NodeId;
+use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::Peers;
 
 /// The positions of a flow and of one of its steps.
@@ -33,8 +33,8 @@ pub(crate) struct Ledger {
     tallies: BTreeMap<StepId, Tally>,
     /// The steps with a success of an unusual form.
     pub(crate) unusual: BTreeMap<StepId, Mishap>,
-    /// The first error that each step has met after it was sent, by the number of its replay.
-    pub(crate) errors: BTreeMap<(StepId, u64), String>,
+    /// The first error that each step has met after it was sent, with its time, by the number of its replay.
+    pub(crate) errors: BTreeMap<(StepId, u64), (Time, String)>,
     /// The step that a second client has sent, too, by the number of its replay.
     pub(crate) doubled: BTreeMap<u64, StepId>,
     /// The refusals of one client, in their order.

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use stormglass_machine::NodeId;
 use stormglass_simulator::internal::Payload;
 
-use super::interruption::{Interruption, grave_faults, struck_step};
+use super::interruption::{Interruption, grave_faults, step_of_input, struck_step};
 use super::words::pattern;
 use crate::text::wrap::shortened;
 use crate::trace::actions::Action;
@@ -166,7 +166,7 @@ fn endangered_writes(trace: &Trace, fault: usize) -> impl Iterator<Item = usize>
 
 impl LikelyCause {
     /// The entries that show the evidence.
-    pub(crate) fn steps(&self, trace: &Trace) -> Vec<usize> {
+    pub(crate) fn steps(&self) -> Vec<usize> {
         match self.evidence {
             Evidence::PrecedesViolation(step)
             | Evidence::LastCrash(step)
@@ -174,10 +174,7 @@ impl LikelyCause {
             | Evidence::EndsSuccesses(step)
             | Evidence::FollowsWrite(step) => vec![step],
             Evidence::Interrupts(Interruption { step, write, request }) => {
-                let owner = trace.entry(request.unwrap_or(step)).owner;
-                let operation = trace.operations.iter().find(|it| Some(it.begins) == owner);
-                let all = [request, write, Some(step), operation.and_then(|it| it.ends)];
-                all.into_iter().flatten().collect()
+                [request, write, Some(step)].into_iter().flatten().collect()
             }
         }
     }
@@ -219,13 +216,11 @@ impl LikelyCause {
                 {
                     _ if is_at_client(trace, step) => " at its client".to_owned(),
                     Some(asked) => format!(" at the reply to {}", described_input(trace, asked)),
-                    None if Some(step) == request => String::new(),
+                    None if Some(step_of_input(trace, step)) == request => String::new(),
                     None => format!(" at {}", described_input(trace, step)),
                 };
-                let progress = write.map_or("before any write".to_owned(), |it| {
-                    format!("after {}", described_write(trace, it))
-                });
-                format!("it interrupts {work}{place}, {progress}")
+                let progress = write.map(|it| format!(", after {}", described_write(trace, it)));
+                format!("it interrupts {work}{place}{}", progress.unwrap_or_default())
             }
         }
     }
@@ -235,8 +230,9 @@ fn is_at_client(trace: &Trace, step: usize) -> bool {
     matches!(trace.entry(step).actor, Actor::Node(node) if trace.names.is_of_client(NodeId(node)))
 }
 
-/// The number of a step, with the data that it receives.
+/// The data on which a step works, with the number of the step that has received it.
 fn described_input(trace: &Trace, step: usize) -> String {
+    let step = step_of_input(trace, step);
     match trace.entry(step).payload() {
         Some(Payload::Data { text, .. }) => {
             format!("{} ({})", shortened(text, LONGEST_DATA), step + 1)

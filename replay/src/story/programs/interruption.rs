@@ -3,8 +3,9 @@
 use std::iter::successors;
 use std::time::Duration;
 
-use stormglass_simulator::internal::FileAccess;
+use stormglass_simulator::internal::{FileAccess, Payload};
 
+use crate::trace::actions::Verb;
 use crate::trace::entries::{Actor, Entry, EntryKind, Lasting, Span, Trace, Weight};
 use crate::trace::owners::SOON;
 
@@ -35,9 +36,26 @@ impl Interruption {
         let earlier = |&it: &usize| previous_step(trace, it).filter(|_| !is_request(it));
         let work = Vec::from_iter(successors(Some(step), earlier));
         let request = work.last().copied().filter(|it| is_request(*it));
-        let write = work.iter().copied().find(|it| trace.entry(*it).changes_files());
+        let write = work.iter().copied().find(|it| stores_data(trace, *it));
         Some(Interruption { step, write, request })
     }
+}
+
+/// True if a step changes files. A database, which replies to another server, also writes uncommitted data, so it must sync.
+fn stores_data(trace: &Trace, step: usize) -> bool {
+    let entry = trace.entry(step);
+    let mut replies = entry.actions.iter().filter(|it| it.sends_data() && !it.sends_request());
+    let is_database =
+        replies.any(|it| it.receiver().is_some_and(|to| trace.is_server(Actor::Node(to.0))));
+    let syncs = entry.actions.iter().any(|it| it.verb == Verb::Flush);
+    entry.changes_files() && (syncs || !is_database)
+}
+
+/// The step in which a node has received the data on which it works in this step.
+pub(super) fn step_of_input(trace: &Trace, step: usize) -> usize {
+    let mut own = successors(Some(step), |it| previous_step(trace, *it))
+        .take_while(|it| trace.entry(*it).actor == trace.entry(step).actor);
+    own.find(|it| trace.entry(*it).receives_data()).unwrap_or(step)
 }
 
 /// The step whose work continues in this one.
@@ -45,33 +63,44 @@ fn previous_step(trace: &Trace, step: usize) -> Option<usize> {
     let entry = trace.entry(step);
     match entry.kind {
         EntryKind::Message => trace.cause(step).map(|it| trace.step_of(it)),
-        EntryKind::Timer => unfinished_step(trace, entry.actor, step),
+        // The last step of the node may be that of another thread, and a connection belongs to one thread.
+        EntryKind::Timer => {
+            let used = entry.actions.iter().find_map(|it| match &it.verb {
+                Verb::Send { payload, .. } => connection_of(payload.as_ref()),
+                _ => None,
+            });
+            let is_own = |it: &Entry| used.is_some() && connection_of(it.payload()) == used;
+            recent_steps(trace, entry.actor, step)
+                .find(|it| is_own(trace.entry(*it)))
+                .or_else(|| unfinished_step(trace, entry.actor, step))
+        }
         _ => None,
     }
 }
 
+fn connection_of(payload: Option<&Payload>) -> Option<u32> {
+    if let Payload::Data { connection, .. } = payload? { *connection } else { None }
+}
+
+/// The steps of a node shortly before an entry, from the end. After a small fault, a thread may have been held for longer.
+fn recent_steps(trace: &Trace, node: Actor, before: usize) -> impl Iterator<Item = usize> {
+    let age = move |it: &usize| trace.entry(before).time.since(trace.entry(*it).time);
+    let earlier =
+        (trace.forgotten..before).rev().take_while(move |it| age(it) <= LONGEST_HOLD + SOON);
+    let mut may_be_held = false;
+    earlier.filter(move |it| trace.entry(*it).actor == node).filter(move |it| {
+        may_be_held |= trace.entry(*it).is_small_fault;
+        trace.entry(*it).is_step() && (may_be_held || age(it) <= SOON)
+    })
+}
+
 /// The last step of a node before an entry, unless the node has answered its client or has become idle since.
 fn unfinished_step(trace: &Trace, node: Actor, before: usize) -> Option<usize> {
-    let mut patience = SOON;
-    for number in (trace.forgotten..before).rev() {
-        let entry = trace.entry(number);
-        let age = trace.entry(before).time.since(entry.time);
-        if age > LONGEST_HOLD + SOON {
-            break;
-        } else if entry.actor == node && entry.is_small_fault {
-            patience = LONGEST_HOLD + SOON;
-        } else if entry.actor == node && entry.is_step() {
-            let mut sent = entry.actions.iter().filter(|it| it.sends_data());
-            if sent.any(|it| it.receiver().is_some_and(|to| trace.names.is_of_client(to))) {
-                break;
-            }
-            // The write-back of the page cache, and the end of an earlier connection, belong to no work.
-            if entry.receives_data() || entry.sends_data() || entry.changes_files() {
-                return (age <= patience).then_some(number);
-            }
-        }
-    }
-    None
+    // The write-back of the page cache, and the end of an earlier connection, belong to no work.
+    let works = |it: &Entry| it.receives_data() || it.sends_data() || it.changes_files();
+    let last = recent_steps(trace, node, before).find(|it| works(trace.entry(*it)))?;
+    let mut sent = trace.entry(last).actions.iter().filter(|it| it.sends_data());
+    (!sent.any(|it| it.receiver().is_some_and(|to| trace.names.is_of_client(to)))).then_some(last)
 }
 
 fn span_of(trace: &Trace, fault: usize) -> Option<&Span> {

@@ -148,13 +148,14 @@ pub(crate) fn first_traceback(trace: &Trace) -> Option<Passage> {
     trace.violation.as_ref().filter(|_| trace.of_programs)?;
     let causes = if trace.is_crowded() { likely_causes(trace) } else { Vec::new() };
     let follows_cause = |passage: &Passage| {
-        let steps = causes.iter().flat_map(|it| [vec![it.fault], it.steps(trace)].concat());
+        let steps = causes.iter().flat_map(|it| [vec![it.fault], it.steps()].concat());
         let mut times = steps.map(|it| trace.entry(it).time);
         times.any(|it| (it..=it + AFTERMATH).contains(&trace.entry(passage.step).time))
     };
+    let fails_last_request = |it: &Passage| trace.entry(it.step).owner > Some(trace.recovery());
     let mut tracebacks = unusual(trace, None).into_iter().filter(|it| it.has_stack);
     tracebacks.find(|it| {
-        causes.is_empty() || it.is_last_words || it.step >= trace.recovery() || follows_cause(it)
+        causes.is_empty() || it.is_last_words || fails_last_request(it) || follows_cause(it)
     })
 }
 

@@ -187,9 +187,11 @@ impl Checker {
         let replays = errors.iter().filter_map(|((_, replay), _)| self.call_of(*replay));
         let mut calls = Vec::from_iter(BTreeSet::from_iter(replays));
         if calls.len() > 1 {
-            detail += &format!(". Attempts have failed in {} replays", calls.len());
+            let times = BTreeSet::from_iter(errors.iter().map(|(_, (at, _))| at.since(Time::ZERO)));
+            let times = Vec::from_iter(times.iter().map(|it| format!("{it:.2?}")));
+            detail += &format!(". Attempts have failed at {}", times.join(", "));
             calls.splice(..0, self.check);
-        } else if let Some(((step, _), error)) = errors.first() {
+        } else if let Some(((step, _), (_, error))) = errors.first() {
             detail += &format!(". An attempt of step {} has failed: {error}", step.step + 1);
         }
         if let Some(step) = ledger.doubled.values().find(|it| steps.contains(it)) {
