@@ -266,7 +266,7 @@ fn a_story_blames_the_fault_after_which_a_worker_stops_or_exits() {
             nodes.idle.run = 'sleep 999'
             checks.finally = './shop audit'"
         ));
-        likely_causes(&project, [kill(2, 1_000), kill(0, 2_000), kill(0, 4_000)])
+        likely_causes(&project, [kill(2, 2_001), kill(0, 2_000), kill(0, 4_000)])
     };
     let (cause, others) = ("at 2s web-0 CRASHES", ["idle-0", "at 4s"]);
     assert_has(&causes("worker"), &[cause, "worker-0 has polled until"], &others);

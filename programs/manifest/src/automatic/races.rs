@@ -11,7 +11,7 @@ use stormglass_process::internal::Peers as _;
 use stormglass_simulator::Cluster;
 
 use crate::Manifest;
-use crate::flows::{Ledger, Refusal};
+use crate::flows::{Attempt, Ledger, Refusal};
 use crate::judges::Node;
 
 /// No usual timeout of a lock or a pool is shorter.
@@ -48,12 +48,16 @@ impl Stall {
         }
     }
 
-    /// True if the error of a request that has taken so long may be a timeout, or the effect of another fault.
-    fn explains(self, now: Time, took: Duration) -> bool {
+    /// True if a refusal may be a timeout, the lack of data that the stall holds up, or the effect of another fault.
+    fn explains(
+        self,
+        &Refusal { attempt: Attempt { sent, .. }, status, .. }: &Refusal,
+        now: Time,
+    ) -> bool {
         match self {
             Stall::None => false,
             Stall::One { begins, ends } => {
-                now < ends && (begins + took > now || took >= SHORTEST_TIMEOUT)
+                now < ends && (status < 500 || sent < begins || now >= sent + SHORTEST_TIMEOUT)
             }
             Stall::Worse => true,
         }
@@ -70,35 +74,37 @@ pub(super) struct Races {
 impl Races {
     /// Judges a step of a client's node. Returns the name and the detail of a finding.
     ///
-    /// `has_overlapped` is true once several requests have been in flight.
+    /// `crowded` is the latest time at which several replays were under way.
     pub(super) fn judge(
         &mut self,
         (manifest, cluster): (&Manifest, &Cluster<Node>),
         (node, client): (NodeId, usize),
-        (stall, has_overlapped): (Stall, bool),
+        (stall, crowded): (Stall, Option<Time>),
     ) -> Option<(String, String)> {
         let flows = manifest.flows.as_ref().filter(|_| stall != Stall::Worse)?;
         self.judged.resize(self.judged.len().max(client + 1), 0);
-        let (judged, mut refusal) = (&mut self.judged[client], None);
+        let (judged, mut refusals) = (&mut self.judged[client], Vec::new());
         cluster.read_notes(node, &mut |notes| {
             let all = notes.downcast_ref::<Ledger>().map_or(&[][..], |it| &it.refusals);
-            refusal = all.get(std::mem::replace(judged, all.len())).copied();
+            refusals.extend(all.iter().skip(std::mem::replace(judged, all.len())).copied());
         });
-        let Refusal { step, replay, status, took, is_unusual_if_repeated } = refusal?;
-        let ledger = Ledger::of_clients(cluster, manifest.client_nodes().map(NodeId));
-        let other = match ledger.doubled.get(&replay) {
-            // The later steps of that user may rightly fail, as after a second login.
-            Some(doubled) if *doubled != step || !is_unusual_if_repeated => return None,
-            Some(_) => "its user sends it twice at the same time, as by a double click",
-            None => "another user's requests overlap with those of this user",
-        };
-        let now = cluster.now();
-        (has_overlapped && !stall.explains(now, took)).then(|| {
+        refusals.retain(|it| {
+            crowded >= Some(it.attempt.replay_began) && !stall.explains(it, cluster.now())
+        });
+        refusals.into_iter().find_map(|Refusal { attempt, status, is_unusual_if_repeated }| {
+            let Attempt { step, replay, .. } = attempt;
+            let ledger = Ledger::of_clients(cluster, manifest.client_nodes().map(NodeId));
+            let other = match ledger.doubled.get(&replay) {
+                // The later steps of that user may rightly fail, as after a second login.
+                Some(doubled) if *doubled != step || !is_unusual_if_repeated => return None,
+                Some(_) => "its user sends it twice at the same time, as by a double click",
+                None => "another user's requests overlap with those of this user",
+            };
             let detail = format!(
                 "{} gets status {status} if {other}. It does not if the requests take turns",
                 flows.describe(step)
             );
-            (format!("race: {} gets {status}", flows.label(step)), detail)
+            Some((format!("race: {} gets {status}", flows.label(step)), detail))
         })
     }
 }

@@ -3,7 +3,7 @@
 //! They read packets and count the resources of kernels, so they work for all clients that speak plain HTTP. A finding
 //! counts only if the fault-free run does not show the same [`Subject`]. Seeds and logs list those subjects as bounds.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
 
@@ -97,8 +97,8 @@ pub(crate) struct Watch {
     traffic: Traffic,
     errors: Errors,
     races: Races,
-    /// The first error of each client's replay. It waits for the end of the replay, since it may turn out to be a race.
-    postponed: BTreeMap<u32, (String, String)>,
+    /// An error of overlapping replays. It waits for their end, since it may turn out to be a race.
+    postponed: Option<(String, String)>,
     levels: Levels,
     in_flight: u32,
     /// Number of the HTTP requests of clients that have ended.
@@ -132,10 +132,15 @@ impl Watch {
                     self.traffic.follow((node, *to), message, self.now, is_disturbed)?;
                 if clients.contains(&before.dialer.0) {
                     let finding = self.follow_client(manifest, cluster, change, &before)?;
-                    if manifest.flows.is_none() || self.errors.crowded.is_none() {
+                    if manifest.flows.is_none()
+                        || self.in_flight == 0
+                        || self.errors.crowded.is_none()
+                    {
                         return Some(finding);
                     }
-                    self.postponed.entry(before.dialer.0 - clients.start).or_insert(finding);
+                    if !manifest.checks.automatic.accepts(&finding.0) {
+                        self.postponed.get_or_insert(finding);
+                    }
                     return None;
                 }
                 self.follow_server(manifest, change, &before);
@@ -156,7 +161,6 @@ impl Watch {
                 self.in_flight += 1;
             }
             Event::Client {
-                client,
                 what: ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp,
                 ..
             } => {
@@ -164,7 +168,7 @@ impl Watch {
                 if self.in_flight == 1 {
                     self.errors.crowded = Some(self.now);
                 }
-                return self.postponed.remove(&client);
+                return self.postponed.take_if(|_| self.in_flight == 0);
             }
             Event::Crashed { node, .. } => self.traffic.forget(node),
             Event::Healed => {
@@ -178,11 +182,10 @@ impl Watch {
                 self.levels.recount(cluster, node);
             }
             Event::Stepped { node, .. } if clients.contains(&node.0) => {
-                let client = node.0 - clients.start;
-                let facts = (self.faults.stall, self.errors.crowded.is_some());
-                let finding =
-                    self.races.judge((manifest, cluster), (node, client as usize), facts)?;
-                self.postponed.remove(&client);
+                let client = (node, (node.0 - clients.start) as usize);
+                let facts = (self.faults.stall, self.errors.crowded);
+                let finding = self.races.judge((manifest, cluster), client, facts)?;
+                self.postponed = None;
                 // The search learns from the whole fault-free run.
                 return cluster.bound(REQUESTS).map(|_| finding);
             }

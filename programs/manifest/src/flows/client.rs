@@ -13,7 +13,7 @@ use stormglass_process::internal::{Agent, Exchange, Failure, Peers, Response};
 
 use super::double::DoubleClick;
 use super::study::Studied;
-use super::{Flows, Ledger, Mishap, StepId};
+use super::{Attempt, Flows, Ledger, Mishap, StepId};
 use crate::Manifest;
 use crate::http::{Meaning, content};
 use crate::manifest::Role;
@@ -44,6 +44,7 @@ struct Open {
     flow: usize,
     number: u64,
     replay: Replay,
+    began: Time,
     deadline: Time,
     state: State,
     /// Number of the requests of the current step that may have reached the server.
@@ -83,7 +84,7 @@ impl Client {
     fn play(&mut self, open: &mut Open, kernel: &mut Kernel) -> Option<Option<Answer>> {
         let now = kernel.now();
         while let Some(step) = open.replay.step().map(|step| StepId { flow: open.flow, step }) {
-            let (ended, took) = match &mut open.state {
+            let (ended, sent) = match &mut open.state {
                 State::WaitsUntil(time) if now < *time => return None,
                 State::WaitsUntil(_) => {
                     let mut request = self.flows.request(self.index, &open.replay);
@@ -94,7 +95,7 @@ impl Client {
                     open.sent += 1;
                     continue;
                 }
-                State::Asks(exchange, began) => (exchange.advance(kernel, now)?, now.since(*began)),
+                State::Asks(exchange, began) => (exchange.advance(kernel, now)?, *began),
             };
             self.ledger.waiting.remove(&open.number);
             let error = match &ended {
@@ -108,7 +109,7 @@ impl Client {
                 self.ledger.errors.entry((step, open.number)).or_insert((now, text));
             }
             let sequel = match ended {
-                Ok(response) => self.read(open, step, &content::decompressed(response), took),
+                Ok(response) => self.read(open, step, &content::decompressed(response), sent),
                 Err(Failure::TimedOut) => return Some(None),
                 Err(Failure::Broken(reason)) => Sequel::Error(reason),
                 Err(Failure::NotSent(reason)) => {
@@ -176,13 +177,7 @@ impl Client {
         }
     }
 
-    fn read(
-        &mut self,
-        open: &mut Open,
-        step: StepId,
-        response: &Response,
-        took: Duration,
-    ) -> Sequel {
+    fn read(&mut self, open: &mut Open, step: StepId, response: &Response, sent: Time) -> Sequel {
         let Response { status, headers, body, may_be_cut, .. } = response;
         let is_retry = open.errors > 0 && open.sent > 1;
         let progress = match is_retry {
@@ -202,7 +197,8 @@ impl Client {
         let is_refused =
             matches!(progress, Progress::Differs(_)) && !matches!(meaning, Meaning::Declined);
         if is_refused && open.first_error.is_none() {
-            self.ledger.refusals.extend(self.studied.refusal((step, open.number), *status, took));
+            let attempt = Attempt { step, replay: open.number, replay_began: open.began, sent };
+            self.ledger.refusals.extend(self.studied.refusal(attempt, *status));
         }
         match (progress, meaning) {
             (Progress::Next, _) => Sequel::NextStep,
@@ -250,6 +246,7 @@ impl Agent<Request, Answer> for Client {
             flow,
             number,
             replay,
+            began: kernel.now(),
             deadline,
             state,
             sent: 0,

@@ -9,7 +9,7 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Exchange, Peers};
 
 use super::study::Studied;
-use super::{Flows, Ledger, StepId};
+use super::{Attempt, Flows, Ledger, StepId};
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 
@@ -87,8 +87,9 @@ impl DoubleClick {
         let label = flows.label(step);
         Some(match exchange.advance(kernel, now)? {
             Ok(response) => {
-                let (status, took) = (response.status, now.since(self.begins));
-                ledger.refusals.extend(studied.refusal((step, self.number), status, took));
+                let (status, sent) = (response.status, self.begins);
+                let attempt = Attempt { step, replay: self.number, replay_began: sent, sent };
+                ledger.refusals.extend(studied.refusal(attempt, status));
                 Answer::Answered(Text(format!("{label}: HTTP {status}")))
             }
             Err(failure) => Answer::Unknown(Text(format!("{label}: {failure}"))),

@@ -1,7 +1,6 @@
 //! The requests that the steps of flows have sent, by their outcomes.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_flows::Replay;
@@ -43,14 +42,20 @@ pub(crate) struct Ledger {
     pub(super) waiting: BTreeMap<u64, Replay>,
 }
 
+/// One request for a step.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Attempt {
+    pub(crate) step: StepId,
+    pub(crate) replay: u64,
+    pub(crate) replay_began: Time,
+    pub(crate) sent: Time,
+}
+
 /// The first error of a replay, if its step never gets that status while requests take turns.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Refusal {
-    pub(crate) step: StepId,
-    pub(crate) replay: u64,
+    pub(crate) attempt: Attempt,
     pub(crate) status: u16,
-    /// The time from the request to its answer.
-    pub(crate) took: Duration,
     /// A repetition of the request does not get that status either.
     pub(crate) is_unusual_if_repeated: bool,
 }

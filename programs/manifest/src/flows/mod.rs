@@ -13,7 +13,7 @@ use stormglass_machine::NodeId;
 use stormglass_process::internal::HttpRequest;
 
 pub(crate) use self::double::double_click;
-pub(crate) use self::ledger::{Ledger, Mishap, Refusal, StepId};
+pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId};
 use crate::Manifest;
 use crate::http::Endpoint;
 

@@ -83,7 +83,10 @@ fn before_violation(trace: &Trace, faults: &[usize], step: usize) -> Vec<LikelyC
     let is_crash = |it: &usize| trace.entry(*it).kind == EntryKind::Crash;
     let latest = || faults.iter().rev().copied();
     // A peer's crash reaches the node also if both are idle.
-    let last = latest().find(|it| touches(trace, *it, node) || is_crash(it));
+    let peers =
+        BTreeSet::from_iter(trace.messages.iter().filter(|it| it.to == node).map(|it| it.from));
+    let is_of_peer = |it: &usize| is_crash(it) && peers.contains(&trace.entry(*it).actor);
+    let last = latest().find(|it| touches(trace, *it, node) || is_of_peer(it));
     let crash = latest().find(|it| is_crash(it) && trace.entry(*it).actor == node);
     let both = [(last, Evidence::PrecedesViolation(step)), (crash, Evidence::LastCrash(step))];
     let cause =
@@ -101,7 +104,8 @@ fn ending_successes(trace: &Trace, faults: &[usize]) -> Option<Vec<LikelyCause>>
     let begins = trace.entry(trace.violation.as_ref()?.at?).owner?;
     let failed = trace.operations.iter().find(|it| it.begins == begins && !has_succeeded(it));
     let failed = failed.filter(|_| begins > trace.recovery() && !trace.judges.contains(&begins))?;
-    let last = trace.operations.iter().rfind(|it| has_succeeded(it) && kind(it) == kind(failed))?;
+    let failing = kind(failed);
+    let last = trace.operations.iter().rfind(|it| has_succeeded(it) && kind(it) == failing)?;
     let (later, answer) = (&faults[faults.partition_point(|it| *it < last.begins)..], last.ends?);
     let ends = later.first().into_iter().chain(later.iter().rev().take(2));
     Some(

@@ -12,6 +12,9 @@ use crate::trace::owners::SOON;
 /// The longest time for which a small fault holds a thread.
 const LONGEST_HOLD: Duration = Duration::from_secs(1);
 
+/// Most steps of one piece of work. A loop that never pauses would lead back to the start.
+const MOST_STEPS: usize = 200;
+
 /// The steps of the work that a fault interrupts, by the numbers of their entries.
 #[derive(Clone, Copy)]
 pub(super) struct Interruption {
@@ -34,7 +37,7 @@ impl Interruption {
                 && packet.as_ref().is_some_and(|(from, _)| trace.names.is_of_client(*from))
         };
         let earlier = |&it: &usize| previous_step(trace, it).filter(|_| !is_request(it));
-        let work = Vec::from_iter(successors(Some(step), earlier));
+        let work = Vec::from_iter(successors(Some(step), earlier).take(MOST_STEPS));
         let request = work.last().copied().filter(|it| is_request(*it));
         let write = work.iter().copied().find(|it| stores_data(trace, *it));
         Some(Interruption { step, write, request })
@@ -54,6 +57,7 @@ fn stores_data(trace: &Trace, step: usize) -> bool {
 /// The step in which a node has received the data on which it works in this step.
 pub(super) fn step_of_input(trace: &Trace, step: usize) -> usize {
     let mut own = successors(Some(step), |it| previous_step(trace, *it))
+        .take(MOST_STEPS)
         .take_while(|it| trace.entry(*it).actor == trace.entry(step).actor);
     own.find(|it| trace.entry(*it).receives_data()).unwrap_or(step)
 }
@@ -69,10 +73,11 @@ fn previous_step(trace: &Trace, step: usize) -> Option<usize> {
                 Verb::Send { payload, .. } => connection_of(payload.as_ref()),
                 _ => None,
             });
-            let is_own = |it: &Entry| used.is_some() && connection_of(it.payload()) == used;
-            recent_steps(trace, entry.actor, step)
-                .find(|it| is_own(trace.entry(*it)))
-                .or_else(|| unfinished_step(trace, entry.actor, step))
+            let is_own = |it: &Entry| connection_of(it.payload()) == used;
+            used.and_then(|_| {
+                recent_steps(trace, entry.actor, step).find(|it| is_own(trace.entry(*it)))
+            })
+            .or_else(|| unfinished_step(trace, entry.actor, step))
         }
         _ => None,
     }

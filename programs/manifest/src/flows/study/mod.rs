@@ -4,7 +4,7 @@
 //! |---|---|
 //! | twice, without pauses | the reading of a recording that replays, with fresh values where they must be unique |
 //! | step by step | the footprint of each step, with the background work that follows it |
-//! | each changing step twice | the footprint of a client's retry |
+//! | each step twice | the footprint of a client's retry |
 //! | two replays in turns | the data that users share, whose footprints do not add up |
 //! | whole replays after each write of another one | whether users disturb each other even if their requests take turns |
 //! | none | the data that change by themselves |
@@ -20,7 +20,7 @@ use stormglass_machine::NodeId;
 use stormglass_process::internal::{Laboratory, Response, Study};
 
 use self::bench::{Bench, Stuck};
-use super::{Flows, Ledger, Refusal, StepId};
+use super::{Attempt, Flows, Ledger, Refusal, StepId};
 use crate::Manifest;
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::stores::Stores;
@@ -87,23 +87,13 @@ impl Studied {
     }
 
     /// The refusal of a replay's step, if the step never gets this status while requests take turns.
-    pub(super) fn refusal(
-        &self,
-        (step, replay): (StepId, u64),
-        status: u16,
-        took: Duration,
-    ) -> Option<Refusal> {
+    pub(super) fn refusal(&self, attempt: Attempt, status: u16) -> Option<Refusal> {
+        let step = attempt.step;
         let InTurns { fragile, repeatable, undisturbed, has_failure } = self.in_turns.as_ref()?;
         let is_error = status == INTERNAL_ERROR && !fragile.contains(&step);
         let is_loss = GONE.contains(&status) && !has_failure && undisturbed.contains(&step);
         let is_unusual_if_repeated = is_error && repeatable.contains(&step);
-        (is_error || is_loss).then_some(Refusal {
-            step,
-            replay,
-            status,
-            took,
-            is_unusual_if_repeated,
-        })
+        (is_error || is_loss).then_some(Refusal { attempt, status, is_unusual_if_repeated })
     }
 
     /// The form of a step's answer without faults, if that has this status.
@@ -286,7 +276,7 @@ impl Student<'_, '_> {
         Ok(())
     }
 
-    /// Sends each write twice, and goes on as a client whose first answer was lost.
+    /// Sends each step twice, and goes on as a client whose first answer was lost.
     fn with_retries(&mut self, flow: usize) -> Result<(), String> {
         let mut replay = self.begin(flow, self.variants[flow]);
         for step in self.steps(flow) {
@@ -297,18 +287,16 @@ impl Student<'_, '_> {
             let change = self.bench.settle(!self.is_read(step))?;
             let has_changed = self.bench.is_significant(&change);
             self.trials.add_step(step, change);
-            self.in_turns.repeatable.insert(step);
+            let answer = self.bench.ask(&retry)?.ok();
+            if answer.as_ref().is_some_and(|it| it.status < INTERNAL_ERROR) {
+                self.in_turns.repeatable.insert(step);
+            }
             if has_changed || !self.is_read(step) {
-                let answer = self.bench.ask(&retry)?.ok();
-                if answer.as_ref().is_none_or(|it| it.status >= INTERNAL_ERROR) {
-                    self.in_turns.repeatable.remove(&step);
-                }
                 self.trials.add_repetition(step, self.bench.settle(true)?);
-                let progress =
-                    answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
-                if progress == Some(Progress::Next) {
-                    replay = retry;
-                }
+            }
+            let progress = answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
+            if progress == Some(Progress::Next) {
+                replay = retry;
             }
         }
         Ok(())
