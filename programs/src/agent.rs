@@ -65,6 +65,9 @@ pub trait Agent<Q, A> {
 
 /// The nodes of a run or of a rehearsal, for code that looks at them without a trace.
 pub trait Peers {
+    /// The time of the run, as stories have it. The clock of a kernel has another origin.
+    fn time(&self) -> Time;
+
     /// The rest of the warm-up.
     fn until_faults(&self) -> Duration;
 
@@ -83,6 +86,10 @@ where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
     A: Clone + Hash + Debug + 'static,
 {
+    fn time(&self) -> Time {
+        self.now()
+    }
+
     fn until_faults(&self) -> Duration {
         self.end_of_warm_up().since(self.now())
     }

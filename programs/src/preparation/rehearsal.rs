@@ -197,6 +197,10 @@ impl Rehearsal {
 
 /// It serves only a study, which begins after the warm-up.
 impl Peers for Rehearsal {
+    fn time(&self) -> Time {
+        self.now
+    }
+
     fn until_faults(&self) -> Duration {
         Duration::ZERO
     }

@@ -33,6 +33,8 @@ pub(crate) struct Client {
     studied: Studied,
     ledger: Ledger,
     open: Vec<Open>,
+    /// The time of the run at the current step, for the ledger.
+    time: Time,
     /// The nodes of the other clients.
     others: Vec<NodeId>,
     double_clicks: Vec<DoubleClick>,
@@ -59,7 +61,7 @@ struct Open {
 
 enum State {
     WaitsUntil(Time),
-    /// It has begun this exchange at that time.
+    /// It has begun this exchange at that time of the run.
     Asks(Box<Exchange>, Time),
 }
 
@@ -77,7 +79,17 @@ impl Client {
         let (studied, ledger, open, double_clicks) = Default::default();
         let (patience, mut others) = (manifest.phases.patience, manifest.nodes_of(Role::Client));
         others.remove(index);
-        Client { flows, index, patience, studied, ledger, open, others, double_clicks }
+        Client {
+            flows,
+            index,
+            patience,
+            studied,
+            ledger,
+            open,
+            time: Time::ZERO,
+            others,
+            double_clicks,
+        }
     }
 
     /// Continues a replay. Returns its end, which has no answer if the time is up.
@@ -89,7 +101,8 @@ impl Client {
                 State::WaitsUntil(_) => {
                     let mut request = self.flows.request(self.index, &open.replay);
                     self.flows.site.balance(&mut request, kernel);
-                    open.state = State::Asks(Exchange::new(request, open.deadline).into(), now);
+                    open.state =
+                        State::Asks(Exchange::new(request, open.deadline).into(), self.time);
                     self.ledger.waiting.insert(open.number, open.replay.clone());
                     *self.attempts(step, open.sent) += 1;
                     open.sent += 1;
@@ -106,7 +119,7 @@ impl Client {
                 Err(failure) => Some(failure.to_string()),
             };
             if let Some(text) = error {
-                self.ledger.errors.entry((step, open.number)).or_insert((now, text));
+                self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
             }
             let sequel = match ended {
                 Ok(response) => self.read(open, step, &content::decompressed(response), sent),
@@ -226,6 +239,7 @@ impl Agent<Request, Answer> for Client {
     }
 
     fn look_around(&mut self, peers: &dyn Peers) {
+        self.time = peers.time();
         self.double_clicks.iter_mut().for_each(|it| it.look_around(peers, &self.others));
     }
 
@@ -246,7 +260,7 @@ impl Agent<Request, Answer> for Client {
             flow,
             number,
             replay,
-            began: kernel.now(),
+            began: self.time,
             deadline,
             state,
             sent: 0,

@@ -32,8 +32,8 @@ pub(super) struct DoubleClick {
     number: u64,
     begins: Time,
     deadline: Time,
-    /// The replay of the other client, if that waits for an answer.
-    original: Option<Replay>,
+    /// The replay of the other client, if that waits for an answer, and the time of the run at which it was copied.
+    original: Option<(Replay, Time)>,
     exchange: Option<Exchange>,
 }
 
@@ -58,7 +58,7 @@ impl DoubleClick {
             peers.read_notes(*node, &mut |notes| {
                 let found =
                     notes.downcast_ref().and_then(|it: &Ledger| it.waiting.get(&self.number));
-                self.original = found.cloned().or(self.original.take());
+                self.original = found.map(|it| (it.clone(), peers.time())).or(self.original.take());
             });
         }
     }
@@ -72,8 +72,10 @@ impl DoubleClick {
     ) -> Option<Answer> {
         let now = Some(kernel.now()).filter(|now| *now >= self.begins)?;
         let name = flows.variants[self.flow][0].name();
-        let original = self.original.as_ref().filter(|it| it.flow().name() == name);
-        let Some((original, step)) = original.and_then(|it| Some((it, it.step()?))) else {
+        let original = self.original.as_ref().filter(|(it, _)| it.flow().name() == name);
+        let Some((original, sent, step)) =
+            original.and_then(|(it, at)| Some((it, *at, it.step()?)))
+        else {
             return Some(Answer::Declined(Text("no request of that replay is open".to_owned())));
         };
         let step = StepId { flow: self.flow, step };
@@ -87,7 +89,7 @@ impl DoubleClick {
         let label = flows.label(step);
         Some(match exchange.advance(kernel, now)? {
             Ok(response) => {
-                let (status, sent) = (response.status, self.begins);
+                let status = response.status;
                 let attempt = Attempt { step, replay: self.number, replay_began: sent, sent };
                 ledger.refusals.extend(studied.refusal(attempt, status));
                 Answer::Answered(Text(format!("{label}: HTTP {status}")))

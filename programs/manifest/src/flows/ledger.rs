@@ -42,7 +42,7 @@ pub(crate) struct Ledger {
     pub(super) waiting: BTreeMap<u64, Replay>,
 }
 
-/// One request for a step.
+/// One request for a step. Its times are those of the run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Attempt {
     pub(crate) step: StepId,
