@@ -53,6 +53,8 @@ class Bug:
     """A release with the fix, if there is one."""
     example: str = ""
     """The folder of examples/servers with its `releases`, and the files that its own folder lacks."""
+    application: str = ""
+    """Like `example`, but a folder beside this script."""
     detail: str = ""
     """Matches the text of the violation."""
     fault: str = ""
@@ -63,6 +65,11 @@ class Bug:
     """The log must still fail without the deviations that have this text."""
     minimum: int = 0
     """The fewest deviations that are known to show the bug. Only a number above `SHORT` has an effect."""
+
+    @property
+    def group(self) -> str:
+        """The bugs of a group share a mean. Recorded flows are a benchmark with halves of its own."""
+        return f"flows-{self.half}" if self.kind == "flow" else self.half
 
 
 @dataclass(frozen=True)
@@ -104,8 +111,9 @@ class Project:
 
     def __init__(self, command: str, bug: Bug, release: str) -> None:
         self.command, self.bug = command, bug
-        source = SERVERS / bug.example if bug.example else HERE / bug.name
-        installed = subprocess.run([SERVERS / "install", source, release], stdout=subprocess.PIPE, text=True, check=False)
+        source = SERVERS / bug.example if bug.example else HERE / (bug.application or bug.name)
+        releases = HERE / bug.name if (HERE / bug.name / "releases").exists() else source
+        installed = subprocess.run([SERVERS / "install", releases, release], stdout=subprocess.PIPE, text=True, check=False)
         if installed.returncode != 0:
             raise Unmeasured(f"the release {release} cannot be installed")
         prefix = Path(installed.stdout.strip())
@@ -245,10 +253,10 @@ def measure(commands: list[str], bugs: list[Bug], first_seed: int, limit: float,
         hunts: list[Hunt] = []
         try:
             hunts.extend(Project(command, bug, bug.bad).hunt(first_seed, limit, wants_summary) for command in commands)
-            halves.setdefault(bug.half, []).append(hunts)
+            halves.setdefault(bug.group, []).append(hunts)
         except Unmeasured as error:
             print(f"{bug.name}: {error}", file=sys.stderr)
-        row(bug.name, bug.half, *hunts, *["not measured"] * (len(commands) - len(hunts)))
+        row(bug.name, bug.group, *hunts, *["not measured"] * (len(commands) - len(hunts)))
     for half, rows in halves.items():
         columns = list(zip(*rows, strict=True))
         means = [statistics.geometric_mean(hunt.cpu_seconds for hunt in column) for column in columns]
@@ -280,7 +288,7 @@ def main() -> bool:
     bugs = [Bug(name, **keys) for name, keys in tomllib.loads((HERE / "bugs.toml").read_text()).items()]
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("command", type=executable, help="the path of stormglass")
-    parser.add_argument("bugs", nargs="*", default=[], help="names in bugs.toml, `tuning` or `held-out` (default: all)")
+    parser.add_argument("bugs", nargs="*", default=[], help="names in bugs.toml, `tuning`, `held-out`, `flows-tuning` or `flows-held-out` (default: all)")
     parser.add_argument("--first-seed", type=int, default=0, metavar="SEED", help="(default: 0)")
     parser.add_argument("--limit", type=float, default=180, metavar="SECONDS", help="CPU time for each bug (default: 180)")
     mode = parser.add_mutually_exclusive_group()
@@ -288,13 +296,13 @@ def main() -> bool:
     mode.add_argument("--fixed", type=int, metavar="SEEDS", help="run so many seeds of each fixed release instead")
     parser.add_argument("--shrinking", action="store_true", help=f"measure until a summary with at most {SHORT} deviations")
     options = parser.parse_intermixed_args()
-    if unknown := set(options.bugs) - {name for bug in bugs for name in (bug.name, bug.half)}:
+    if unknown := set(options.bugs) - {name for bug in bugs for name in (bug.name, bug.group)}:
         parser.error(f"there is no bug {min(unknown)}; see {HERE / 'bugs.toml'}")
     if options.shrinking and options.fixed is not None:
         parser.error("--fixed has no failures to shrink; leave out --shrinking")
     if not options.limit > 0:
         parser.error("--limit must be more than 0")
-    bugs = [bug for bug in bugs if not options.bugs or {bug.name, bug.half} & set(options.bugs)]
+    bugs = [bug for bug in bugs if not options.bugs or {bug.name, bug.group} & set(options.bugs)]
     if options.fixed is None:
         commands = list(filter(None, [options.command, options.against]))
         return measure(commands, bugs, options.first_seed, options.limit, options.shrinking)

@@ -1,0 +1,5 @@
+from wagtail.models import Page  # type: ignore[import-not-found]
+
+
+class Article(Page):  # type: ignore[misc]
+    pass
