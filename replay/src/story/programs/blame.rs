@@ -13,10 +13,11 @@ use super::words::pattern;
 use crate::text::wrap::shortened;
 use crate::trace::actions::Action;
 use crate::trace::entries::{Actor, Entry, EntryKind, Operation, Relation, Trace};
+use crate::trace::owners::SOON;
 
 /// Most faults that are named.
 const MOST_NAMED: usize = 4;
-/// A server polls if it sends so many requests for no client.
+/// A server polls if it sends so many requests for no client, each after a pause.
 const OFTEN: usize = 3;
 /// Most characters of a request or statement in a reason.
 const LONGEST_DATA: usize = 70;
@@ -118,22 +119,19 @@ fn ending_successes(trace: &Trace, faults: &[usize]) -> Option<Vec<LikelyCause>>
 fn ending_polls(trace: &Trace, faults: &[usize], node: Actor) -> Option<LikelyCause> {
     let asks = |it: &Entry| it.actor == node && it.actions.iter().any(Action::sends_request);
     let steps = Vec::from_iter(trace.numbers().filter(|it| asks(trace.entry(*it))));
-    let polls = steps.iter().map(|it| trace.entry(*it)).filter(|it| it.owner.is_none());
-    let times = Vec::from_iter(polls.filter(|it| it.kind == EntryKind::Timer).map(|it| it.time));
-    let longest_pause = times.windows(2).map(|pair| pair[1].since(pair[0])).max()?;
+    let unasked = steps.iter().map(|it| trace.entry(*it)).filter(|it| it.owner.is_none());
+    let times = Vec::from_iter(unasked.map(|it| it.time));
+    let pauses = times.windows(2).map(|pair| pair[1].since(pair[0])).filter(|it| *it > SOON);
+    let overdue = 2 * pauses.clone().max()?;
     let last = steps.last().copied().filter(|it| *it < trace.recovery())?;
     let (time, healed) = (trace.entry(last).time, trace.get(trace.recovery())?.time);
-    if !trace.is_server(node) || times.len() < OFTEN || trace.end.since(healed) < 2 * longest_pause
-    {
+    if !trace.is_server(node) || pauses.count() < OFTEN || trace.end.since(healed) < overdue {
         return None;
     }
-    let distance = |it: &usize| {
-        let other = trace.entry(*it).time;
-        // The request has still left, so a later fault is more likely than an earlier one.
-        (other < time || other > time + 2 * longest_pause, other.max(time).since(other.min(time)))
-    };
-    let fault = faults.iter().copied().min_by_key(distance)?;
-    Some(LikelyCause { fault, evidence: Evidence::EndsPolling(last) })
+    // The request has still left, so the next fault is more likely than the previous one.
+    let (earlier, later) = faults.split_at(faults.partition_point(|it| *it < last));
+    let next = later.first().filter(|it| trace.entry(**it).time <= time + overdue);
+    Some(LikelyCause { fault: *next.or(earlier.last())?, evidence: Evidence::EndsPolling(last) })
 }
 
 /// The faults that interrupt work or lose its data. Those come first that follow a write, and that meet a named request.
