@@ -22,7 +22,8 @@ use crate::problem::Problem;
 mod supported;
 
 pub(crate) use supported::{
-    Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations, try_out,
+    CacheEntry, Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations,
+    try_out,
 };
 
 /// The first manifest of a repository.

@@ -3,14 +3,17 @@
 use std::collections::BTreeSet;
 use std::env;
 use std::fs::{self, File};
-use std::io::Write as _;
+use std::io::{self, Read as _, Write as _};
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
 
 use stormglass_kernel::internal::UNLISTED;
 
+/// Number of the hexadecimal digits in the hash of a file.
+const DIGITS: usize = 16;
+
 /// The place of one result.
-pub(crate) struct Entry(Option<PathBuf>);
+pub struct Entry(Option<PathBuf>);
 
 /// Keeps other processes from computing the same result.
 pub(crate) struct Lock(File);
@@ -24,11 +27,13 @@ impl Drop for Lock {
 
 impl Entry {
     /// The entry for a description of all that the result depends on.
-    pub(crate) fn of(kind: &str, description: &str) -> Entry {
+    pub fn of(kind: &str, description: &str) -> Entry {
         // Another build of the simulator may have other results. Tests are built too often to count each build.
-        let installed = env::current_exe().ok().filter(|_| folder_of_test().is_none());
-        let build = installed.map(|program| stamp(&program, false)).unwrap_or_default();
-        let description = format!("{} {build} {description}", env!("CARGO_PKG_VERSION"));
+        let build = folder_of_test().is_none().then(hash_of_build).flatten().unwrap_or_default();
+        Entry::of_any_build(kind, &format!("{} {build} {description}", env!("CARGO_PKG_VERSION")))
+    }
+
+    fn of_any_build(kind: &str, description: &str) -> Entry {
         let name = format!("{kind}-{}", &blake3::hash(description.as_bytes()).to_hex()[..32]);
         let folder = folder().filter(|folder| fs::create_dir_all(folder).is_ok());
         Entry(folder.map(|folder| folder.join(name)))
@@ -41,14 +46,14 @@ impl Entry {
     }
 
     /// The result, unless it is missing or damaged.
-    pub(crate) fn read(&self) -> Option<Vec<u8>> {
+    pub fn read(&self) -> Option<Vec<u8>> {
         let mut bytes = fs::read(self.0.as_ref()?).ok()?;
         let checksum = bytes.split_off(bytes.len().checked_sub(size_of::<u32>())?);
         (checksum == crc32fast::hash(&bytes).to_le_bytes()).then_some(bytes)
     }
 
     /// Replaces the result atomically.
-    pub(crate) fn write(&self, bytes: &[u8]) {
+    pub fn write(&self, bytes: &[u8]) {
         let Some(path) = &self.0 else { return };
         let partial = path.with_extension(format!("{}.partial", std::process::id()));
         let written = File::create(&partial).and_then(|mut file| {
@@ -99,4 +104,28 @@ fn hash_of_entries(folder: &Path) -> String {
         (entry.file_name(), kind.map(|it| it.is_dir()), target)
     };
     blake3::hash(format!("{:?}", BTreeSet::from_iter(shown.map(describe))).as_bytes()).to_string()
+}
+
+/// The hash of the running program. A CI job installs the same program anew each time.
+pub(crate) fn hash_of_build() -> Option<String> {
+    hash_of_file(&env::current_exe().ok()?).ok()
+}
+
+/// Computes [`hash_of_content`] once for each state of a file.
+pub(crate) fn hash_of_file(path: &Path) -> io::Result<String> {
+    let entry = Entry::of_any_build("hash", &format!("{path:?} {}", stamp(path, false)));
+    if let Some(hash) = entry.read().and_then(|bytes| String::from_utf8(bytes).ok()) {
+        return Ok(hash);
+    }
+    hash_of_content(path).inspect(|hash| entry.write(hash.as_bytes()))
+}
+
+/// The beginning of the BLAKE3 hash of a file.
+pub(crate) fn hash_of_content(path: &Path) -> io::Result<String> {
+    let (mut file, mut hasher, mut buffer) =
+        (File::open(path)?, blake3::Hasher::new(), vec![0; 1 << 16]);
+    while let count @ 1.. = file.read(&mut buffer)? {
+        hasher.update(&buffer[..count]);
+    }
+    Ok(hasher.finalize().to_hex()[..DIGITS].to_owned())
 }

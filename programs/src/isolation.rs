@@ -3,6 +3,7 @@
 use std::any::Any;
 use std::env;
 use std::io::{self, Read, Write};
+use std::os::unix::net::UnixStream;
 use std::process::ExitStatus;
 
 use stormglass_host::internal::{
@@ -12,7 +13,7 @@ use stormglass_host::internal::{
 use stormglass_simulator::Isolation;
 use stormglass_simulator::internal::{Copies, Link, Snapshots, Split, cancel};
 use stormglass_symbols::internal::{
-    Connection, ForkServer, fork_until, has_other_threads, repeat, serve, split,
+    Connection, ForkServer, Listener, fork_until, has_other_threads, repeat, serve, split,
 };
 use stormglass_symbols::try_to_fix_addresses;
 
@@ -26,6 +27,20 @@ pub(crate) fn fork(
     let status = fork_until(is_cancelled, child, parent);
     cancel::check();
     status
+}
+
+/// [`Listener::fork_for_each`] in a process with frozen executables.
+pub(crate) fn fork_for_each(
+    listener: &mut Listener,
+    is_outdated: &dyn Fn(&UnixStream) -> bool,
+    detach: &dyn Fn() -> bool,
+) -> Option<UnixStream> {
+    end_visits();
+    release_core();
+    listener.fork_for_each(is_outdated, &|| {
+        move_to_free_core();
+        detach()
+    })
 }
 
 /// The programs that run in a real process.
@@ -123,15 +138,7 @@ impl Snapshots for Forked {
     fn listen(&self, name: &str, child: &mut dyn FnMut(&mut Copies<'_>)) -> Option<Box<dyn Any>> {
         let server = ForkServer::start(name, &mut |listener| {
             self.mix.prepare_process();
-            child(&mut |detach| {
-                end_visits();
-                release_core();
-                let link = listener.fork_for_each(&|| {
-                    move_to_free_core();
-                    detach()
-                });
-                Some(Box::new(link?))
-            });
+            child(&mut |detach| Some(Box::new(fork_for_each(listener, &|_| false, detach)?)));
             stormglass_host::end_all();
         });
         Some(Box::new(server.ok()?))

@@ -91,7 +91,7 @@ pub mod internal {
     pub use stormglass_kernel::internal::Owners;
 
     pub use crate::agent::{Agent, Peers};
-    pub use crate::cache::folder as cache_folder;
+    pub use crate::cache::{Entry as CacheEntry, folder as cache_folder};
     pub use crate::checkers::Translated;
     pub use crate::driver::{Driver, Duty, Protocol};
     pub use crate::ends::Rules;

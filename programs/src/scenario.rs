@@ -136,7 +136,7 @@ where
     /// # Panics
     ///
     /// If the preparation fails.
-    fn prepared(&self) -> &Prepared {
+    pub(crate) fn prepared(&self) -> &Prepared {
         self.preparation().as_ref().unwrap_or_else(|error| panic!("{}: {error}", self.setup.name))
     }
 

@@ -73,6 +73,9 @@ pub(crate) struct Exec {
     /// Virtual time within which the command must end, or read your next line.
     #[arg(long, value_name = "TIME", value_parser = super::parse_time, default_value = "1min")]
     pub(crate) within: Duration,
+    /// Time for which a background process keeps the run of a large application for your next command. 0s ends that process.
+    #[arg(long, value_name = "TIME", value_parser = humantime::parse_duration, default_value = "5min")]
+    pub(crate) keep: Duration,
     #[command(flatten)]
     pub(crate) manifest: LogManifest,
     /// The executable and its arguments, after -- [default: sh].

@@ -9,6 +9,7 @@ use std::path::Path;
 use stormglass_campaign::Registry;
 use stormglass_campaign::internal::phase;
 pub(crate) use stormglass_manifest::Manifest;
+pub(crate) use stormglass_manifest::internal::CacheEntry;
 use stormglass_manifest::internal::{Pinned, computer};
 use stormglass_manifest::{Error, Source};
 use stormglass_replay::RawLog;

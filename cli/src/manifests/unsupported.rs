@@ -21,6 +21,10 @@ impl Manifest {
         match *self {}
     }
 
+    pub(crate) fn fingerprint(&self) -> String {
+        match *self {}
+    }
+
     pub(crate) fn notes(&self) -> Vec<String> {
         match *self {}
     }
@@ -42,6 +46,21 @@ impl Manifest {
     pub(crate) fn calls_of_log(&self, _: &RawLog, _: &mut dyn FnMut(&str)) -> Result<(), Problem> {
         match *self {}
     }
+}
+
+/// This build has no cache.
+pub(crate) struct CacheEntry;
+
+impl CacheEntry {
+    pub(crate) fn of(_: &str, _: &str) -> CacheEntry {
+        CacheEntry
+    }
+
+    pub(crate) fn read(&self) -> Option<Vec<u8>> {
+        None
+    }
+
+    pub(crate) fn write(&self, _: &[u8]) {}
 }
 
 fn unsupported(subject: &Path) -> Problem {

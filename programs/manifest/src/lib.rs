@@ -62,7 +62,9 @@ pub use manifest::Manifest;
 /// Items for the other crates of Stormglass. Not a stable API.
 #[doc(hidden)]
 pub mod internal {
-    pub use stormglass_process::internal::{Console, Exec, computer, observe_activities};
+    pub use stormglass_process::internal::{
+        CacheEntry, Console, Exec, computer, observe_activities,
+    };
 
     pub use crate::draft::{Draft, draft, try_out};
     pub use crate::images::{Pinned, configure_images, image_store};

@@ -170,7 +170,7 @@ pub(crate) fn failing_end<'s>(
     Ok(failure.filter(|it| log.expected.is_of(it)).map(|_| (branch, chain == log.expected.chain)))
 }
 
-fn read(scenario: &Simulated, log: &RawLog) -> Result<LogOf<Simulated>, Error> {
+pub(crate) fn read(scenario: &Simulated, log: &RawLog) -> Result<LogOf<Simulated>, Error> {
     log.read(scenario).map_err(|error| {
         let prefix = format!("{}: ", log.path().display());
         Error::new(log.path(), None, error.to_string().trim_start_matches(&prefix))

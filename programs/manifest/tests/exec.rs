@@ -53,7 +53,7 @@ impl Failed {
         let mut user = User { typed: typed.iter().rev().copied().collect(), ..User::default() };
         let (words, input) =
             (&shlex::split(line).unwrap(), typed.is_empty().then_some(&b"given"[..]));
-        let command = Exec { words, input, within: Duration::from_secs(100) };
+        let command = Exec { words, input, within: Duration::from_secs(100), keep: Duration::ZERO };
         let status = self.0.open().unwrap().exec(&self.1, node, step, &command, &mut user);
         user.seen + &status.map_or_else(|error| error.to_string(), |status| status.to_string())
     }

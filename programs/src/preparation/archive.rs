@@ -112,7 +112,12 @@ impl Archive {
 
     /// Turns the first state into the second.
     pub(super) fn unpack(&self, files: &mut Files) -> Result<()> {
-        self.removed.iter().try_for_each(|path| remove(files, path))?;
+        for path in &self.removed {
+            // The archive of another node may have removed it from a shared volume.
+            if files.stat(path.into(), false).is_ok() {
+                remove(files, path)?;
+            }
+        }
         let pool = PagePool::new(&self.pages);
         for Entry { path, content, modified, .. } in &self.entries {
             files.set_time(Time::from_nanos(*modified));

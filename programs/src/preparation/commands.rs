@@ -24,11 +24,11 @@ use crate::{Executable, Node, NodeLimits};
 /// Virtual time within which a command must end.
 const LIMIT: Duration = Duration::from_secs(600);
 
-/// Latency of the packets between the processes of a command.
-const LATENCY: Duration = Duration::from_millis(1);
+/// Latency of the packets of a preparation.
+pub(super) const LATENCY: Duration = Duration::from_millis(1);
 
 /// Version of the stored [`Product`]. All builds of a test share their cache.
-const FORMAT: u32 = 2;
+const FORMAT: u32 = 3;
 
 /// The result of the commands of a node.
 #[derive(Serialize, Deserialize)]

@@ -8,8 +8,7 @@ use stormglass_kernel::internal::UNLISTED;
 use stormglass_simulator::internal::cancel;
 
 use super::sources::Sources;
-use crate::cache::stamp;
-use crate::inputs::hash_of_content;
+use crate::cache::{hash_of_content, stamp};
 
 /// The real inputs of a scenario's nodes.
 pub(crate) struct Contents {
@@ -24,6 +23,18 @@ pub(crate) struct Contents {
 impl Contents {
     /// A hash that depends on no time and no inode. `None` if a mount lies in an `ignored` folder.
     pub(crate) fn hash(&self, ignored: &[&Path]) -> Option<String> {
+        self.hash_by(ignored, |path| {
+            let content = path.is_file().then(|| hash_of_content(path).ok());
+            format!("{:?} {content:?}", path.read_link().ok())
+        })
+    }
+
+    /// A hash that reads no file, and holds only in this checkout.
+    pub(super) fn stamp(&self) -> Option<String> {
+        self.hash_by(&[], |path| stamp(path, false))
+    }
+
+    fn hash_by(&self, ignored: &[&Path], describe: fn(&Path) -> String) -> Option<String> {
         let ignored = Vec::from_iter(ignored.iter().filter_map(|it| it.canonicalize().ok()));
         let mounted =
             BTreeSet::from_iter(self.mounted.iter().filter_map(|it| it.canonicalize().ok()));
@@ -50,10 +61,7 @@ impl Contents {
                 }
                 // The names in a folder of packages have their versions.
                 Ok(it) if it.is_dir() => stamp(&path, is_listed),
-                Ok(_) => {
-                    let content = path.is_file().then(|| hash_of_content(&path).ok());
-                    format!("{:?} {content:?}", path.read_link().ok())
-                }
+                Ok(_) => describe(&path),
                 Err(_) => continue,
             };
             hasher.update(format!("{path:?} {content}\n").as_bytes());

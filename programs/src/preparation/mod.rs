@@ -10,6 +10,7 @@ mod measurements;
 mod readiness;
 mod rehearsal;
 mod remembered;
+mod setup;
 mod sources;
 mod study;
 mod trace;
@@ -19,8 +20,8 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde::{Deserialize, Serialize};
 use stormglass_host::{Scans, reuse_scans};
 use stormglass_kernel::files::{FileOrder, Layout};
 use stormglass_machine::{Rng, Time};
@@ -35,10 +36,11 @@ use self::measurements::Measurements;
 use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
-use self::remembered::{Rehearsed, Remembered};
-use self::sources::{Moment, Sources};
+use self::remembered::Remembered;
+pub(crate) use self::sources::{Moment, Sources};
 pub use self::study::{Laboratory, Study};
 use crate::boot::{Boot, Common};
+use crate::cache::hash_of_build;
 use crate::ends::missing_features;
 use crate::executable::Code as Source;
 use crate::groups::{Group, Names, nodes_of};
@@ -81,6 +83,15 @@ pub(crate) struct Prepared {
     pub(crate) instance: u64,
     /// The profile that the parent of a worker has learned.
     pub(crate) inherited_profile: Option<Profile>,
+}
+
+/// The result of a rehearsal in which all nodes have started.
+#[derive(Serialize, Deserialize)]
+struct Rehearsed {
+    warm_up: Duration,
+    calls: u64,
+    scans: Scans,
+    studied: Option<String>,
 }
 
 /// The files of a node before its first start.
@@ -151,6 +162,7 @@ impl Prepared {
             instance,
             inherited_profile,
         };
+        let read_by_setup = prepared.set_up(&all, stage)?;
         if let Some(Measurements { warm_up, calls, scans, studied, instance, profile, .. }) =
             Measurements::inherited(stage.scenario)
         {
@@ -165,9 +177,10 @@ impl Prepared {
                 ..prepared
             });
         }
-        if let Some(Rehearsed { warm_up, calls, scans, studied, sources: read }) =
+        if let Some((Rehearsed { warm_up, calls, scans, studied }, mut read)) =
             prepared.rehearsed(&all, stage)?
         {
+            read.extend(read_by_setup);
             let mounted = mounted.into_iter().map(Into::into).collect();
             let contents = Some(Contents { launches: format!("{all:?}"), mounted, read });
             prepared = Prepared { warm_up, calls, scans, studied, contents, ..prepared };
@@ -181,18 +194,26 @@ impl Prepared {
         Measurements { scenario, instance, warm_up, calls, scans, studied, profile }
     }
 
+    /// A text that changes with the build, the nodes' commands, and the files that they mount or read at their start.
+    pub(crate) fn stamp(&self) -> Option<String> {
+        let bases = Vec::from_iter(self.bases.iter().map(|it| it.layout.fingerprint()));
+        Some(format!("{:?}", (hash_of_build()?, self.contents.as_ref()?.stamp()?, bases)))
+    }
+
     /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.
     fn rehearsed(
         &self,
         all: &[Versions],
         stage: &Stage<'_>,
-    ) -> Result<Option<Rehearsed>, Unprepared> {
+    ) -> Result<Option<(Rehearsed, Sources)>, Unprepared> {
         let is_awaited = stage.study.is_some()
             || all.iter().any(|(_, it)| it[0].is_awaited() || it[0].is_of_antithesis);
         if !is_awaited && !all.iter().any(|(_, programs)| programs[0].restarts) {
             return Ok(None);
         }
-        let remembered = Remembered::of(self, all, stage);
+        let Settings { latency, flush, .. } = stage.settings;
+        let inputs = format!("{:?}", (latency, flush, stage.study.map(Study::inputs)));
+        let remembered = Remembered::of(("rehearsed", inputs), self, all.iter(), stage);
         if let Some(rehearsed) = remembered.as_ref().and_then(Remembered::read) {
             return Ok(Some(rehearsed));
         }
@@ -209,7 +230,7 @@ impl Prepared {
         all: &[Versions],
         stage: &Stage<'_>,
         is_awaited: bool,
-    ) -> Result<Option<Rehearsed>, Unprepared> {
+    ) -> Result<Option<(Rehearsed, Sources)>, Unprepared> {
         let began = Moment::now();
         let rehearsed = elsewhere(stage.mix, "starts the nodes".to_owned(), |steps| {
             let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
@@ -254,7 +275,7 @@ impl Prepared {
             let units = (ready + margin).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             warm_up = WARM_UP_UNIT * units as u32;
         }
-        Ok(Some(Rehearsed { warm_up, calls, scans, studied, sources }))
+        Ok(Some((Rehearsed { warm_up, calls, scans, studied }, sources)))
     }
 
     /// The settings for a start of a node with one of its `programs`.
@@ -398,7 +419,7 @@ fn state_of(actor: &mut Actor) -> String {
     text
 }
 
-fn encode(value: &impl Serialize) -> Vec<u8> {
+pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
     bincode::serde::encode_to_vec(value, bincode::config::standard())
         .expect("plain data can be encoded")
 }

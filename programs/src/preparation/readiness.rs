@@ -27,18 +27,26 @@ pub(super) fn time_until_ready(
     stage: &Stage<'_>,
     steps: &mut Steps<'_>,
 ) -> Result<Duration, Unprepared> {
+    await_nodes(all, rehearsal, stage, steps)?;
+    await_set_up(all, rehearsal, stage, steps)?;
+    Ok(rehearsal.now.since(Time::ZERO) + stage.settings.flush * rehearsal.flushes)
+}
+
+/// Runs the nodes of a rehearsal until they have met their conditions of readiness.
+pub(super) fn await_nodes(
+    all: &[Versions],
+    rehearsal: &mut Rehearsal,
+    stage: &Stage<'_>,
+    steps: &mut Steps<'_>,
+) -> Result<(), Unprepared> {
     let name = |node: NodeId| all[node.index()].0.name();
-    let awaited = all.iter().filter(|(_, programs)| programs[0].is_awaited());
+    let awaited = all.iter().filter(|(node, it)| it[0].is_awaited() && rehearsal.has(node.id));
     let mut awaited = BTreeSet::from_iter(awaited.map(|(node, _)| node.id));
     let (mut waiting, mut latest_start) = (awaited.clone(), Duration::ZERO);
     // A back-off delays each node that waits for another one.
     let mut slack = LONGEST_DELAY;
     let mut shown = None;
-    loop {
-        if awaited.is_empty() {
-            await_set_up(all, rehearsal, stage, steps)?;
-            return Ok(rehearsal.now.since(Time::ZERO) + stage.settings.flush * rehearsal.flushes);
-        }
+    while !awaited.is_empty() {
         if let Some(node) = rehearsal.next_node() {
             steps.begin(name(node), stage.step_limit);
             if awaited.contains(&node) && shown.replace(node) != Some(node) {
@@ -73,7 +81,8 @@ pub(super) fn time_until_ready(
                 let first = awaited.difference(&waiting).next().copied();
                 let problems = all.iter().filter_map(|(node, programs)| {
                     let now = rehearsal.now;
-                    let actor = (!programs[0].is_driven).then(|| rehearsal.actor(node.id))?;
+                    let takes_part = !programs[0].is_driven && rehearsal.has(node.id);
+                    let actor = takes_part.then(|| rehearsal.actor(node.id))?;
                     let is_cause = first == Some(node.id) || actor.restarts.has_backed_off();
                     let problem = match awaited.get(&node.id) {
                         Some(_) => is_cause.then(|| not_ready(actor, within)),
@@ -99,6 +108,7 @@ pub(super) fn time_until_ready(
             }
         }
     }
+    Ok(())
 }
 
 /// Runs the nodes of a set-up for Antithesis until one reports that it is complete.

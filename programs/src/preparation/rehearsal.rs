@@ -1,7 +1,7 @@
 //! Runs nodes without faults and outside of a world, which cannot exist before the preparation has ended.
 
 use std::any::Any;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{BufReader, Write};
 use std::iter::from_fn;
 use std::os::unix::process::ExitStatusExt as _;
@@ -39,6 +39,8 @@ pub(super) struct Rehearsal {
     /// Number of flushes, which take no time here.
     pub(super) flushes: u32,
     pub(super) trace: Trace,
+    /// The lines that the SDKs of each node have reported.
+    pub(super) reports: BTreeMap<NodeId, String>,
     date: Time,
     latency: Duration,
     rng: Rng,
@@ -67,6 +69,7 @@ impl Rehearsal {
             now: Time::ZERO,
             flushes: 0,
             trace: Trace::default(),
+            reports: BTreeMap::new(),
             date,
             latency,
             rng,
@@ -74,6 +77,10 @@ impl Rehearsal {
             added,
             timers: BTreeMap::new(),
         }
+    }
+
+    pub(super) fn has(&self, node: NodeId) -> bool {
+        self.nodes.contains_key(&node)
     }
 
     pub(super) fn actor(&mut self, node: NodeId) -> &mut Actor {
@@ -132,6 +139,7 @@ impl Rehearsal {
         let actor = self.nodes.get_mut(&node).expect("only nodes have events");
         actor.step(input, &mut Env::new(node, now, wall, &mut self.rng, &mut effects));
         self.trace.add(now, actor.host_name(), &actor.calls());
+        *self.reports.entry(node).or_default() += actor.reports();
         while let Some(caught) = actor.take_panic() {
             let (place, message, hint) = match caught {
                 CaughtPanic::Fatal { place, message } => (place, message, String::new()),
@@ -159,6 +167,23 @@ impl Rehearsal {
         }
         self.queue.remove(&first);
         self.queue.remove(&last);
+        Ok(())
+    }
+
+    /// Sends some nodes their stop signals, and runs until they have ended or the `grace` is over.
+    pub(super) fn stop(
+        &mut self,
+        nodes: &BTreeSet<NodeId>,
+        grace: Duration,
+    ) -> Result<(), (NodeId, String)> {
+        let now = self.now;
+        for node in nodes {
+            self.actor(*node).stop_for_good(now, 2 * grace);
+            self.add(Duration::ZERO, *node, Input::Timer(Wake));
+        }
+        while nodes.iter().any(|node| self.nodes[node].is_alive())
+            && self.step(now.since(Time::ZERO) + grace)?.is_some()
+        {}
         Ok(())
     }
 

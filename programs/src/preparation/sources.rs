@@ -2,68 +2,108 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsStr;
-use std::fs;
+use std::fs::{self, Metadata};
 use std::os::unix::ffi::OsStrExt as _;
 use std::os::unix::fs::MetadataExt as _;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use stormglass_kernel::files::Layout;
 
-use crate::cache::stamp;
+use crate::cache::{hash_of_content, stamp};
 use crate::installed::bytes;
 
-/// The stamps of real paths. A path comes with true if it was listed.
+/// The content of a larger file is not compared.
+const LARGEST_COMPARED: u64 = 1 << 30;
+
+/// The states of real paths. A path comes with true if it was listed.
 #[derive(Default, Serialize, Deserialize)]
-pub(super) struct Sources(BTreeMap<(ByteBuf, bool), String>);
+pub(crate) struct Sources(BTreeMap<(ByteBuf, bool), State>);
+
+/// The default fits no path.
+#[derive(Default, Serialize, Deserialize)]
+struct State {
+    stamp: String,
+    /// The [`identity`] and the [`content`] of a file or a link.
+    original: Option<(String, String)>,
+}
 
 /// A real time, in seconds and nanoseconds.
 #[derive(Clone, Copy, PartialEq, PartialOrd)]
-pub(super) struct Moment(i64, i64);
+pub(crate) struct Moment(i64, i64);
 
 impl Moment {
-    pub(super) fn now() -> Moment {
+    pub(crate) fn now() -> Moment {
         let now = clock_gettime(ClockId::Realtime);
         Moment(now.tv_sec, now.tv_nsec)
     }
 }
 
 impl Sources {
-    /// Those at which the nodes with these layouts have looked since a moment. A file that has changed meanwhile gets a
-    /// stamp that never fits, since a node may have read its former content.
-    pub(super) fn of(layouts: &[Layout], since: Moment) -> Sources {
+    /// The paths at which the nodes with these layouts have looked since a moment.
+    pub(crate) fn of(layouts: &[Layout], since: Moment) -> Sources {
         let all = layouts.iter().flat_map(Layout::consulted);
         let all = BTreeSet::from_iter(
             all.map(|(path, is_listed)| (ByteBuf::from(bytes(&path)), is_listed)),
         );
-        let stamped = |source: (ByteBuf, bool)| {
-            let stamp = stamp_of(&source);
-            let file = fs::symlink_metadata(OsStr::from_bytes(&source.0));
-            let changed = file
-                .ok()
-                .filter(|it| !it.is_dir() || source.1)
-                .map(|it| Moment(it.ctime(), it.ctime_nsec()));
-            let is_new = changed.is_some_and(|it| since <= it && it <= Moment::now());
-            (source, if is_new { String::new() } else { stamp })
+        let described = |(path, is_listed): (ByteBuf, bool)| {
+            let state = State::of(OsStr::from_bytes(&path).as_ref(), is_listed, since);
+            ((path, is_listed), state)
         };
-        Sources(all.into_iter().map(stamped).collect())
+        Sources(all.into_iter().map(described).collect())
     }
 
     pub(super) fn extend(&mut self, other: Sources) {
-        other.0.into_iter().for_each(|(source, stamp)| _ = self.0.entry(source).or_insert(stamp));
+        other.0.into_iter().for_each(|(source, state)| _ = self.0.entry(source).or_insert(state));
     }
 
     pub(super) fn paths(&self) -> impl Iterator<Item = (PathBuf, bool)> {
         self.0.keys().map(|(path, is_listed)| (OsStr::from_bytes(path).into(), *is_listed))
     }
 
-    pub(super) fn are_unchanged(&self) -> bool {
-        self.0.iter().all(|(source, stamp)| stamp_of(source) == *stamp)
+    pub(crate) fn are_unchanged(&self) -> bool {
+        self.paths().zip(self.0.values()).all(|((path, is_listed), it)| it.fits(&path, is_listed))
     }
 }
 
-fn stamp_of((path, is_listed): &(ByteBuf, bool)) -> String {
-    stamp(OsStr::from_bytes(path).as_ref(), *is_listed)
+impl State {
+    /// A file that has changed `since` gets a state that never fits, since a node may have read its former content.
+    fn of(path: &Path, is_listed: bool, since: Moment) -> State {
+        let original = |file| Some((identity(&file), content(path, &file)?));
+        let original = fs::symlink_metadata(path).ok().and_then(original);
+        let stamp = stamp(path, is_listed);
+        let file = fs::symlink_metadata(path).ok().filter(|it| !it.is_dir() || is_listed);
+        let changed = file.map(|it| Moment(it.ctime(), it.ctime_nsec()));
+        let is_new = changed.is_some_and(|it| since <= it && it <= Moment::now());
+        if is_new { State::default() } else { State { stamp, original } }
+    }
+
+    /// True for the unchanged file, and for its copy in another checkout. A `touch` is a change, as it is for `make`.
+    fn fits(&self, path: &Path, is_listed: bool) -> bool {
+        let is_copy = |(of_original, expected): &(String, String)| {
+            let other = fs::symlink_metadata(path).ok().filter(|it| identity(it) != *of_original);
+            other.and_then(|it| content(path, &it)).as_ref() == Some(expected)
+        };
+        self.stamp == stamp(path, is_listed) || self.original.as_ref().is_some_and(is_copy)
+    }
+}
+
+/// Tells a file from its copies, which may get the same inode.
+fn identity(file: &Metadata) -> String {
+    format!("{} {:?}", file.ino(), file.created().ok())
+}
+
+/// The mode and the hash of a file, or the target of a link.
+fn content(path: &Path, file: &Metadata) -> Option<String> {
+    if !file.is_file() || file.len() > LARGEST_COMPARED {
+        return Some(format!("{:?}", path.read_link().ok()?));
+    }
+    let hash = match path.extension().is_some_and(|it| it == "pyc") {
+        // The header of Python's bytecode has the time at which its source was installed.
+        true => blake3::hash(fs::read(path).ok()?.get(12..)?).to_string(),
+        false => hash_of_content(path).ok()?,
+    };
+    Some(format!("{:o} {hash}", file.mode()))
 }

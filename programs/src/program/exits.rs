@@ -1,5 +1,7 @@
 //! The ends of a container: its stop signal, and the exits after which it stays down.
 
+use std::time::Duration;
+
 use stormglass_machine::Time;
 
 use super::Program;
@@ -34,6 +36,14 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.boot.startup.end();
         self.kernel().kill();
         (self.end, self.stop) = (Some(end), Stop::None(Time::ZERO));
+    }
+
+    /// Begins a graceful stop in its next step. Any exit is then final.
+    pub(crate) fn stop_for_good(&mut self, now: Time, grace: Duration) {
+        if self.is_alive() {
+            (self.boot.stops, self.boot.is_command) = (Some((grace, Duration::ZERO)), true);
+            self.stop = Stop::Planned(now, now + grace);
+        }
     }
 
     pub(super) fn send_stop_signal(&mut self) {

@@ -43,6 +43,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         }
         if self.startup().progress() == Progress::Waiting {
             self.restarts.postpone(env.now());
+        } else if self.startup().is_cached && self.operated.replacement.is_none() {
+            self.end = Some(End::Exited(0));
+            self.boot.startup.finish();
         }
         // The threads must see the beginning and the end of each probe.
         for _ in 0..=2 * self.startup().probes() {

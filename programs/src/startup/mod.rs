@@ -50,6 +50,8 @@ pub(crate) struct Startup {
     probes: Vec<Probe>,
     /// An exit with status 0 makes it ready.
     pub(crate) runs_once: bool,
+    /// It has run before, so it only passes the readiness of its dependencies on.
+    pub(crate) is_cached: bool,
     /// The time at which the node must make a step for it.
     pub(crate) deadline: Option<Time>,
 }
@@ -94,6 +96,7 @@ impl Startup {
             text: program.ready_text.clone(),
             probes,
             runs_once: program.runs_once,
+            is_cached: program.startup.is_cached,
             deadline: None,
         })
     }

@@ -26,6 +26,7 @@ pub(crate) struct Options {
     pub(crate) within: Duration,
     /// Time for each try of its command.
     pub(super) timeout: Option<Duration>,
+    pub(crate) is_cached: bool,
 }
 
 impl Executable {
@@ -100,6 +101,29 @@ impl Executable {
     pub fn once(mut self, runs_once: bool) -> Self {
         self.runs_once = runs_once;
         self
+    }
+
+    /// If true, a program that runs [`once`](Executable::once) does so before all runs, beside the nodes on which it
+    /// depends. Those then stop, and each run begins with the cached files of all these nodes.
+    pub fn cache(mut self, is_cached: bool) -> Self {
+        self.startup.is_cached = is_cached;
+        self
+    }
+
+    /// The reason why the node cannot take part in the cached set-up, as the rest of a sentence.
+    pub(crate) fn obstacle_to_setup(&self) -> Option<&'static str> {
+        match (self.runs_once, self.startup.is_cached) {
+            (false, true) => {
+                Some("has `cache`, but does not run once; add `once`, or remove `cache`")
+            }
+            (true, false) => Some(
+                "would run twice, since a job with `cache` depends on it; give it `cache`, too",
+            ),
+            _ if !self.startup.hooks.is_empty() => Some(
+                "would run its `post_start` twice, since a job with `cache` depends on it; move that command to a job",
+            ),
+            _ => None,
+        }
     }
 
     /// Delays the first start until all nodes of a group are ready. A start after a crash waits for no other node.

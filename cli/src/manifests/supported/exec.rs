@@ -83,7 +83,8 @@ pub(crate) fn exec(session: &mut Session, arguments: &Exec) -> Result<Exit, Prob
         ([], _) => vec!["sh".to_owned()],
         (words, _) => words.to_vec(),
     };
-    let command = Command { words, input: input.as_deref(), within: arguments.within };
+    let command =
+        Command { words, input: input.as_deref(), within: arguments.within, keep: arguments.keep };
     let mut streams =
         Streams { screen: &mut session.screen, kept: session.json.then(Default::default) };
     let status = manifest.exec(&log, &arguments.node, arguments.step, &command, &mut streams)?;

@@ -168,7 +168,7 @@ impl<'a> Application<'a> {
             );
         }
         text + match role {
-            Role::Migration | Role::Seed => "once = true\n",
+            Role::Migration | Role::Seed => "once = true\ncache = true\n",
             _ => {
                 "# As under a supervisor. Without this line, an exit fails the test.\nrestart = true\n"
             }

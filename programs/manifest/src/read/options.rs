@@ -101,6 +101,7 @@ pub(super) const SERVER: &[NodeKey] = &[
     ("recreate", |it, _| set(it.boolean()?, Executable::recreate)),
     ("depends_on", depends_on),
     ("once", |it, _| set(it.boolean()?, Executable::once)),
+    ("cache", |it, _| set(it.boolean()?, Executable::cache)),
     ("restart", |it, _| set(it.boolean()?, Executable::restart)),
 ];
 

@@ -1,5 +1,7 @@
 //! Runs a user's command inside a node, in a [`Branch`] of a run.
 
+mod kept;
+
 use std::collections::BTreeSet;
 use std::time::Duration;
 
@@ -38,6 +40,8 @@ pub struct Exec<'e> {
     pub input: Option<&'e [u8]>,
     /// Virtual time within which it must end, or ask for input.
     pub within: Duration,
+    /// Real time for which the run is kept for a further command.
+    pub keep: Duration,
 }
 
 /// The state of a node in a branch. It acts on it in its steps, since only those may touch its files.
