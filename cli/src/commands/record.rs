@@ -157,7 +157,8 @@ fn report(session: &mut Session, out: &Path, notes: Vec<String>) -> Result<(), P
             all.push("next, add this line to [clients] in stormglass.toml:".into());
             all.push(format!("  flows = [{}]", serde_json::json!(file)));
         } else {
-            all.push(format!("next, in the folder of your application:\n  {program} new"));
+            all.push("next, in the folder of your application:".into());
+            all.push(format!("  {program} new"));
         }
         lines(&all)
     });

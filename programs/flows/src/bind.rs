@@ -10,7 +10,7 @@ use crate::locator::{self, Locator, Offer};
 use crate::recording::Recording;
 use crate::source::{Choice, Source};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
-use crate::typed::{Freshness, Typed, typed_values};
+use crate::typed::{Freshness, SHORTEST_INNER, Typed, typed_values};
 use crate::words::{
     is_distinctive, is_id, is_id_key, is_password_key, letters, mentions, noun, occurrences,
 };
@@ -24,21 +24,25 @@ pub(crate) struct Guess {
     /// Whether to act on weak hints: equal ids under unrelated names, a token that no request shows, and
     /// links in a page that the recording lacks.
     pub is_bold: bool,
+    /// Whether a word of a path is an id if a write has brought it up, as the code of a short link is.
+    pub takes_words: bool,
 }
 
 impl Guess {
     const fn new(freshness: Freshness, doubts_account: bool, is_bold: bool) -> Self {
-        Self { freshness, doubts_account, is_bold }
+        Self { freshness, doubts_account, is_bold, takes_words: false }
     }
 
     /// The most probable first.
-    pub(crate) const ALL: [Self; 6] = [
+    pub(crate) const ALL: [Self; 8] = [
         Self::new(Freshness::Names, false, true),
         Self::new(Freshness::Names, true, true),
         Self::new(Freshness::Names, false, false),
         Self::new(Freshness::Texts, false, true),
         Self::new(Freshness::Accounts, false, true),
         Self::new(Freshness::Keys, false, false),
+        Self { takes_words: true, ..Self::new(Freshness::Names, false, true) },
+        Self::new(Freshness::Urls, false, true),
     ];
 }
 
@@ -55,6 +59,8 @@ struct Binder<'a> {
     recording: &'a Recording,
     documents: &'a [Document<'a>],
     is_bold: bool,
+    /// The ids that look like words.
+    codes: Vec<String>,
     typed: Vec<Typed>,
     plan: Plan,
     /// The recorded cookies before the current step.
@@ -74,6 +80,7 @@ pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
         recording,
         documents: &documents,
         is_bold: guess.is_bold,
+        codes: if guess.takes_words { codes(recording) } else { Vec::new() },
         plan: Plan { typed: typed.iter().map(|t| t.value.clone()).collect(), ..Plan::default() },
         typed,
         jar: Jar::default(),
@@ -91,6 +98,34 @@ pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
         binder.restore_authorization();
     }
     binder.plan
+}
+
+/// The segments of paths that first appear in the answer to a write, or in the page after its redirect. A login also
+/// brings up routes, so its answers do not count, nor do plain words in lower case beside segments of mixed case.
+fn codes(recording: &Recording) -> Vec<String> {
+    let exchanges = &recording.exchanges;
+    let creates = |step: usize| {
+        let is_login = recording.steps[step]
+            .body
+            .slots()
+            .any(|it| is_password_key(it.name()) && !it.value.is_empty());
+        !exchanges[step].is_read() && !is_login
+    };
+    let is_code = |word: &String| {
+        let is_in = |text: &str| occurrences(text, word).next().is_some();
+        let sent = recording.steps.iter().position(|step| step.slots().any(|it| is_in(&it.value)));
+        let shown = exchanges[..sent.unwrap_or(0)].iter().position(|it| {
+            is_in(&it.answer) || header(&it.answer_headers, "location").is_some_and(is_in)
+        });
+        shown.is_some_and(|it| {
+            creates(it) || it > 0 && exchanges[it - 1].status / 100 == 3 && creates(it - 1)
+        })
+    };
+    let words = BTreeSet::from_iter(exchanges.iter().flat_map(|it| url::segments(&it.target)));
+    let codes = words.into_iter().filter(|it| it.len() >= 4 && !is_id(it)).filter(is_code);
+    let (plain, mixed): (Vec<_>, _) =
+        codes.partition(|it| it.bytes().all(|b| b.is_ascii_lowercase()));
+    if mixed.is_empty() { plain } else { mixed }
 }
 
 impl Binder<'_> {
@@ -157,7 +192,10 @@ impl Binder<'_> {
                 self.token_source(word, step);
             }
         }
-        let typed = self.typed.iter().filter(|typed| typed.step <= step && typed.value.len() >= 5);
+        let typed = self
+            .typed
+            .iter()
+            .filter(|typed| typed.step <= step && typed.value.len() >= SHORTEST_INNER);
         let known = (typed.map(|typed| (&typed.value, Piece::Fresh(typed.value.clone()))))
             .chain(self.tokens.iter().map(|(value, &source)| (value, Piece::Taken(source))))
             .chain([(&self.recording.exchanges[step].origin, Piece::Origin)]);
@@ -179,7 +217,9 @@ impl Binder<'_> {
 
     /// Whether a segment of a path may differ between replays.
     fn varies(&self, segment: &str) -> bool {
-        is_id(segment) || shows(segment, &self.plan.typed)
+        is_id(segment)
+            || shows(segment, &self.plan.typed)
+            || self.codes.iter().any(|it| it == segment)
     }
 
     fn offers(&self, step: usize, value: &str) -> Vec<Offer> {
@@ -207,7 +247,7 @@ impl Binder<'_> {
 
     fn source(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
         let value = slot.value.as_str();
-        if is_distinctive(value) {
+        if is_distinctive(value) || self.codes.iter().any(|it| it == value) {
             return self.token_source(value, needed_by);
         }
         // A short value such as 7 is the same id only where the names agree.

@@ -55,6 +55,19 @@ pub(crate) fn tags(page: &str) -> Vec<Tag<'_>> {
     tags
 }
 
+/// The texts between the tags of a page, without scripts and styles.
+pub(crate) fn texts(page: &str) -> impl Iterator<Item = String> {
+    let mut is_code = false;
+    page.split('<').skip(1).filter_map(move |piece| {
+        let name = piece.trim_start_matches('/');
+        if name.starts_with("script") || name.starts_with("style") {
+            is_code = name == piece;
+        }
+        let words = Vec::from_iter(piece.split_once('>')?.1.split_whitespace());
+        (!is_code && !words.is_empty()).then(|| unescape(&words.join(" ")))
+    })
+}
+
 fn unescape(text: &str) -> String {
     let mut pieces = text.split('&');
     let mut plain = pieces.next().unwrap_or_default().to_owned();

@@ -1,6 +1,6 @@
 //! One pass through a flow.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,6 +10,7 @@ use crate::document::Document;
 use crate::expected::Difference;
 use crate::flow::{Flow, Step};
 use crate::fresh::{Draw, fresh};
+use crate::html::texts;
 use crate::locator::Found;
 use crate::source::Choice;
 use crate::template::{Piece, Slot, Template};
@@ -193,6 +194,13 @@ impl Replay {
             headers,
             body,
         )
+    }
+
+    /// The texts of an HTML page that no recorded page has, such as an error below a form.
+    pub fn unrecorded_texts(&self, page: &str) -> Vec<String> {
+        let exchanges = self.flow.recording.iter().flat_map(|it| &it.exchanges);
+        let mut known = BTreeSet::from_iter(exchanges.flat_map(|it| texts(&it.answer)));
+        texts(page).filter(|it| known.insert(it.clone())).collect()
     }
 
     /// Keeps what later steps need from the answer. Changes nothing if a value is missing.

@@ -7,10 +7,13 @@ use crate::flow::Step;
 use crate::recording::Recording;
 use crate::template::{Encoding, Place, Slot};
 use crate::words::{
-    ends_with_any, is_email, is_id_key, is_password_key, is_uuid, letters, mentions, occurrences,
-    words,
+    ends_with_any, is_email, is_id_key, is_number, is_password_key, is_uuid, letters, mentions,
+    occurrences, words,
 };
 use crate::{csrf, url};
+
+/// The least length of a typed value that is also replaced inside of longer texts.
+pub(crate) const SHORTEST_INNER: usize = 5;
 
 /// Which typed values are fresh. Each level includes those before it.
 #[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
@@ -23,6 +26,8 @@ pub(crate) enum Freshness {
     Names,
     /// Also any other text.
     Texts,
+    /// Also the last word of each URL, as that of a bookmark.
+    Urls,
 }
 
 /// A recorded value that is fresh in each replay.
@@ -44,7 +49,8 @@ pub(crate) fn typed_values(
     for (index, (step, exchange)) in recording.steps.iter().zip(&recording.exchanges).enumerate() {
         let last_segment = step.target.slots().filter(|slot| is_segment(slot)).last();
         for slot in step.slots() {
-            let value = slot.value.as_str();
+            let of_url = last_word_of_url(&slot.value).filter(|_| freshness == Freshness::Urls);
+            let value = of_url.unwrap_or(&slot.value);
             let is_name = last_segment.is_some_and(|last| std::ptr::eq(last, slot));
             if slot.encoding == Encoding::JsonValue
                 || value.bytes().filter(u8::is_ascii_alphanumeric).count() < 3 && !is_email(value)
@@ -68,7 +74,7 @@ pub(crate) fn typed_values(
                     match account(slot, step, &exchange.target, exchange.status) {
                         Some(is_new) => (is_new != std::mem::take(&mut doubts_account))
                             .then_some(Freshness::Accounts),
-                        None => match needs(slot) {
+                        None => match needs(slot).or(of_url.map(|_| Freshness::Urls)) {
                             None => continue,
                             needs => needs,
                         },
@@ -88,6 +94,12 @@ pub(crate) fn typed_values(
         }
     }
     typed
+}
+
+fn last_word_of_url(text: &str) -> Option<&str> {
+    let (_, rest) = text.split_once("://").filter(|_| text.starts_with("http"))?;
+    let words = rest.split(['?', '#', ' ']).next()?.split(|c: char| !c.is_ascii_alphanumeric());
+    { words }.rfind(|word| word.len() >= SHORTEST_INNER && !is_number(word))
 }
 
 fn is_segment(slot: &Slot) -> bool {

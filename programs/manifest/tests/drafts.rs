@@ -216,9 +216,11 @@ fn seed_data_come_between_the_migration_and_the_other_processes() {
         (&[SCRIPTS], "[nodes.seed]\nrun = \"c\""),
     ] {
         let text = draft_of(files);
-        for part in
-            [part, "depends_on = [\"migrate\"]\nonce = true", "depends_on = [\"seed\"]\nready"]
-        {
+        for part in [
+            part,
+            "depends_on = [\"migrate\"]\nonce = true\ncache = true",
+            "depends_on = [\"seed\"]\nready",
+        ] {
             assert!(text.contains(part), "{part}: {text}");
         }
     }
@@ -249,4 +251,27 @@ fn a_note_names_the_variables_that_the_code_reads() {
     let notes = |code| draft_of(&["requirements.txt redis", code]);
     assert!(notes("a.py host = os.getenv('REDIS_HOST')").contains("needs of REDIS_HOST in [env]"));
     assert!(!notes("a.js process.env.REDIS_URL ?? process.env.REDIS_HOST").contains("needs of"));
+}
+
+#[test]
+fn processes_share_the_folder_of_a_sqlite_file_unless_a_server_replaces_it() {
+    let of = |package| {
+        let (data, app) = ("data/a.db SQLite format 3\0", "manage.py django");
+        let installed = format!(".venv/lib/python3/site-packages/{package}/a.py ");
+        draft_of(&[data, app, "requirements.txt psycopg", &installed])
+    };
+    let (volume, text) = (r#"volumes."/project/data" = { bind = "./data" }"#, of("django"));
+    assert!(text.contains(volume) && !text.contains("[nodes.postgres]"), "{text}");
+    let text = of("psycopg");
+    assert!(!text.contains(volume) && text.contains("give --with sqlite"), "{text}");
+}
+
+#[test]
+fn a_checkout_can_do_without_its_compose_file() {
+    let compose = "services: { app: { image: a, env_file: .env } }";
+    let text = draft_of(&["manage.py django", &format!("compose.yaml {compose}")]);
+    assert!(text.contains("there is no file") && text.contains("runserver"), "{text}");
+    let script = format!("echo django >manage.py; touch .env; echo '{compose}' >compose.yaml");
+    assert!(drafted(&script, &[]).1.contains("compose ="));
+    assert!(!drafted(&script, &["sqlite"]).1.contains("compose ="));
 }

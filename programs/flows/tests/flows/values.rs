@@ -254,3 +254,27 @@ fn steps_with_one_path_are_named_by_their_queries() {
     let labels = Vec::from_iter(flow.steps().iter().map(|it| it.label()));
     assert_eq!(labels, ["POST /?do=login", "POST /?do=save", "GET /a"]);
 }
+
+#[test]
+fn a_late_variant_takes_a_short_code_for_an_id() {
+    let flow = recorded(&[
+        ("POST /links", "200 || <a href=/etRVBr>a</a> <a href=/stats>b</a>"),
+        ("GET /etRVBr", "200"),
+        ("GET /stats", "200"),
+    ]);
+    let answer = "200 || <a href=/qWzzOp>a</a> <a href=/stats>b</a>";
+    User::of(&flow).sends(&[], answer).sends(&["GET /etRVBr "], "200");
+    let mut user = User::of(&flow.variants()[1]);
+    user.sends(&[], answer).sends(&["GET /qWzzOp "], "200").sends(&["GET /stats "], "200");
+}
+
+#[test]
+fn a_late_variant_makes_a_url_fresh() {
+    let request =
+        r#"POST /bookmarks || {"url": "https://example.org/articles/bread.html?page=about"}"#;
+    let flow = recorded(&[(request, "200")]);
+    assert!(User::of(&flow).request().contains("bread"));
+    let request = User::of(&flow.variants()[1]).request();
+    assert!(!request.contains("bread"), "{request}");
+    assert!(request.contains("//example.org/articles/") && request.contains(".html?page=about"));
+}

@@ -1,5 +1,6 @@
 //! The processes of an application, from all files that suggest some, and their tables.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::json;
@@ -20,12 +21,19 @@ pub(super) struct Application<'a> {
     pub(super) processes: Vec<Process>,
     /// The port of its web server.
     pub(super) port: u16,
+    /// The folders that its processes share. Each is empty, or begins with a slash.
+    shared: BTreeSet<String>,
 }
 
 impl<'a> Application<'a> {
     pub(super) fn of(repository: &Repository<'a>, servers: &'a [&'a str]) -> Application<'a> {
-        let mut application =
-            Application { folder: repository.folder, servers, processes: Vec::new(), port: 8000 };
+        let mut application = Application {
+            folder: repository.folder,
+            servers,
+            processes: Vec::new(),
+            port: 8000,
+            shared: BTreeSet::new(),
+        };
         // The `package.json` of a project in Python usually belongs to its front end, so it comes last.
         for find in [scripts::of_procfile, python::processes, scripts::of_packages] {
             application.add(find(repository));
@@ -56,6 +64,15 @@ impl<'a> Application<'a> {
             let name = self.free_name(&new.name);
             new.is_active = peers().next().is_none() && name == new.name;
             self.processes.push(Process { name, ..new });
+        }
+    }
+
+    /// Lets its processes share the folders of these files, as they do on one computer.
+    pub(super) fn share(&mut self, files: &[&str]) {
+        let folder =
+            |file: &&str| file.rsplit_once('/').map(|it| format!("/{}", it.0)).unwrap_or_default();
+        if self.processes.len() > 1 {
+            self.shared = files.iter().map(folder).collect();
         }
     }
 
@@ -153,6 +170,12 @@ impl<'a> Application<'a> {
             text += &format!("working_folder = \"/project/{folder}\"\n");
         }
         text.extend(variables.iter().map(|(name, value)| format!("env.{name} = \"{value}\"\n")));
+        for folder in &self.shared {
+            text += &format!("volumes.\"/project{folder}\" = {{ bind = \".{folder}\" }}\n");
+        }
+        if !self.shared.is_empty() {
+            text += "recreate = false\n";
+        }
         let setup = [Role::Seed, Role::Migration].into_iter().filter(|it| it < role);
         let earlier = match { setup }.find_map(|it| self.active(it)) {
             Some(setup) => &[&*setup.name],

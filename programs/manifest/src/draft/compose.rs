@@ -9,12 +9,19 @@ use super::{DRAFT, Draft, LATENCY, flows, name_of};
 use crate::compose::{USUAL_FILES, with_override};
 use crate::read::tables_of;
 
-/// `None` if the folder has no Compose file.
-pub(super) fn draft(repository: &Repository) -> Option<Draft> {
+/// `None` if the folder has no Compose file, or a faulty one beside an application of its own. `skipped` then gets a note.
+pub(super) fn draft(repository: &Repository, skipped: &mut Vec<String>) -> Option<Draft> {
     let folder = repository.folder;
     let file = USUAL_FILES.iter().find(|name| folder.join(name).is_file())?;
-    // The first campaign reports the errors of the file.
-    let tables = tables_of(&folder.join(file)).unwrap_or_default();
+    let has_programs = Application::of(repository, &[]).address().is_some();
+    let tables = match tables_of(&folder.join(file)) {
+        Err(error) if has_programs => {
+            skipped.push(format!("left out {error}"));
+            return None;
+        }
+        // The first campaign reports the errors of the file.
+        tables => tables.unwrap_or_default(),
+    };
     let services = tables["nodes"].as_object().cloned().unwrap_or_default();
     // Without its own name, a Compose file has that of the file.
     let name = tables["name"].as_str().filter(|name| file.split('.').next() != Some(*name));
@@ -35,6 +42,11 @@ pub(super) fn draft(repository: &Repository) -> Option<Draft> {
     let has_own = application.address().is_some();
     let server = server.or_else(|| web_server(&services).filter(|_| !has_own));
     let is_outside = built.is_empty() && !services.is_empty() && server.is_none();
+    if has_programs {
+        draft.notes.push(format!(
+            "to test this checkout without {file} and its images, delete the draft, and name its database: --with postgres, mysql or sqlite"
+        ));
+    }
     if !is_outside {
         let has_worker = services.iter().any(|(name, keys)| {
             names_worker(name)

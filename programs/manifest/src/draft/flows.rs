@@ -37,6 +37,11 @@ pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
         ));
         include_str!("requests.toml").replace("<clients>\n", &clients)
     };
+    if server.is_none() && !recordings.is_empty() {
+        draft
+            .notes
+            .push("found no web server for the flows; uncomment [clients], and set its url".into());
+    }
     draft.text += &format!("\n{}", if server.is_some() { table } else { commented(&table) });
 }
 

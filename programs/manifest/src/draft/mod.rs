@@ -42,6 +42,9 @@ const LATENCY: &str = "
 latency = \"500us\"
 ";
 
+/// The value of `--with` for a database without a server.
+const SQLITE: &str = "sqlite";
+
 /// Names of folders that say nothing about their application.
 const GENERIC_FOLDERS: [&str; 5] = ["docker", "compose", "docker-compose", "deploy", "deployment"];
 
@@ -64,14 +67,20 @@ pub struct Draft {
 /// If a server is unknown or not installed.
 pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     let repository = Repository::at(folder);
-    if let Some(draft) = servers.is_empty().then(|| compose::draft(&repository)).flatten() {
+    let mut notes = Vec::new();
+    if let Some(draft) =
+        servers.is_empty().then(|| compose::draft(&repository, &mut notes)).flatten()
+    {
         return Ok(draft);
     }
     let refused = |problem| Error::new(Path::new("--with"), None, problem);
-    servers.iter().try_for_each(|name| ReadyMade::named(name).map(drop)).map_err(refused)?;
-    let mut notes = Vec::from_iter(servers.iter().map(|name| format!("added {name}")));
+    for name in servers.iter().filter(|it| *it != SQLITE) {
+        ReadyMade::named(name).map_err(refused)?;
+        notes.push(format!("added {name}"));
+    }
+    let files = servers::sqlite_files(&repository);
     let servers = match servers {
-        [] => servers::used(&repository, &mut notes),
+        [] => servers::used(&repository, files.first().copied(), &mut notes),
         named => SERVERS
             .iter()
             .filter(|it| named.iter().any(|name| name == it.ready_made.name))
@@ -80,7 +89,10 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     notes.extend(servers::other_variables(&repository, &servers));
     notes.extend(servers::local_addresses(&repository));
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
-    let application = Application::of(&repository, &names);
+    let mut application = Application::of(&repository, &names);
+    if !servers.iter().any(|it| it.is_sql()) {
+        application.share(&files);
+    }
 
     let mut text = format!(
         "# A simulation of this project under faults. Each table of `nodes` is a host with that name.\nname = \"{}\"\n{DRAFT}",

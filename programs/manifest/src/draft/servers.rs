@@ -1,6 +1,8 @@
 //! Finds the databases and brokers that an application uses.
 
 use std::collections::BTreeSet;
+use std::fs;
+use std::path::PathBuf;
 
 use stormglass_stores::Address;
 
@@ -92,8 +94,12 @@ pub(super) static SERVERS: [Server; 4] = [
 const DEPENDENCIES: [&str; 6] =
     ["requirements.txt", "pyproject.toml", "Pipfile", "package.json", "Gemfile", "go.mod"];
 
-/// The installed servers whose drivers the application depends on.
-pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'static Server> {
+/// The installed servers whose drivers the application depends on. A file of `sqlite` may take the place of one.
+pub(super) fn used(
+    repository: &Repository,
+    sqlite: Option<&str>,
+    notes: &mut Vec<String>,
+) -> Vec<&'static Server> {
     let lists = DEPENDENCIES.iter().flat_map(|name| {
         repository.folders_with(name).map(move |folder| format!("{folder}{name}"))
     });
@@ -107,7 +113,11 @@ pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'st
             continue;
         };
         let reason = format!("{file} has {driver}");
+        let sqlite = sqlite.filter(|_| server.is_sql());
         notes.push(match (used.iter().find(|it| it.variable == *variable), server.table()) {
+            _ if let Some(file) = sqlite.filter(|_| lacks_drivers(repository, drivers)) => {
+                format!("{reason}, which is not installed; to use {name} in place of {file}, give --with {name}")
+            }
             (Some(other), _) => {
                 format!(
                     "{reason}; to use {name} in place of {}, give --with {name}",
@@ -117,11 +127,38 @@ pub(super) fn used(repository: &Repository, notes: &mut Vec<String>) -> Vec<&'st
             (None, Err(problem)) => format!("{reason}, but {problem}"),
             (None, Ok(_)) => {
                 used.push(server);
-                format!("added {name}, since {reason}")
+                let other = sqlite.map(|it| format!("; to use {it} in its place, give --with sqlite"));
+                format!("added {name}, since {reason}{}", other.unwrap_or_default())
             }
         });
     }
     used
+}
+
+/// The databases of SQLite in a repository.
+pub(super) fn sqlite_files<'r>(repository: &'r Repository) -> Vec<&'r str> {
+    const HEADER: &str = "SQLite format 3\0";
+    let files = repository.files.iter().filter(|it| it.ends_with("db") || it.contains("sqlite"));
+    files
+        .filter(|it| repository.read_start(it, HEADER.len()) == HEADER)
+        .map(String::as_str)
+        .collect()
+}
+
+/// True if packages are installed in the repository's folder, and none of these drivers is among them.
+fn lacks_drivers(repository: &Repository, drivers: &[&str]) -> bool {
+    let entries = |folder: PathBuf| fs::read_dir(folder).into_iter().flatten().flatten();
+    let pythons =
+        [".venv/lib", "venv/lib"].into_iter().flat_map(|it| entries(repository.folder.join(it)));
+    let mut folders = Vec::from_iter(pythons.map(|it| it.path().join("site-packages")));
+    if DEPENDENCIES.iter().all(|it| repository.has(it) == (*it == "package.json")) {
+        folders.push(repository.folder.join("node_modules"));
+    }
+    let packages = folders.into_iter().flat_map(entries);
+    let names = Vec::from_iter(
+        packages.map(|it| it.file_name().to_string_lossy().to_lowercase().replace('_', "-")),
+    );
+    !names.is_empty() && !names.iter().any(|name| drivers.iter().any(|it| name.starts_with(it)))
 }
 
 /// Notes on the servers whose addresses the code takes from other variables than those of the draft.
@@ -184,6 +221,10 @@ fn dependencies(repository: &Repository, file: &str) -> Vec<String> {
 }
 
 impl Server {
+    pub(super) fn is_sql(&self) -> bool {
+        self.variable == "DATABASE_URL"
+    }
+
     /// Its table, if it is installed.
     pub(super) fn table(&self) -> Result<String, String> {
         let Server { ready_made: ReadyMade { name, .. }, about, .. } = self;
