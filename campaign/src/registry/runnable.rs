@@ -1,6 +1,7 @@
 use std::num::NonZeroUsize;
 use std::path::Path;
 use std::thread::available_parallelism;
+use std::time::Duration;
 
 use stormglass_replay::internal::KeptStart;
 use stormglass_replay::{
@@ -292,23 +293,26 @@ pub trait Runnable {
         log: &RawLog,
         keep_going: &(dyn Fn() -> bool + Sync),
     ) -> Result<Option<Explanation>, LogError> {
-        self.explain_in_parts(log, keep_going, &|_| {})
+        self.explain_in_parts(log, keep_going, &|_| {}, Duration::MAX)
     }
 
-    /// [`explain`](Runnable::explain), which gives `begins` the description of each part as it begins.
+    /// [`explain`](Runnable::explain), which gives `begins` the description of each part as it begins. It leaves out
+    /// the curve if the other parts take longer than `patience`.
     #[doc(hidden)]
     fn explain_in_parts(
         &self,
         log: &RawLog,
         keep_going: &(dyn Fn() -> bool + Sync),
         begins: &dyn Fn(String),
+        patience: Duration,
     ) -> Result<Option<Explanation>, LogError> {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let log = failing(world, &read_finishing(tested, world, log, Launch::of_command())?);
         let mut explainer = Explainer::of_command(tested);
-        let explain =
-            |log| explainer.explain(&FailingLog::new(tested, world, &log, keep_going), begins);
+        let explain = |log| {
+            explainer.explain(&FailingLog::new(tested, world, &log, keep_going), begins, patience)
+        };
         Ok(log.and_then(explain))
     }
 

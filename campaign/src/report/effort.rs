@@ -49,7 +49,8 @@ impl Report {
             _ => None,
         }));
         if kinds.is_empty() {
-            return writeln!(out, "  no outage has hit a server");
+            let place = if self.swept_runs() > 0 { " in these seeds" } else { "" };
+            return writeln!(out, "  no outage has hit a server{place}");
         }
         writeln!(out, "  faults that hit servers    number  in seeds  1 s or more   longest")?;
         for (kind, Tally { total, runs, .. }) in kinds {

@@ -359,7 +359,8 @@ impl Report {
     }
 
     fn write_sometimes(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        for (name, count) in &self.sometimes {
+        // A sweep does not count them.
+        for (name, count) in self.sometimes.iter().filter(|_| self.seeds_run > 0) {
             match count {
                 0 => write_line!(out, "  NEVER SEEN: {name} (more seeds may reach it)")?,
                 count => write_line!(out, "  sometimes, in {}: {name}", counted(*count, "seed"))?,

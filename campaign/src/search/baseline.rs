@@ -59,6 +59,7 @@ fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) ->
     print(format!("{}: {FAILS_WITHOUT_FAULT}: {}", scenario.name(), scenario.heading(&signature)));
     hit.detail.lines().for_each(|line| print(format!("  {line}")));
     baseline.hints.iter().for_each(|hint| print(format!("  Note that {hint}.")));
+    scenario.begin_phase("confirms the failure");
     if journal.found_recorded((&signature, &hit), ended, &print).is_none()
         && !campaign.limit.is_reached()
     {

@@ -198,7 +198,8 @@ impl<'d> Progress<'d> {
         let (seeds, wanted) = (done.seeds.load(Ordering::Relaxed), &done.options.seeds);
         let (swept, of_sweep) = *lock(&done.swept);
         let (part, made, took, left) = match seeds - seeds_before {
-            0 => ("the whole sweep", swept, of_sweep, lock(&done.sweep).left),
+            0 if lock(&done.sweep).steps == 0 => return None,
+            0 => ("the listed steps", swept, of_sweep, lock(&done.sweep).left),
             _ if wanted.end == u64::MAX => return None,
             made => {
                 let left = (wanted.end - wanted.start).saturating_sub(seeds);

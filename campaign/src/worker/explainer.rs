@@ -12,6 +12,7 @@ use stormglass_simulator::internal::cancel;
 use super::launch::{Launch, Task, step_limit_of};
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Order};
+use crate::clock::Stopwatch;
 use crate::explain::{Content, Explanation, FailingLog, Reasons, Section};
 use crate::tested::Tested;
 
@@ -36,10 +37,13 @@ impl Explainer<'_> {
     }
 
     /// Explains the run of a log, and gives `begins` the description of each part. Returns nothing if it does not fail.
+    ///
+    /// The curve needs over a hundred runs. It is left out if the other parts have taken longer than `patience`.
     pub(crate) fn explain(
         &mut self,
         failing: &FailingLog<'_>,
         begins: &dyn Fn(String),
+        patience: Duration,
     ) -> Option<Explanation> {
         let sections = [
             (Section::Chain, "the decisive steps"),
@@ -48,9 +52,13 @@ impl Explainer<'_> {
             (Section::Curve, "the moment at which the failure became likely"),
         ];
         let begin = |nth, name| begins(format!("part {nth} of {}, {name}", sections.len() + 1));
+        let watch = Stopwatch::start();
         begin(1, "the summary");
         let mut explanation = Explanation::new(self.summary(failing)?);
         for (nth, (section, name)) in (2..).zip(sections).take_while(|_| (failing.keep_going)()) {
+            if matches!(section, Section::Curve) && watch.elapsed() > patience {
+                break;
+            }
             begin(nth, name);
             let Some(content) = cancel::catch(|| self.find(section, failing)) else { break };
             explanation.add(content);

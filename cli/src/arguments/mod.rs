@@ -342,7 +342,8 @@ The command prints, in this order:
   the most similar run that passes
   what the same run violates next
 
-After Ctrl-C, the command prints its results so far.")]
+After Ctrl-C, the command prints its results so far. Without --for and --json, the text for a large \
+application is cached, and lacks the likelihoods if its other parts take over 10 s.")]
 pub(crate) struct Explain {
     /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,

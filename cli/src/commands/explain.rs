@@ -1,3 +1,5 @@
+use std::time::Duration;
+
 use serde::Serialize;
 use stormglass_campaign::Explanation;
 use stormglass_campaign::internal::phase;
@@ -9,6 +11,11 @@ use crate::manifests::CacheEntry;
 use crate::problem::Problem;
 use crate::session::Session;
 
+/// If the other parts of a large application's explanation take so long, its likelihoods would take many minutes.
+const PATIENCE: Duration = Duration::from_secs(10);
+
+const WITHOUT_CURVE: &str = "the likelihoods are left out, since they need over a hundred runs; --for 1h gives them the time";
+
 #[derive(Serialize)]
 struct Output<'r> {
     verdict: &'static str,
@@ -19,25 +26,30 @@ struct Output<'r> {
 pub(crate) fn explain(session: &mut Session, arguments: &Explain) -> Result<Exit, Problem> {
     let log = Opened::open(session, &arguments.log, false)?;
     phase::begin("replays the log");
-    let cached = cache_entry(session, &log);
+    let cached = arguments.time_limit.is_none().then(|| cache_entry(session, &log)).flatten();
     if let Some(text) = cached.as_ref().and_then(|it| String::from_utf8(it.read()?).ok()) {
         session.screen.text(text);
         return Ok(Exit::Fine);
     }
     let keep_going = session.keep_going();
     let begins = |part| _ = phase::begin(&format!("explains {part}; Ctrl-C prints what is known"));
-    let explanation = log.scenario.explain_in_parts(&log.raw, &keep_going, &begins)?;
+    let patience = if cached.is_some() { PATIENCE } else { Duration::MAX };
+    let explanation = log.scenario.explain_in_parts(&log.raw, &keep_going, &begins, patience)?;
     let explanation = explanation.as_ref();
     let verdict = if explanation.is_some() { "fails" } else { "absent" };
     let form = session.form(false);
-    if let Some((entry, whole)) =
-        cached.zip(explanation.filter(|it| !it.incomplete && keep_going()))
-    {
-        entry.write(whole.text(form).as_bytes());
-    }
-    session.print(&Output { verdict, explanation }, || match explanation {
-        Some(explanation) => explanation.text(form),
-        None => "absent: it no longer happens, so there is nothing to explain".to_owned(),
+    session.print(&Output { verdict, explanation }, || {
+        let Some(explanation) = explanation else {
+            return "absent: it no longer happens, so there is nothing to explain".to_owned();
+        };
+        let mut text = explanation.text(form);
+        if let Some(entry) = cached.filter(|_| !explanation.incomplete && keep_going()) {
+            if explanation.curve.is_empty() {
+                text = format!("{}\n\n{WITHOUT_CURVE}", text.trim_end());
+            }
+            entry.write(text.as_bytes());
+        }
+        text
     });
     Ok(session.exit(explanation.is_some(), explanation.is_none()))
 }

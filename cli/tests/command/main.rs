@@ -4,6 +4,7 @@
 #[path = "../../src/arguments/mod.rs"]
 mod arguments;
 mod bisect;
+mod cache;
 mod campaign;
 mod compare;
 #[path = "../../examples/counter/scenario.rs"]

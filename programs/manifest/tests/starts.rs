@@ -2,6 +2,7 @@
 
 use stormglass_campaign::{Options, campaign};
 use stormglass_replay::{Form, Picture, Simulate as _};
+use stormglass_simulator::Scenario;
 
 use crate::Project;
 use crate::http::{assert_refused, web};
@@ -79,6 +80,37 @@ fn a_step_that_fails_is_shown_or_repeated() {
     let step = "[nodes.step]\nrun = \"sh -c '[ -e /tmp/a ] || { echo no table; : >/tmp/a; exit 1; }'\"\nonce = true";
     assert_refused(&web("", "", step), "no table");
     web("", "", &format!("{step}\nrestart = true")).assert_passes(1);
+}
+
+#[test]
+fn a_cached_step_leaves_the_files_of_its_servers_and_never_runs_in_a_seed() {
+    // The server saves its data only when it stops.
+    let project = Project::new(
+        r#"name = "cached"
+        faults = { only = ["crash"], off = ["new container"], lasts = "3s" }
+        nodes.db = { run = "sh db.sh", ready.output = "up", volumes."/v" = "v" }
+        nodes.step = { run = "sh -ec 'sleep 30; echo a >>/v/log'", once = true, cache = true, depends_on = "db", volumes."/v" = "v" }
+        nodes.app = { run = "sh -ec '[ $(wc -l </v/log) = 1 ]; exec sleep 999'", depends_on = "step", volumes."/v" = "v" }"#,
+    );
+    let server = "[ ! -e /v/log ] || [ -e /saved ] || exit 1; trap ': >/saved; exit' TERM; echo up; sleep 999 & wait";
+    let project = project.with("db.sh", server);
+    project.assert_passes(4);
+    assert!(Scenario::warm_up(&project.open().unwrap().scenario().unwrap()).as_secs() < 5);
+    assert_refused(&project.with("db.sh", server.replace(": >/saved;", "")), "db-0 has failed");
+}
+
+#[test]
+fn a_step_that_cannot_be_cached_is_refused() {
+    let job = "[nodes.job]\nrun = 'false'\nonce = true\ncache = true\ndepends_on = 'a'";
+    for (keys, problem) in [
+        ("cache = true", "a-0 has `cache`, but does not run once"),
+        ("once = true", "a-0 would run twice"),
+        ("post_start = 'true'", "a-0 would run its `post_start` twice"),
+        ("", "job-0 has failed"),
+    ] {
+        let manifest = format!("name = 'uncached'\n[nodes.a]\nrun = 'sleep 999'\n{keys}\n{job}");
+        assert_refused(&Project::new(&manifest), problem);
+    }
 }
 
 #[test]

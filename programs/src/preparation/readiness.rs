@@ -7,6 +7,7 @@ use stormglass_machine::{NodeId, Time};
 
 use super::rehearsal::{Actor, Rehearsal, Steps};
 use super::{Stage, Unprepared, Versions, state_of};
+use crate::ends::missing_features;
 use crate::output::with_output;
 use crate::program::LONGEST_DELAY;
 use crate::startup::Progress;
@@ -101,6 +102,10 @@ pub(super) fn await_nodes(
             }
             Err((node, message)) => {
                 let (name, state) = (name(node), state_of(rehearsal.actor(node)));
+                // The state names the missing features, too.
+                let running = rehearsal.actor(node).running.as_mut();
+                let missing = running.map(|it| missing_features(it.kernel())).unwrap_or_default();
+                let message = message.strip_suffix(&missing).unwrap_or(&message);
                 return Err(Unprepared::of(
                     name,
                     format!("has failed before all nodes were ready: {message}{state}"),

@@ -9,7 +9,7 @@ use std::time::Duration;
 use indicatif::{HumanBytes, ProgressBar, ProgressStyle};
 use serde_json::{Value, json};
 use stormglass_campaign::counted;
-use stormglass_campaign::internal::cancel;
+use stormglass_campaign::internal::{cancel, phase};
 use stormglass_images::{Cached, Computer, Error, Image, Progress, Prune, Source, Stage};
 use stormglass_manifest::internal::{configure_images, image_store};
 use stormglass_replay::internal::shown_line;
@@ -38,9 +38,15 @@ pub(crate) fn allow_pulls() {
         match progress {
             Some(progress) => {
                 cancel::check();
+                if bar.is_none() && !stderr().is_terminal() {
+                    phase::interrupt(Some(&format!("gets the image {}", progress.image)));
+                }
                 bar.get_or_insert_with(|| begin(progress)).set_position(progress.done);
             }
-            None => bar.take().iter().for_each(ProgressBar::finish_and_clear),
+            None => {
+                phase::interrupt(None);
+                bar.take().iter().for_each(ProgressBar::finish_and_clear);
+            }
         }
     };
     configure_images(|store| store.online(Computer::real()).observed(observer));

@@ -268,6 +268,13 @@ pub fn tables_of(file: &Path) -> Result<serde_json::Value, Error> {
     Value::root(&compose::tables(file, &name, &text, whole.parent().unwrap_or(file))?.0).json()
 }
 
+/// The values of a file of TOML, except for the findings that it accepts. Users edit those most often.
+pub(crate) fn without_accepted(file: &Path, text: &str) -> Option<String> {
+    let mut values = Value::root(&Tree::of_toml(file, text).ok()?).json().ok()?;
+    values["checks"]["accept"].take();
+    Some(values.to_string())
+}
+
 /// Checks a name that becomes a part of host names and file names.
 pub(crate) fn check_name(name: &str) -> Result<&str, String> {
     let is_part = |letter| matches!(letter, 'a'..='z' | '0'..='9' | '-' | '_');

@@ -148,6 +148,16 @@ fn serving(trace: &Trace, wrong: &BTreeSet<usize>) -> Vec<usize> {
             || seen.insert((actor, input))
             || trace.entry(*it).owner.is_some_and(|it| wrong.contains(&it))
     });
+    // A final check names no request. The harm is then near the fault, and a flow may go on for long after that.
+    let is_checked = trace.violation.iter().filter_map(|it| it.at).any(|it| trace.is_of_judge(it));
+    let is_fault = |_, entry: &Entry| {
+        entry.weight == Weight::Deviates && matches!(entry.kind, EntryKind::Crash | EntryKind::Note)
+    };
+    if let [fault] = latest(trace, 2, is_fault)[..]
+        && is_checked
+    {
+        readable.sort_by_key(|it| it.abs_diff(fault));
+    }
     readable.sort_by_key(|it| trace.entry(*it).owner.is_none_or(|owner| !wrong.contains(&owner)));
     opaque.into_iter().take(MOST_OPAQUE).chain(readable.into_iter().take(MOST_SERVING)).collect()
 }

@@ -12,6 +12,7 @@ use stormglass_stores::{Address, Error, Read};
 use crate::Manifest;
 use crate::automatic::footprint::census::{Census, Quantity};
 use crate::automatic::footprint::stores::{Session, Stores, Unread, sqlite, sqlite_paths};
+use crate::error::excerpt;
 use crate::flows::Flows;
 use crate::http::content;
 use crate::manifest::Role;
@@ -130,7 +131,12 @@ impl<'s, 'l> Bench<'s, 'l> {
                 Progress::Next => return Ok(Ok(response)),
                 Progress::Again(pause) => self.sleep(pause)?,
                 Progress::Differs(difference) => {
-                    let problem = format!("{difference}. The answer is {response}");
+                    let page = String::from_utf8_lossy(&response.body);
+                    let news = replay.unrecorded_texts(&page).join(" | ");
+                    let problem = match page.trim_start().starts_with('<') && !news.is_empty() {
+                        true => format!("{difference}. The page says: {}", excerpt(&news, 300)),
+                        false => format!("{difference}. The answer is {response}"),
+                    };
                     return Ok(Err(Stuck { problem, is_error_of_server: response.status >= 500 }));
                 }
             }

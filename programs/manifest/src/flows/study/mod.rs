@@ -25,6 +25,7 @@ use crate::Manifest;
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::stores::Stores;
 use crate::automatic::footprint::verdict::Footprints;
+use crate::read::without_accepted;
 
 /// The time for which the idle system is watched, before the trials and after them.
 const IDLE: Duration = Duration::from_secs(10);
@@ -109,7 +110,9 @@ impl Study for Manifest {
 
     fn inputs(&self) -> String {
         let files = self.flows.iter().flat_map(|it| &it.files);
-        format!("{:?}", (self.fingerprint(), Vec::from_iter(files)))
+        let order = Vec::from_iter(self.flows.iter().flat_map(|it| it.all()).map(|it| it.name()));
+        let keys = without_accepted(&self.file, &self.text).unwrap_or_else(|| self.text.clone());
+        format!("{:?}", (keys, order, &self.named_files, Vec::from_iter(files)))
     }
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
@@ -229,7 +232,7 @@ impl Student<'_, '_> {
         let (successes, step, stuck) = furthest.expect("a flow has a reading");
         let remedy = match successes {
             0 => {
-                "Check that the application starts with the data that the flow needs, such as its user"
+                "Check that the application starts with the data that the flow needs, such as its user. A node with `once = true` can add them"
             }
             _ => {
                 "The first replay has passed. Let the flow create the data that it uses up, as a new user would"
