@@ -51,3 +51,31 @@ fn equal_pages_of_prepared_files_are_stored_once_and_change_separately() {
     assert_eq!(file_on_each(nodes(1, program), "/seen"), ["x\n100001\n"]);
     assert!(entry_of_cache(folder.path().to_str().unwrap()).metadata().unwrap().len() < 50_000);
 }
+
+#[test]
+fn a_preparation_holds_for_a_copy_of_its_file_but_not_after_a_touch() {
+    let folder = tempfile::tempdir().unwrap();
+    let [file, other, new] = ["file", "other", "new"].map(|it| folder.path().join(it));
+    let date = |path, seconds| {
+        let time = std::time::UNIX_EPOCH + Duration::from_secs(seconds);
+        fs::File::open(path).unwrap().set_modified(time).unwrap();
+    };
+    let replace = |path, text| fs::write(&new, text).and_then(|()| fs::rename(&new, path)).unwrap();
+    // The order of the times shows whether the command has run again.
+    let command = "{ cat /real/file; [ /real/file -ot /real/other ] || echo +; } >/seen";
+    let program = shell("sleep 99").mount("/real", folder.path()).prepare(["sh", "-c", command]);
+    let seen = || file_on_each(nodes(1, program.clone()), "/seen").remove(0);
+    for (path, seconds) in [(&file, 1), (&other, 2)] {
+        replace(path, "a");
+        date(path, seconds);
+    }
+    assert_eq!(seen(), "a");
+    replace(&file, "a");
+    assert_eq!(seen(), "a");
+    // The stamps of files have a coarse clock.
+    std::thread::park_timeout(Duration::from_millis(20));
+    date(&file, 3);
+    assert_eq!(seen(), "a+\n");
+    replace(&file, "b");
+    assert_eq!(seen(), "b+\n");
+}

@@ -84,7 +84,6 @@ fn a_set_up_is_repeated_only_if_a_file_that_it_has_read_differs() {
     };
     let warm = state();
     assert!(warm.0.contains("run hash") && warm.1.iter().all(|it| it.len() == 1), "{warm:?}");
-    user.save("schema", "one");
     user.save("unread", "");
     assert_eq!(state(), warm);
     fs::remove_dir_all(&user.cache).expect("it exists");

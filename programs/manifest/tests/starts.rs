@@ -87,7 +87,7 @@ fn a_cached_step_leaves_the_files_of_its_servers_and_never_runs_in_a_seed() {
     // The server saves its data only when it stops.
     let project = Project::new(
         r#"name = "cached"
-        faults = { only = ["crash"], off = ["new container"], lasts = "3s" }
+        faults = { only = ["crash"], lasts = "3s" }
         nodes.db = { run = "sh db.sh", ready.output = "up", volumes."/v" = "v" }
         nodes.step = { run = "sh -ec 'sleep 30; echo a >>/v/log'", once = true, cache = true, depends_on = "db", volumes."/v" = "v" }
         nodes.app = { run = "sh -ec '[ $(wc -l </v/log) = 1 ]; exec sleep 999'", depends_on = "step", volumes."/v" = "v" }"#,
@@ -105,7 +105,7 @@ fn a_step_that_cannot_be_cached_is_refused() {
     for (keys, problem) in [
         ("cache = true", "a-0 has `cache`, but does not run once"),
         ("once = true", "a-0 would run twice"),
-        ("post_start = 'true'", "a-0 would run its `post_start` twice"),
+        ("post_start.run = 'true'", "a-0 would run its `post_start` twice"),
         ("", "job-0 has failed"),
     ] {
         let manifest = format!("name = 'uncached'\n[nodes.a]\nrun = 'sleep 999'\n{keys}\n{job}");

@@ -57,7 +57,13 @@ impl Commands<'_> {
         let entry = Entry::of("prepared", &self.description(&layout.files()));
         let (lock, given) = (entry.lock(), layout.clone().preparing());
         let cached = entry.read().and_then(|bytes| decode::<Product>(&bytes));
-        let product = match cached.filter(|it| it.sources.are_unchanged()) {
+        let renewed = |mut product: Product| {
+            if product.sources.renew()? {
+                entry.write(&encode(&product));
+            }
+            Some(product)
+        };
+        let product = match cached.and_then(renewed) {
             Some(product) => product,
             None => {
                 let activity = format!("prepares the files of {}", self.node.name());

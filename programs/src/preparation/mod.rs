@@ -144,7 +144,8 @@ impl Prepared {
         let bound = all.iter().flat_map(|(_, programs)| programs[0].disks.bound());
         let mounted = Vec::from_iter(mounts.map(|(_, real)| real.as_path()).chain(bound));
         let order = FileOrder::of(mounted.iter().copied());
-        let bases = Base::of_all(&all, &dependencies, &order, stage)?;
+        let early = &Stage { date: setup::date_of_preparation(&all, stage), ..*stage };
+        let bases = Base::of_all(&all, &dependencies, &order, early)?;
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
         let (warm_up, calls, scans, studied, inherited_profile) = Default::default();
@@ -217,7 +218,12 @@ impl Prepared {
         if let Some(rehearsed) = remembered.as_ref().and_then(Remembered::read) {
             return Ok(Some(rehearsed));
         }
-        let rehearsed = self.rehearse(all, stage, is_awaited)?;
+        let rehearsed = self.rehearse(all, stage, is_awaited).map_err(|mut error| {
+if setup::has_cached_jobs(all) {
+error.problem += "\nIf a job's result is missing, remove its `cache`, which keeps nothing that lives in memory.";
+}
+error
+})?;
         if let (Some(remembered), Some(rehearsed)) = (remembered, &rehearsed) {
             remembered.write(rehearsed);
         }

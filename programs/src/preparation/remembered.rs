@@ -46,9 +46,13 @@ impl Remembered {
         self.entry.lock()
     }
 
-    pub(super) fn read<T: DeserializeOwned>(&self) -> Option<(T, Sources)> {
-        let result: (T, Sources) = decode(self.entry.read()?.strip_prefix(self.state.as_bytes())?)?;
-        result.1.are_unchanged().then_some(result)
+    pub(super) fn read<T: Serialize + DeserializeOwned>(&self) -> Option<(T, Sources)> {
+        let mut result: (T, Sources) =
+            decode(self.entry.read()?.strip_prefix(self.state.as_bytes())?)?;
+        if result.1.renew()? {
+            self.write(&result);
+        }
+        Some(result)
     }
 
     pub(super) fn write(&self, result: &(impl Serialize, Sources)) {

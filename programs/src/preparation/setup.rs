@@ -18,8 +18,8 @@ use crate::executable::Code as Source;
 use crate::installed::reason;
 use crate::program::Code;
 
-/// The set-up begins so long before the runs, so that its rows have no future dates.
-const LEAD: Duration = Duration::from_secs(60);
+/// A job may take ten minutes, and its rows must not have future dates.
+const LEAD: Duration = Duration::from_secs(15 * 60);
 
 /// The files of a server that has not stopped after this time are taken as a kill would leave them.
 const GRACE: Duration = Duration::from_secs(10);
@@ -44,7 +44,7 @@ impl Prepared {
         let hosts = Vec::from_iter(all.iter().map(|(node, it)| (node, &it[0].topology)));
         let key = ("set-up", format!("{hosts:?}"));
         let remembered = Remembered::of(key, self, with_providers(cast, all), stage);
-        let _lock = remembered.as_ref().and_then(Remembered::lock);
+        let lock = remembered.as_ref().and_then(Remembered::lock);
         let (products, sources) = match remembered.as_ref().and_then(Remembered::read) {
             Some(result) => result,
             None => elsewhere(stage.mix, "runs the set-up".to_owned(), |steps| {
@@ -52,14 +52,18 @@ impl Prepared {
             })
             .inspect(|result| remembered.iter().for_each(|it| it.write(result)))?,
         };
+        drop(lock);
         // New files take this way, too, so that no run depends on the state of the cache.
         for (node, (archive, reports)) in cast.iter().zip(products) {
             let base = &mut self.bases[node.index()];
             let mut files = base.layout.clone().preparing().files();
             files.unchecked(|it| archive.unpack(it)).map_err(|it| not_kept(all, *node, it))?;
             let layout = base.layout.clone().prepared(&files);
-            (base.layout, base.reports) =
-                (layout.clone(), [&*base.reports, &reports].concat().into());
+            base.reports = [&*base.reports, &reports].concat().into();
+            // A job leaves only its volumes, since a deploy runs it again in a new container.
+            if !all[node.index()].1[0].runs_once {
+                base.layout = layout.clone();
+            }
             self.bases.iter_mut().for_each(|other| other.layout.adopt_volumes(&layout));
         }
         for twin in (1..all.len()).filter(|node| all[*node].1[0].disks.is_twin) {
@@ -103,7 +107,7 @@ impl Prepared {
                 programs[0].outside_duty().into_iter().fold(actor, Actor::on_duty),
             );
         }
-        let date = Time::ZERO + stage.date.since(Time::ZERO).saturating_sub(LEAD);
+        let date = date_of_preparation(all, stage);
         let rehearsal = &mut Rehearsal::new(actors, date, LATENCY, Rng::new(0, "set-up", 0));
         rehearsal.back_off();
         await_nodes(all, rehearsal, stage, steps).map_err(|mut error| {
@@ -124,6 +128,16 @@ impl Prepared {
         };
         Ok((cast.iter().map(product).collect::<Result<_, Unprepared>>()?, sources))
     }
+}
+
+pub(super) fn has_cached_jobs(all: &[Versions]) -> bool {
+    all.iter().any(|(_, it)| it[0].startup.is_cached)
+}
+
+/// The date at which the commands of `prepare` and the cached jobs begin.
+pub(super) fn date_of_preparation(all: &[Versions], stage: &Stage<'_>) -> Time {
+    let lead = if has_cached_jobs(all) { LEAD } else { Duration::ZERO };
+    Time::ZERO + stage.date.since(Time::ZERO).saturating_sub(lead)
 }
 
 /// The cast, and the node of the outside world: a job that creates an account may send a mail.

@@ -64,7 +64,24 @@ impl Sources {
     }
 
     pub(crate) fn are_unchanged(&self) -> bool {
-        self.paths().zip(self.0.values()).all(|((path, is_listed), it)| it.fits(&path, is_listed))
+        self.paths()
+            .zip(self.0.values())
+            .all(|((path, is_listed), it)| it.stamp == stamp(&path, is_listed))
+    }
+
+    /// Gives copies their own stamps, so that the next comparison reads no file. Returns true if there were any, and
+    /// nothing if a source has changed.
+    pub(super) fn renew(&mut self) -> Option<bool> {
+        let (began, mut has_copies) = (Moment::now(), false);
+        for ((path, is_listed), state) in &mut self.0 {
+            let path = OsStr::from_bytes(path).as_ref();
+            if state.stamp != stamp(path, *is_listed) {
+                *state =
+                    Some(State::of(path, *is_listed, began)).filter(|it| it.is_copy_of(state))?;
+                has_copies = true;
+            }
+        }
+        Some(has_copies)
     }
 }
 
@@ -80,13 +97,10 @@ impl State {
         if is_new { State::default() } else { State { stamp, original } }
     }
 
-    /// True for the unchanged file, and for its copy in another checkout. A `touch` is a change, as it is for `make`.
-    fn fits(&self, path: &Path, is_listed: bool) -> bool {
-        let is_copy = |(of_original, expected): &(String, String)| {
-            let other = fs::symlink_metadata(path).ok().filter(|it| identity(it) != *of_original);
-            other.and_then(|it| content(path, &it)).as_ref() == Some(expected)
-        };
-        self.stamp == stamp(path, is_listed) || self.original.as_ref().is_some_and(is_copy)
+    /// True for the same content in another file, as in a new checkout. A `touch` is a change, as it is for `make`.
+    fn is_copy_of(&self, other: &State) -> bool {
+        let both = self.original.as_ref().zip(other.original.as_ref());
+        both.is_some_and(|(new, old)| new.0 != old.0 && new.1 == old.1)
     }
 }
 

@@ -122,6 +122,9 @@ impl Executable {
             _ if !self.startup.hooks.is_empty() => Some(
                 "would run its `post_start` twice, since a job with `cache` depends on it; move that command to a job",
             ),
+            _ if self.is_of_antithesis => {
+                Some("is part of a set-up for Antithesis, which cannot be cached; remove `cache`")
+            }
             _ => None,
         }
     }

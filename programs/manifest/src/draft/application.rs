@@ -23,6 +23,8 @@ pub(super) struct Application<'a> {
     pub(super) port: u16,
     /// The folders that its processes share. Each is empty, or begins with a slash.
     shared: BTreeSet<String>,
+    /// Its servers are known to keep their data on disks, and to have no jobs of their own.
+    pub(super) caches_jobs: bool,
 }
 
 impl<'a> Application<'a> {
@@ -33,6 +35,7 @@ impl<'a> Application<'a> {
             processes: Vec::new(),
             port: 8000,
             shared: BTreeSet::new(),
+            caches_jobs: false,
         };
         // The `package.json` of a project in Python usually belongs to its front end, so it comes last.
         for find in [scripts::of_procfile, python::processes, scripts::of_packages] {
@@ -191,7 +194,8 @@ impl<'a> Application<'a> {
             );
         }
         text + match role {
-            Role::Migration | Role::Seed => "once = true\ncache = true\n",
+            Role::Migration | Role::Seed if self.caches_jobs => "once = true\ncache = true\n",
+            Role::Migration | Role::Seed => "once = true\n",
             _ => {
                 "# As under a supervisor. Without this line, an exit fails the test.\nrestart = true\n"
             }

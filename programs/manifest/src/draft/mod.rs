@@ -90,6 +90,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     notes.extend(servers::local_addresses(&repository));
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
     let mut application = Application::of(&repository, &names);
+    application.caches_jobs = true;
     if !servers.iter().any(|it| it.is_sql()) {
         application.share(&files);
     }

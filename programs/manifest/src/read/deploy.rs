@@ -169,6 +169,17 @@ pub(super) fn add_old_side(
                         group.name
                     )));
                 }
+                Some(_)
+                    if ["nodes", &group.name, "volumes", "/project"]
+                        .iter()
+                        .try_fold(tables, |it, key| it.get(key))
+                        .is_some() =>
+                {
+                    return Err(item.error(format!(
+                        "the volume at /project would hide the old code of `{}`; move its data to a folder, and mount only that",
+                        group.name
+                    )));
+                }
                 Some((files, _)) => {
                     super::failover::change(&mut old, Change::new(files.clone(), OldFiles::apply))
                 }
