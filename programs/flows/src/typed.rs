@@ -82,9 +82,13 @@ pub(crate) fn typed_values(
                 }
                 _ => continue,
             };
+            // A script may check a URL before it is saved, and get it back.
+            let has_url =
+                |it: &Step| of_url.is_some() && it.slots().any(|it| it.value == slot.value);
+            let first_use = recording.steps.iter().position(has_url).unwrap_or(index);
             // A sign-up page may show an example, but any other offered value is a choice or an id.
             let is_offered = needs != Some(Freshness::Accounts)
-                && documents[..index].iter().any(|document| offers(document, value));
+                && documents[..first_use].iter().any(|document| offers(document, value));
             if needs.is_some_and(|needs| needs <= freshness) && !is_offered {
                 typed.push(Typed { value: value.to_owned(), step: index });
                 decided.insert(letters(value));

@@ -209,6 +209,8 @@ fn a_wrong_deploy_names_its_remedy() {
     ] {
         assert_refused(&deployed("", "", ECHO, keys), remedy);
     }
+    let with_folder = deployed("", "", ECHO, "groups = 'web'\nold.folder = '.'");
+    assert_refused(&edited(with_folder, "\"/shared\"", "\"/project\""), "would hide the old code");
     for (keys, remedy) in [
         ("count = 1,", "raise its `count`"),
         ("count = 2, prepare = 'true',", "move its `prepare` into `run`"),

@@ -269,12 +269,16 @@ fn a_late_variant_takes_a_short_code_for_an_id() {
 }
 
 #[test]
-fn a_late_variant_makes_a_url_fresh() {
-    let request =
-        r#"POST /bookmarks || {"url": "https://example.org/articles/bread.html?page=about"}"#;
-    let flow = recorded(&[(request, "200")]);
-    assert!(User::of(&flow).request().contains("bread"));
-    let request = User::of(&flow.variants()[1]).request();
-    assert!(!request.contains("bread"), "{request}");
-    assert!(request.contains("//example.org/articles/") && request.contains(".html?page=about"));
+fn a_late_variant_makes_a_url_fresh_although_a_check_has_echoed_it() {
+    let url = "https://example.org/articles/bread";
+    let echo = &format!(r#"200 || {{"url": "{url}"}}"#);
+    let flow = recorded(&[
+        (&format!("GET /check?url={url}"), echo),
+        (&format!(r#"POST /bookmarks || {{"url": "{url}"}}"#), "200"),
+    ]);
+    let saved = |flow: &stormglass_flows::Flow| User::of(flow).sends(&[], echo).request();
+    assert!(saved(&flow).contains(url));
+    let variants = flow.variants();
+    let request = saved(&variants[1]);
+    assert!(request.contains("//example.org/articles/") && !request.contains(url), "{request}");
 }

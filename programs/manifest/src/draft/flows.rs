@@ -68,6 +68,9 @@ fn recordings<'r>(repository: &'r Repository, notes: &mut Vec<String>) -> Vec<&'
                         "commit {file} only if its passwords and tokens are for tests; see {secret}"
                     )
                 }));
+                if usable.is_empty() && !flow.secrets().is_empty() {
+                    notes.push("if the flow logs in, create its user in a node with `once`, and choose a cheap password hash, or hashing takes most of the time".into());
+                }
                 usable.push(file.as_str());
             }
         }

@@ -18,6 +18,8 @@ const PAUSE: Duration = Duration::from_millis(5);
 const OF_STACK: [usize; 2] = [11, 6];
 const OF_TRACEBACK: [usize; 2] = [16, 26];
 const OF_OTHERS: [usize; 2] = [2, 3];
+/// Most frames of the project that are shown from the middle of a stack.
+const MOST_OWN: usize = 3;
 /// With at most so many grave faults, each traceback may belong to the failure.
 const FEW_FAULTS: usize = 3;
 /// The time after a fault in which a traceback counts as its effect.
@@ -120,13 +122,29 @@ impl Passage {
         let is_last_words = burst.iter().any(|(number, _)| Some(*number) == violating);
         let mut lines = Vec::from_iter(kept.iter().flat_map(|message| {
             let lines = Vec::from_iter(message.iter().map(|(_, it)| shortened(it, LONGEST_LINE)));
-            without_middle(&lines, OF_STACK, "more line")
+            shortened_stack(&lines)
         }));
         lines.dedup();
         let ends = if has_stack || is_last_words { OF_TRACEBACK } else { OF_OTHERS };
         let lines = without_middle(&lines, ends, "more line");
         Some(Passage { step, lines, times: 0, has_stack, is_last_words })
     }
+}
+
+/// The ends of a long stack. Frameworks fill both, so the last frames of the project between them are shown, too.
+fn shortened_stack(lines: &[String]) -> Vec<String> {
+    const PACKAGES: [&str; 3] = ["/site-packages/", "/node_modules/", "/vendor/"];
+    let (mut shown, [first, last]) = (without_middle(lines, OF_STACK, "more line"), OF_STACK);
+    let is_own =
+        |line: &&String| line.contains("/project/") && !PACKAGES.iter().any(|it| line.contains(it));
+    if shown.len() < lines.len() {
+        let own = Vec::from_iter(lines[first..lines.len() - last].iter().filter(is_own).cloned());
+        if !own.is_empty() {
+            shown[first] += " among them:";
+            shown.splice(first + 1..first + 1, own[own.len().saturating_sub(MOST_OWN)..].to_vec());
+        }
+    }
+    shown
 }
 
 /// The printed lines of a run, except those that only underline another.
@@ -165,4 +183,20 @@ pub(crate) fn section(trace: &Trace) -> Vec<String> {
     let head = format!("  {} prints in {}:", trace.entry(step).subject, step + 1);
     let lines = lines.iter().map(|line| shown_line(&format!("    {line}")));
     [String::new(), head].into_iter().chain(lines).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_stack_keeps_the_frames_of_the_project() {
+        let mut lines = vec!["/project/venv/site-packages/orm.py".to_owned(); 40];
+        assert_eq!(shortened_stack(&lines)[11], "(23 more lines)");
+        lines[20] = "/project/forms.py".to_owned();
+        assert_eq!(
+            shortened_stack(&lines)[11..13],
+            ["(23 more lines) among them:", "/project/forms.py"]
+        );
+    }
 }

@@ -173,12 +173,12 @@ impl Checker {
                     }
                 };
                 let mut detail = format!("{} is half done", self.flows.describe(step));
-                for (verb, parts) in [("have not", missing), ("have", made)] {
+                for (opening, parts) in [
+                    ("Failed requests have changed", made),
+                    ("The whole step also changes", missing),
+                ] {
                     let list = Vec::from_iter(parts.into_iter().map(part)).join(", ");
-                    detail.extend(
-                        (!list.is_empty())
-                            .then(|| format!(". Failed requests {verb} changed {list}")),
-                    );
+                    detail.extend((!list.is_empty()).then(|| format!(". {opening} {list}")));
                 }
                 (WHOLE, half_done(&self.flows, step), detail, vec![step])
             }
