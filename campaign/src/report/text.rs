@@ -248,6 +248,9 @@ impl Report {
         if self.seeds_run == 0 && self.failures.is_empty() {
             return match self.swept_runs() {
                 0 => "FAILED: no seed was run".to_owned(),
+                runs if self.interrupted => {
+                    format!("interrupted; {found} in {}", counted(runs, "swept run"))
+                }
                 runs => {
                     format!("FAILED: no seed was run; {found} in {}", counted(runs, "swept run"))
                 }

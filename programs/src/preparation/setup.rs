@@ -111,7 +111,7 @@ impl Prepared {
         let rehearsal = &mut Rehearsal::new(actors, date, LATENCY, Rng::new(0, "set-up", 0));
         rehearsal.back_off();
         await_nodes(all, rehearsal, stage, steps).map_err(|mut error| {
-            error.problem += "\nThis fails without any fault. A job with `cache` reaches only the nodes on which it depends.";
+            error.problem += "\nThis fails without any fault. Only the jobs with `cache` and their `depends_on` run at this point.";
             rehearsal.trace.add_to(error)
         })?;
         rehearsal.stop(cast, GRACE).map_err(|(node, message)| {

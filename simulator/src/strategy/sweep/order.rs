@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use super::Step;
+use super::{Step, Way};
 
 /// The order of the runs that break one step. A restart costs as much as many requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -38,15 +38,22 @@ impl Stage {
     }
 }
 
-/// The rank of the first of these steps within a stage, by its distance from a change of a file.
+/// The rank of the `nth` step within a stage, by its distance from a change of a file.
 ///
 /// A race needs a hold between a check and the change that relies on it. Other faults leave half-done work after a change.
-pub(super) fn distance(stage: Stage, steps: &[Step]) -> usize {
+pub(super) fn distance(stage: Stage, steps: &[Step], nth: usize, has_flows: bool) -> usize {
     match stage {
         Stage::BesideCopy | Stage::DoubleClick | Stage::BesideOther => {
-            steps.iter().position(|it| it.is_change).unwrap_or(usize::MAX)
+            steps[nth..].iter().position(|it| it.is_change).unwrap_or(usize::MAX)
         }
-        _ => usize::from(!steps[0].follows_change),
+        _ if !steps[nth].follows_change => usize::MAX,
+        // The resets after one commit leave the same data, and a flow has dozens of commits. So each gets one at first.
+        Stage::Reset if has_flows => {
+            let earlier =
+                steps[..nth].iter().rev().take_while(|it| it.follows_change && !it.is_change);
+            earlier.filter(|it| !it.is_call && it.ways.contains(&Way::Error)).count()
+        }
+        _ => 0,
     }
 }
 
@@ -71,6 +78,20 @@ pub(super) fn in_order<T>(
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn each_change_of_a_flow_gets_one_reset_first() {
+        let step = |kind: char| {
+            let (number, place, key, name, at, is_call) = Default::default();
+            let (node, ways) = (stormglass_machine::NodeId(0), vec![Way::Error]);
+            let (is_change, follows_change) = (kind == 'W', kind != '.');
+            Step { number, place, key, name, at, node, is_call, is_change, follows_change, ways }
+        };
+        let steps = Vec::from_iter("Wmm.Wm".chars().map(step));
+        let ranks =
+            |has_flows| [1, 2, 3, 5].map(|it| distance(Stage::Reset, &steps, it, has_flows));
+        assert_eq!([ranks(true), ranks(false)], [[0, 1, usize::MAX, 0], [0, 0, usize::MAX, 0]]);
+    }
 
     #[test]
     fn only_the_stages_of_flows_take_turns() {

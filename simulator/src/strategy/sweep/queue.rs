@@ -208,7 +208,7 @@ impl Sweep {
         self.plan_procedures(bounds, true);
         let listed = std::mem::take(&mut self.listed);
         let keys = |swept: &Swept| BTreeSet::from_iter(swept.steps.iter().map(|step| step.key));
-        let background = keys(&listed[0]);
+        let (background, has_flows) = (keys(&listed[0]), bounds.workload.is_self_contained);
         let mut runs = Vec::new();
         // The requests come before the idle system.
         for (position, swept) in listed.iter().enumerate().cycle().skip(1).take(listed.len()) {
@@ -224,13 +224,13 @@ impl Sweep {
                 own.retain(|(stage, ..)| *stage != Stage::Silence || silenced.insert(step.node));
                 let target = (!own.is_empty()).then(|| self.add_target(step));
                 runs.extend(own.into_iter().map(|(stage, fault, sequel)| {
-                    let rank = (stage, distance(stage, &swept.steps[nth..]));
+                    let rank = (stage, distance(stage, &swept.steps, nth, has_flows));
                     (rank, (bounds.run(request, Some(fault), sequel), target))
                 }));
             }
             self.known.extend(keys(swept));
         }
-        let runs = in_order(runs, bounds.workload.is_self_contained);
+        let runs = in_order(runs, has_flows);
         runs.for_each(|(run, target)| self.push(run, target));
         self.plan_procedures(bounds, false);
         self.listed =
