@@ -148,8 +148,9 @@ fn serving(trace: &Trace, wrong: &BTreeSet<usize>) -> Vec<usize> {
             || seen.insert((actor, input))
             || trace.entry(*it).owner.is_some_and(|it| wrong.contains(&it))
     });
-    // A final check names no request. The harm is then near the fault, and a flow may go on for long after that.
-    let is_checked = trace.violation.iter().filter_map(|it| it.at).any(|it| trace.is_of_judge(it));
+    // If no server fails, the harm is near the fault, and a flow may go on for long after that.
+    let mut violating = trace.violation.iter().filter_map(|it| trace.get(it.at?));
+    let is_checked = trace.of_manifest && violating.any(|it| !trace.is_server(it.actor));
     let is_fault = |_, entry: &Entry| {
         entry.weight == Weight::Deviates && matches!(entry.kind, EntryKind::Crash | EntryKind::Note)
     };
