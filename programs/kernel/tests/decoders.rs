@@ -41,6 +41,17 @@ fn http_is_named_by_route_and_status() {
 }
 
 #[test]
+fn similar_messages_of_http_get_their_own_names() {
+    let mut both = Both::new();
+    for (path, status) in [("/a", 200), ("/a", 200), ("/a", 201), ("/ab", 201), ("/a", 201)] {
+        assert_eq!(both.asks(format!("GET {path} HTTP/1.1\r\n")), format!("GET {path}"));
+        let name = both.answers(format!("HTTP/1.1 {status} OK\r\n"));
+        assert_eq!(name, format!("HTTP {status} for GET {path}"));
+        assert_eq!((both.asks("GET /a HTTP/1"), both.answers("HTTP/1.1 20")), ("", ""));
+    }
+}
+
+#[test]
 fn a_response_of_grpc_is_named_by_the_call_of_its_stream() {
     let frame = |kind: u8, stream: u8, content: &[u8]| {
         [&[0, 0, content.len() as u8, kind, 4, 0, 0, 0, stream], content].concat()

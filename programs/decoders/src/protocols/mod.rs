@@ -23,6 +23,8 @@ const MOST_CALLS: usize = 1024;
 #[derive(Default)]
 pub struct Dialogue {
     protocol: Protocol,
+    http_requests: http::Latest,
+    http_responses: http::Latest,
     /// The name of the latest request to this side.
     pub request: Option<&'static str>,
     /// Replies of Redis and responses of HTTP/2 get names. The logs of functions know them by their ports.
@@ -88,7 +90,8 @@ impl Dialogue {
             }
             Protocol::Nats => nats::operation(bytes),
             Protocol::Postgres => postgres::request(bytes),
-            _ => http::request(bytes).or_else(|| redis::command(bytes)),
+            _ if bytes.starts_with(b"*") => redis::command(bytes),
+            _ => return self.http_requests.name_request(bytes),
         };
         name?.kept()
     }
@@ -104,7 +107,7 @@ impl Dialogue {
             Protocol::Nats => nats::operation(bytes)?,
             Protocol::Postgres => postgres::response(bytes)?,
             Protocol::Redis if self.names_replies => redis::reply(bytes, self.request)?,
-            _ => http::status(bytes)?.answering(self.request),
+            _ => return self.http_responses.name_response(bytes, self.request),
         };
         name.kept()
     }
