@@ -281,12 +281,14 @@ impl Kernel {
     }
 
     /// The reason for which a thread that has waited runs again.
+    #[inline]
     pub fn woken(&self, thread: ThreadId) -> Woken {
         self.threads.woken(thread)
     }
 
     /// Wakes at most so many threads that wait for this. Returns their number.
     #[doc(hidden)]
+    #[inline]
     pub fn wake_for(&mut self, on: Reason, most: usize) -> usize {
         self.threads.wake(self.processes.running, on, most)
     }

@@ -1,13 +1,12 @@
 //! Reads and writes descriptors of any kind.
 
-use super::attempts::negated;
 use super::{Call, Done, Memory, Sysno};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::files::DIRECT_ALIGNMENT;
 use crate::internal::Family;
 use crate::limits::Resource;
 use crate::network::local::LocalKind;
-use crate::{DiskCall, Errno, Kernel, Result, ThreadId};
+use crate::{DiskCall, Errno, Kernel, Result};
 
 /// Most bytes that one call transfers.
 const MOST_BYTES: usize = 0x7fff_f000;
@@ -33,6 +32,7 @@ impl Buffers {
     }
 
     /// The buffers in a list of `iovec`s.
+    #[inline(always)]
     pub(super) fn list(memory: &mut dyn Memory, address: u64, count: usize) -> Result<Buffers> {
         if count > MOST_BUFFERS {
             return Err(Errno::EINVAL);
@@ -46,6 +46,7 @@ impl Buffers {
         Ok(buffers)
     }
 
+    #[inline(always)]
     fn part(self, memory: &mut dyn Memory, nth: usize) -> Result<(u64, usize)> {
         if self.count.is_none() {
             return Ok((self.address, self.length));
@@ -55,6 +56,7 @@ impl Buffers {
     }
 
     /// Visits the pieces of `length` bytes after the first `skip`, with their addresses and positions.
+    #[inline(always)]
     fn pieces(
         self,
         memory: &mut dyn Memory,
@@ -184,23 +186,50 @@ impl Kernel {
         }))
     }
 
-    /// The value of a `recvfrom(2)` that is such a read. It is the most frequent call of services, and needs no [`Call`].
+    /// The result of a `recvfrom(2)` that is such a read.
     #[inline(always)]
     pub(super) fn receive_at_once(
         &mut self,
-        thread: ThreadId,
         arguments: &[u64; 6],
         memory: &mut dyn Memory,
-    ) -> Option<i64> {
+    ) -> Option<Result<usize>> {
         let [descriptor, into, length @ (1..), 0, 0, _] = *arguments else { return None };
-        if self.file_calls.is_some() || !self.returns_plainly(thread) {
+        let id = self.descriptors.find(descriptor as i32).ok()?;
+        self.read_plain_stream(id, Buffers::one(into, length as usize), memory)
+    }
+
+    /// The result of a `sendto(2)` or `writev(2)` whose bytes all go to another node over TCP, without a fault.
+    #[inline(always)]
+    pub(super) fn send_at_once(
+        &mut self,
+        name: Sysno,
+        &[descriptor, from, count, flags, ..]: &[u64; 6],
+        memory: &mut dyn Memory,
+    ) -> Option<Result<usize>> {
+        let id = self.descriptors.find(descriptor as i32).ok()?;
+        let Object::Stream(stream) = &self.descriptors.get(id).object else { return None };
+        let buffers = match name {
+            Sysno::writev => Buffers::list(memory, from, count as usize).ok()?,
+            _ if flags as i32 & !libc::MSG_NOSIGNAL == 0 => Buffers::one(from, count as usize),
+            _ => return None,
+        };
+        let length = buffers.length;
+        let may_be_output =
+            descriptor as i32 == libc::STDERR_FILENO || self.process().inherited.is_sanitized;
+        if may_be_output
+            || !(1..=self.scratch.len()).contains(&length)
+            || !stream.sends_whole(length)
+            || self.allows(Family::SHORT_WRITE) && stream.shortest_write(length).is_some()
+        {
             return None;
         }
-        let id = self.descriptors.find(descriptor as i32).ok()?;
-        let read = self.read_plain_stream(id, Buffers::one(into, length as usize), memory)?;
-        let value = read.map_or_else(negated, |count| count as i64);
-        self.count_plain_call(thread, Sysno::recvfrom, value);
-        Some(value)
+        let copy =
+            |memory: &mut dyn Memory, from, range| memory.read(from, &mut self.scratch[range]);
+        buffers.pieces(memory, (0, length), copy).ok()?;
+        let scratch = std::mem::take(&mut self.scratch);
+        let written = self.write_stream(id, &scratch[..length]);
+        self.scratch = scratch;
+        Some(written)
     }
 }
 

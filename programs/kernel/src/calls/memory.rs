@@ -75,10 +75,12 @@ macro_rules! integers {
         impl Value for $type {
             const SIZE: usize = size_of::<$type>();
 
+            #[inline]
             fn decode(bytes: &[u8]) -> Self {
                 <$type>::from_le_bytes(*bytes.first_chunk().expect("the bytes hold the value"))
             }
 
+            #[inline]
             fn encode(&self, bytes: &mut [u8]) {
                 bytes[..Self::SIZE].copy_from_slice(&self.to_le_bytes());
             }
@@ -131,6 +133,7 @@ const LARGEST: usize = 512;
 
 impl dyn Memory + '_ {
     /// Reads a value.
+    #[inline]
     pub fn get<T: Value>(&mut self, address: u64) -> Result<T> {
         const { assert!(T::SIZE <= LARGEST) };
         let bytes = &mut [0; LARGEST][..T::SIZE];

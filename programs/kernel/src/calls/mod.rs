@@ -52,6 +52,7 @@ use crate::descriptors::ObjectId;
 use crate::descriptors::tables::Entry;
 use crate::internal::Reason;
 use crate::process::threads::Progress;
+use crate::processor::EPOLL_WAIT;
 use crate::{Errno, Kernel, ThreadId, Woken};
 
 /// The result of one attempt of a system call.
@@ -214,10 +215,7 @@ impl Kernel {
         }
         let (is_first, progress) = (caller.progress.is_none(), Progress::default());
         self.switch_to_thread(thread);
-        if name == Sysno::recvfrom
-            && is_first
-            && let Some(value) = self.receive_at_once(thread, arguments, memory)
-        {
+        if let Some(value) = self.call_at_once(thread, name, arguments, memory) {
             return Outcome::Returned(value);
         }
         let mut call =
@@ -228,5 +226,37 @@ impl Kernel {
         }
         call.kernel.send_deferred_signals();
         call.conclude(name, done)
+    }
+
+    /// Carries out the usual cases of the most frequent calls of services, which need no [`Call`]. `None` leaves the
+    /// attempt to the table.
+    #[inline(always)]
+    fn call_at_once(
+        &mut self,
+        thread: ThreadId,
+        name: Sysno,
+        arguments: &[u64; 6],
+        memory: &mut dyn Memory,
+    ) -> Option<i64> {
+        if !matches!(name, Sysno::recvfrom | Sysno::sendto | Sysno::writev | EPOLL_WAIT)
+            || self.file_calls.is_some()
+            || !self.returns_plainly(thread)
+        {
+            return None;
+        }
+        let is_first = self.threads[thread].progress.is_none();
+        let count = match name {
+            Sysno::recvfrom if is_first => self.receive_at_once(arguments, memory),
+            _ if !self.deferred_signals.is_empty() => None,
+            Sysno::sendto | Sysno::writev if is_first => self.send_at_once(name, arguments, memory),
+            // On ARM, the call has a signal mask.
+            EPOLL_WAIT if name != Sysno::epoll_pwait || arguments[4] == 0 => {
+                self.poll_at_once(thread, arguments, memory)
+            }
+            _ => None,
+        };
+        let value = count?.map_or_else(attempts::negated, |count| count as i64);
+        self.count_plain_call(thread, name, value);
+        Some(value)
     }
 }

@@ -3,12 +3,12 @@
 use std::time::Duration;
 
 use super::descriptors::check_flags;
-use super::{Call, Done, Value, signals};
-use crate::descriptors::Object;
+use super::{Call, Done, Memory, Value, signals};
 use crate::descriptors::tables::MOST;
+use crate::descriptors::{Object, ObjectId};
 use crate::internal::Reason;
 use crate::processor::{EpollEvent, PAUSES_BY_POLL};
-use crate::{Errno, Interest, Readiness, Reported, Result};
+use crate::{Errno, Interest, Kernel, Readiness, Reported, Result, ThreadId, Woken};
 
 /// `pollfd`: the descriptor, and the wanted and the returned flags.
 type Polled = (i32, u16, u16);
@@ -51,6 +51,49 @@ impl Call<'_> {
             self.memory.put(at, [left.as_secs(), (left.subsec_nanos() / unit).into()])?;
         }
         count
+    }
+}
+
+impl Kernel {
+    /// Writes at most so many events of an epoll set to an address. Returns their number.
+    #[inline(always)]
+    fn write_events(
+        &mut self,
+        epoll: ObjectId,
+        events: u64,
+        most: usize,
+        memory: &mut dyn Memory,
+    ) -> Result<usize> {
+        self.report_events(epoll, most, |nth, Reported { readiness, data }| {
+            let mut bytes = [0; EpollEvent::SIZE];
+            EpollEvent::encode(&(readiness.0, Default::default(), data), &mut bytes);
+            memory.write(events.saturating_add((nth * EpollEvent::SIZE) as u64), &bytes)
+        })
+    }
+
+    /// The result of an `epoll_wait(2)` that finds events, also after a wait, or whose timeout is zero.
+    #[inline(always)]
+    pub(super) fn poll_at_once(
+        &mut self,
+        thread: ThreadId,
+        &[epoll, events, most, timeout, ..]: &[u64; 6],
+        memory: &mut dyn Memory,
+    ) -> Option<Result<usize>> {
+        let most @ 1.. = most as i32 else { return None };
+        let id = self.descriptors.find(epoll as i32).ok()?;
+        if let Some(progress) = &self.threads[thread].progress
+            && (progress.held != Some((epoll as i32, id)) || self.woken(thread) == Woken::TimedOut)
+        {
+            return None;
+        }
+        let count = self.write_events(id, events, most as usize, memory);
+        if count == Ok(0) && timeout as i32 != 0 {
+            return None;
+        }
+        if self.threads[thread].progress.take().is_some() {
+            self.release(id);
+        }
+        Some(count)
     }
 }
 
@@ -139,12 +182,8 @@ fn wait_for_events(
     if call.has_timed_out() {
         return Ok(0);
     }
-    let (id, memory) = (call.kernel.descriptors.find(epoll)?, &mut *call.memory);
-    let count = call.kernel.report_events(id, most, |nth, Reported { readiness, data }| {
-        let mut bytes = [0; EpollEvent::SIZE];
-        EpollEvent::encode(&(readiness.0, Default::default(), data), &mut bytes);
-        memory.write(events.saturating_add((nth * EpollEvent::SIZE) as u64), &bytes)
-    })?;
+    let id = call.kernel.descriptors.find(epoll)?;
+    let count = call.kernel.write_events(id, events, most, call.memory)?;
     if count > 0 {
         return Ok(count);
     }

@@ -29,6 +29,7 @@ impl Buffer {
     }
 
     /// The first bytes, as far as they lie together.
+    #[inline]
     pub(crate) fn front(&self) -> &[u8] {
         self.0.as_slices().0
     }

@@ -161,6 +161,7 @@ impl Epoll {
     }
 
     /// Takes the first of them, for [`report`](Epoll::report).
+    #[inline]
     pub(crate) fn take_next(&mut self) -> Option<Key> {
         self.ready.pop_front()
     }

@@ -166,7 +166,7 @@ impl Kernel {
         stream.note_write(now, stream.output.unsent.is_none_or(|(written, _)| written != step));
         stream.output.unsent = Some((step, place));
         let bytes = stream.input.buffer.recycle_for(bytes);
-        self.transmit(id, Segment::Data { connection, nth, bytes }, kind);
+        self.send_on(id, Content::Segment(Segment::Data { connection, nth, bytes }), kind);
     }
 
     pub(super) fn shut_down_stream(

@@ -173,6 +173,7 @@ impl Stream {
     }
 
     /// True if both sides are on this node.
+    #[inline]
     pub(super) fn is_internal(&self) -> bool {
         self.route.as_ref().is_some_and(Route::is_internal)
     }
@@ -320,6 +321,19 @@ impl Stream {
         if count == 0 && length > 0 { Err(Errno::EAGAIN) } else { Ok(count as usize) }
     }
 
+    /// True if a [write](Stream::write) takes all of so many bytes, and they go to another node.
+    #[inline(always)]
+    pub(crate) fn sends_whole(&self, length: usize) -> bool {
+        let most = self.output.buffer.map_or(u64::MAX, u64::from);
+        self.sends() && length as u64 <= self.room().min(most)
+    }
+
+    /// True if its direction to another node is open.
+    #[inline(always)]
+    fn sends(&self) -> bool {
+        self.phase == Phase::Open && !self.output.is_ended && !self.is_internal()
+    }
+
     /// Number of bytes that the buffers of both sides still take.
     #[inline(always)]
     pub(super) fn room(&self) -> u64 {
@@ -343,10 +357,9 @@ impl Stream {
     /// The fewest bytes that Linux could take of a write that does not block. `None` if the write cannot be
     /// shorter than it is without a fault.
     pub(crate) fn shortest_write(&self, length: usize) -> Option<usize> {
-        let Output { written, acknowledged, is_ended, .. } = self.output;
+        let Output { written, acknowledged, .. } = self.output;
         let least = ALWAYS_TAKEN.saturating_sub(written - acknowledged).max(1);
-        let sends = self.phase == Phase::Open && !is_ended && !self.is_internal();
-        (sends && least < self.room().min(length as u64)).then_some(least as usize)
+        (self.sends() && least < self.room().min(length as u64)).then_some(least as usize)
     }
 
     #[inline(always)]

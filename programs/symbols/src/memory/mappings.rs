@@ -55,6 +55,7 @@ pub(crate) struct Own<'a> {
 }
 
 impl Memory for Own<'_> {
+    #[inline]
     fn read(&mut self, address: u64, into: &mut [u8]) -> Result<()> {
         if MAPPABLE.contains(&address) {
             // SAFETY: the program has passed this memory to a system call.
@@ -65,6 +66,7 @@ impl Memory for Own<'_> {
         Ok(())
     }
 
+    #[inline]
     fn write(&mut self, address: u64, bytes: &[u8]) -> Result<()> {
         if MAPPABLE.contains(&address) {
             // SAFETY: the program has passed this memory to a system call.
