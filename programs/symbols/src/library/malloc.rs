@@ -127,6 +127,20 @@ fn aligned(size: usize, alignment: usize, caller: usize) -> usize {
 }
 
 unsafe extern "C" fn malloc(size: usize, _: usize, _: usize, caller: usize) -> usize {
+    // SAFETY: the caller's. The reference ends before the next call.
+    unsafe {
+        if let Some(heap) = heap::of_node()
+            && let address @ 1.. = heap.reuse(size, caller)
+        {
+            return address;
+        }
+        malloc_new(size, caller)
+    }
+}
+
+/// The rare part of [`malloc`], which then needs to save no registers.
+#[inline(never)]
+unsafe extern "C" fn malloc_new(size: usize, caller: usize) -> usize {
     match own(size, ALIGNMENT, caller) {
         // SAFETY: the caller's.
         0 => unsafe { hidden(MALLOC, size, 0, 0) },

@@ -182,7 +182,16 @@ const fn class_of(size: usize) -> usize {
 /// The size of the blocks of a class, with their header.
 #[inline(always)]
 fn size_of_class(class: usize) -> usize {
-    ALIGNMENT * if class < 4 { class + 1 } else { (class % 4 + 5) << (class / 4 - 1) }
+    static SIZES: [usize; CLASSES] = {
+        let (mut sizes, mut class) = ([0; CLASSES], 0);
+        while class < CLASSES {
+            let units = if class < 4 { class + 1 } else { (class % 4 + 5) << (class / 4 - 1) };
+            sizes[class] = ALIGNMENT * units;
+            class += 1;
+        }
+        sizes
+    };
+    SIZES[class]
 }
 
 /// The header of a block. Aborts if there is none, as the C library does.
@@ -239,8 +248,7 @@ impl Heap {
     /// Libraries whose statics are shared allocate for their first use, which the test may have made.
     #[inline(always)]
     pub(crate) fn allocate(&mut self, size: usize, alignment: usize, caller: usize) -> usize {
-        let is_own = self.executable.0 <= caller && caller < self.executable.1
-            || objects::is_exchanged(caller);
+        let is_own = self.is_in_executable(caller) || objects::is_exchanged(caller);
         if !is_own || size >> BITS != 0 || alignment >> u32::BITS != 0 {
             return 0;
         }
@@ -260,6 +268,35 @@ impl Heap {
         // SAFETY: a block begins one header before its first address.
         unsafe { *((address - HEADER) as *mut Header) = header };
         address
+    }
+
+    /// The usual case of [`allocate`](Heap::allocate), which calls no function: the executable gets a free block
+    /// with the alignment of `malloc`. Returns 0 in all other cases.
+    #[inline(always)]
+    pub(crate) fn reuse(&mut self, size: usize, caller: usize) -> usize {
+        if size >= LARGE || !self.is_in_executable(caller) {
+            return 0;
+        }
+        let class = class_of(HEADER + size);
+        self.set_inside(false);
+        let room = self.room - size_of_class(class) as i64;
+        let block = if room < 0 { 0 } else { self.free[class] };
+        if block != 0 {
+            self.room = room;
+            let header = Header { offset: 0, class: class as u16, mark: IN_USE };
+            // SAFETY: `free` has written the address. A block begins one header before its first address.
+            unsafe {
+                self.free[class] = *(block as *const usize);
+                *((block - HEADER) as *mut Header) = header;
+            }
+        }
+        self.set_inside(true);
+        block
+    }
+
+    #[inline(always)]
+    fn is_in_executable(&self, address: usize) -> bool {
+        self.executable.0 <= address && address < self.executable.1
     }
 
     /// Lets the thread count as the simulation while it changes the lists, so that no timer suspends it there.
