@@ -239,6 +239,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.end.is_none() && self.stop != Stop::Done && !self.ends.borrow().has_failed
     }
 
+    #[cold]
+    #[inline(never)]
     fn start(&mut self, now: Time, rng: &mut Rng) {
         let files = self.take_files();
         let kernel = self.boot.kernel(files, rng);
@@ -252,6 +254,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Lets the first process begin after a delay.
+    #[cold]
+    #[inline(never)]
     fn spawn(&mut self, mut kernel: Kernel, now: Time, delay: Duration) {
         (self.is_inert, self.restarts.opened_port) = (false, None);
         self.jobs.interrupt();
@@ -290,6 +294,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Loads the executable, if its time has come.
+    #[cold]
+    #[inline(never)]
     fn load(&mut self, now: Time) -> Result<(), String> {
         if self.is_idle() {
             return Ok(());
@@ -423,6 +429,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Handles the end of the first process. `printed` is the output of the step. False if the run fails.
+    #[cold]
+    #[inline(never)]
     fn handle_end(&mut self, end: End, printed: &str, now: Time) -> bool {
         let end = self.with_usual_signal(end);
         if self.is_final(&end) {
@@ -473,6 +481,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Leaves a request for the client's function, or passes it to the executable.
+    #[inline(never)]
     fn take_request(&mut self, id: RequestId, request: Q) -> Result<(), String>
     where
         Q: Hash,

@@ -169,6 +169,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// Prepares the start of the node.
+    #[cold]
     pub(super) fn boot_as_ordered<M: Machine<Record = Change>>(&mut self, env: &mut Env<'_, M>) {
         let Some((Orders { server, task, .. }, _)) = self.operated.orders.get() else { return };
         self.operated.serves = !matches!(server, Server::Stops(_) | Server::LosesDisk);

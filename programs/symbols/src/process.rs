@@ -183,7 +183,7 @@ impl Process {
     }
 
     /// Returns the reason for which the program must not run, if there is one.
-    #[inline]
+    #[inline(always)]
     fn prepare(&self) -> Result<(), String> {
         if let Some(obstacle) = start::obstacle() {
             return Err(obstacle.to_owned());
