@@ -101,6 +101,8 @@ async fn program(protocol: Protocol, node: Node) {
 }
 
 /// Counts an answer. Returns the number of the next request.
+// `guard.py` counts the instructions between its calls.
+#[inline(never)]
 fn next(answered: &Cell<u64>, number: Option<u64>) -> Option<u64> {
     if number.is_some() {
         answered.set(answered.get() + 1);

@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use peers_harness::{Done, SECONDS_PER_SEED, live_bytes};
 use stormglass_machine::NodeId;
-use stormglass_scenarios::raft::Ghost;
-use stormglass_scenarios::raft::load::{Load, Party, operations};
+use stormglass_raft_scenarios::Ghost;
+use stormglass_raft_scenarios::load::{Load, Party, operations};
 use stormglass_simulator::{Cluster, Event, Property, Scenario, Settings, World};
 
 const LASTS: Duration = Duration::from_secs(SECONDS_PER_SEED);
@@ -92,7 +92,7 @@ impl Scenario for Memory {
     }
 
     fn properties(&self) -> Vec<Property<Self>> {
-        stormglass_scenarios::raft::load::properties()
+        stormglass_raft_scenarios::load::properties()
     }
 
     fn settings(&self) -> Settings {
