@@ -27,7 +27,12 @@ const ENOUGH: f64 = 2.0;
 impl Report {
     /// For each failure, the position of the first one that probably has the same cause.
     pub fn causes(&self) -> Vec<usize> {
-        causes(&self.failures, self.seeds_run)
+        // One checker of an application's data finds unrelated bugs in different tables.
+        let are_apart = |one: &Found, other: &Found| {
+            one.property == other.property
+                && self.swept_failures(one) + self.swept_failures(other) > 0
+        };
+        causes(&self.failures, self.seeds_run, &are_apart)
     }
 
     /// Number of probable [causes](Report::causes) of the failures.
@@ -36,18 +41,27 @@ impl Report {
     }
 }
 
-fn causes(failures: &[Found], seeds: u64) -> Vec<usize> {
+fn causes(
+    failures: &[Found],
+    seeds: u64,
+    are_apart: &dyn Fn(&Found, &Found) -> bool,
+) -> Vec<usize> {
     let (shrunk, others): (Vec<_>, Vec<_>) =
         (0..failures.len()).partition(|place| failures[*place].deviations.is_some());
     let mut groups: Vec<_> = shrunk.into_iter().map(|place| vec![place]).collect();
-    let points = |one: usize, other: usize| points(&failures[one], &failures[other], seeds);
+    let may_merge = |one: usize, other: usize| !are_apart(&failures[one], &failures[other]);
+    let points = |one: usize, other: usize| {
+        u32::from(may_merge(one, other)) * points(&failures[one], &failures[other], seeds)
+    };
     while let Some((first, second)) = closest(&groups, &points) {
         let merged = groups.remove(second);
         groups[first].extend(merged);
     }
     // There may be thousands without a shrunk run. Only their properties are known.
     for place in others {
-        let is_alike = |other: &usize| has_same_property(&failures[place], &failures[*other]);
+        let is_alike = |other: &usize| {
+            has_same_property(&failures[place], &failures[*other]) && may_merge(place, *other)
+        };
         match groups.iter_mut().find(|group| group.iter().any(is_alike)) {
             Some(group) => group.push(place),
             None => groups.push(vec![place]),
@@ -159,20 +173,22 @@ mod tests {
     fn a_property_has_one_cause_but_each_panic_has_its_own() {
         let all = [("a", "x"), (NO_PANIC, "x"), (NO_PANIC, "y"), ("a", "y")];
         let mut failures = all.map(|(property, cause)| found(property, cause, &[]));
-        assert_eq!(causes(&failures, SEEDS), [0, 1, 2, 0]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 1, 2, 0]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| true), [0, 1, 2, 3]);
         failures[0].deviations = None;
-        assert_eq!(causes(&failures, SEEDS), [0, 1, 2, 0]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 1, 2, 0]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| true), [0, 1, 2, 3]);
     }
 
     #[test]
     fn a_later_violation_counts_if_it_comes_soon_and_needs_deviations() {
         let mut failures =
             [found("a", "", &["bc [x]"]), found("b", "", &[]), found("bc", "y", &[])];
-        assert_eq!(causes(&failures, SEEDS), [0, 1, 2]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 1, 2]);
         failures[0].symptoms.soon = failures[0].next.clone();
-        assert_eq!(causes(&failures, SEEDS), [0, 1, 0]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 1, 0]);
         failures[2].deviations = Some(0);
-        assert_eq!(causes(&failures, SEEDS), [0, 1, 2]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 1, 2]);
     }
 
     #[test]
@@ -181,7 +197,7 @@ mod tests {
         failures[0].symptoms.variants = 20;
         for (count, expected) in [(2, [0, 1]), (3, [0, 0])] {
             failures[0].symptoms.instead.insert("b".to_owned(), count);
-            assert_eq!(causes(&failures, SEEDS), expected);
+            assert_eq!(causes(&failures, SEEDS, &|_, _| false), expected);
         }
     }
 
@@ -189,8 +205,8 @@ mod tests {
     fn a_single_link_joins_two_groups_only_with_the_same_last_input() {
         let mut failures =
             [found("a", "x", &["a", "z"]), found("a", "y", &[]), found("c", "", &["z"])];
-        assert_eq!(causes(&failures, SEEDS), [0, 0, 2]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 0, 2]);
         failures.iter_mut().for_each(|found| found.symptoms.last_input = Some("starts".to_owned()));
-        assert_eq!(causes(&failures, SEEDS), [0, 0, 0]);
+        assert_eq!(causes(&failures, SEEDS, &|_, _| false), [0, 0, 0]);
     }
 }

@@ -275,3 +275,9 @@ fn a_checkout_can_do_without_its_compose_file() {
     assert!(drafted(&script, &[]).1.contains("compose ="));
     assert!(!drafted(&script, &["sqlite"]).1.contains("compose ="));
 }
+
+#[test]
+fn only_a_draft_for_node_has_a_warm_up() {
+    let files = [r#"package.json {"scripts": {"start": "node a.js"}}"#, "manage.py django"];
+    assert_eq!(files.map(|it| draft_of(&[it]).contains("\nwarm_up = ")), [true, false]);
+}

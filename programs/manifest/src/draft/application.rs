@@ -8,7 +8,7 @@ use serde_json::json;
 use super::address::{port_in_code, reachable};
 use super::process::{Process, Role};
 use super::repository::Repository;
-use super::scripts::{self, PACKAGE, PROCFILE};
+use super::scripts::{self, PROCFILE};
 use super::{Draft, commented, flows, python};
 
 /// Most processes with tables. A manifest has a limited size.
@@ -94,12 +94,11 @@ impl<'a> Application<'a> {
             if web.is_active {
                 let mut files =
                     line.split(' ').map(|word| repository.read(&format!("{}{word}", web.folder)));
-                let is_of_node = web.source.ends_with(PACKAGE) || web.source.ends_with(".js");
                 let port = port.or_else(|| files.find_map(|code| port_in_code(&code)));
                 // A program that is told no port probably has the recorded one in its settings.
                 let may_choose = web.source.ends_with(PROCFILE) && !line.contains("PORT");
                 let port = port.or_else(|| may_choose.then(|| flows::port(self.folder)).flatten());
-                self.port = port.unwrap_or(if is_of_node { 3000 } else { self.port });
+                self.port = port.unwrap_or(if web.is_of_node() { 3000 } else { self.port });
             }
             if line != web.line {
                 (web.line, web.starter) = (line, None);

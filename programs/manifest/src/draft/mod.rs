@@ -42,6 +42,11 @@ const LATENCY: &str = "
 latency = \"500us\"
 ";
 
+const WARM_UP_OF_NODE: &str = "\
+# Node.js compacts its heap soon after its start. With this line, it does so once for all runs.
+warm_up = \"20s\"
+";
+
 /// The value of `--with` for a database without a server.
 const SQLITE: &str = "sqlite";
 
@@ -99,6 +104,9 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         "# A simulation of this project under faults. Each table of `nodes` is a host with that name.\nname = \"{}\"\n{DRAFT}",
         name_of(folder)
     );
+    if application.processes.iter().any(|it| it.is_active && it.is_of_node()) {
+        text += WARM_UP_OF_NODE;
+    }
     if folder.join(".env").is_file() {
         text += "env_file = \".env\"\n";
     }

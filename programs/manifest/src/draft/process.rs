@@ -32,6 +32,10 @@ pub(super) struct Process {
 }
 
 impl Process {
+    pub(super) fn is_of_node(&self) -> bool {
+        self.source.ends_with("package.json") || self.source.ends_with(".js")
+    }
+
     pub(super) fn new(role: Role, line: &str, source: &str) -> Process {
         let name = match role {
             Role::Migration => "migrate",
