@@ -22,6 +22,11 @@ class Ran:
     """None if the command was stopped."""
 
 
+def adopt_orphans() -> None:
+    """Makes orphans the children of this process, so that their time counts."""
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+
+
 def descendants() -> dict[int, float]:
     """The processes below this one, each with its CPU seconds and those of its ended children."""
     children: dict[int, dict[int, float]] = {}
@@ -56,8 +61,7 @@ def end_all(process: subprocess.Popen[bytes]) -> None:
 
 def run(words: list[str], folder: Path, env: dict[str, str], limit: float, until: Callable[[str], object]) -> Ran:
     """Runs a command until it ends, has used `limit` CPU seconds, or `until` is true of its output."""
-    # Orphans become children of this process, so that their time counts.
-    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    adopt_orphans()
     before = ended_seconds()
     with tempfile.NamedTemporaryFile() as file:
         output = Path(file.name)

@@ -1,89 +1,237 @@
 #!/usr/bin/env python3
-"""Measures the commands that a user runs for one failure of a manifest, and the memory of a sweep."""
+"""Measures the commands of several builds on one application, beside the application's start on Linux."""
 
 import argparse
 import contextlib
+import hashlib
+import json
 import os
 import re
 import shutil
 import signal
+import statistics
+import subprocess
 import sys
-import tempfile
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
 
 import metered
+from pseudoterminal import Terminal, Unmeasured, megabytes
 
-LIMIT_SECONDS = 600
-SAMPLING_SECONDS = 8
+Figures = dict[str, float]
+PARTS = ["seeds", "sweep", "jobs", "replay", "exec", "explain", "throughput"]
+COUNTERS = re.compile(r"(?:(\d+) of \d+ swept runs, )?(\d+) seeds?, .*distinct")
+SMALL_LOG = 6
+NATIVE = "start on Linux"
+# Each dividend is of the last build. The number selects the build of the divisor.
+RATIOS = [
+    ("verdict of the fault-free run", NATIVE, 0),
+    ("verdict of `replay`", NATIVE, 0),
+    ("median swept run", "mean seed", 0),
+    ("mean seed", "mean seed", 0),
+    ("second `exec`", "second `exec`", 0),
+    ("second `explain`", "second `explain`", 0),
+    ("MB, 2 jobs", "MB, 1 job", -1),
+    ("mean swept run, 2 jobs", "mean swept run, 1 job", -1),
+    ("runs per real second, 2 jobs", "runs per real second, 1 job", -1),
+]
 
 
-def megabytes() -> float:
-    """The memory of all descendants. A page that they share counts once."""
-    total = 0
-    for number in metered.descendants():
-        with contextlib.suppress(OSError):
-            total += sum(map(int, re.findall(r"Pss: +(\d+)", Path(f"/proc/{number}/smaps_rollup").read_text())))
-    return total / 1024
+def logs(folder: Path) -> Iterator[tuple[int, bool]]:
+    """Yields the deviations of each replay log, and whether a second run has confirmed it. That run adds the story."""
+    for file in folder.glob("*.json"):
+        with contextlib.suppress(OSError, ValueError):
+            log = json.loads(file.read_text())
+            yield len(log["deviations"]), len(log["story"]) > 1
+
+
+@dataclass(frozen=True)
+class Sample:
+    """A campaign at a change of its counters. The times leave out the confirmations of failures."""
+
+    swept: int
+    seeds: int
+    cpu: float
+    real: float
+    megabytes: float | None
+
+
+def swept_intervals(samples: list[Sample]) -> list[tuple[Sample, Sample]]:
+    """The intervals without a seed. Those of the first two runs may include the start of a job."""
+    found = [(a, b) for a, b in pairwise(samples) if a.swept >= 2 and a.seeds == b.seeds]
+    if not found:
+        raise Unmeasured("the sweep is too short; raise --swept")
+    return found
+
+
+def per_run(samples: list[Sample], clock: Callable[[Sample], float]) -> list[float]:
+    """The time of each swept run. Runs that end in one interval share it equally."""
+    return [(clock(b) - clock(a)) / (b.swept - a.swept) for a, b in swept_intervals(samples) for _ in range(a.swept, b.swept)]
 
 
 class Build:
-    """A build of the command, with a directory for its cache and its logs."""
+    """A build of the command, with a directory for its cache, its replay logs and its figures."""
 
-    def __init__(self, command: str, manifest: Path, work: Path) -> None:
-        self.command, self.manifest, self.work = command, manifest, work
+    def __init__(self, command: str, options: argparse.Namespace) -> None:
+        self.command, self.options = command, options
+        self.work: Path = options.work / hashlib.sha256(Path(command).read_bytes()).hexdigest()[:12]
+        self.work.mkdir(parents=True, exist_ok=True)
 
-    def run(self, words: list[str], until: Callable[[str], object] = lambda _: False, status: int | None = None) -> float:
-        env = {**os.environ, "STORMGLASS_CACHE": str(self.work / "cache")}
-        ran = metered.run([self.command, *words], self.manifest.parent, env, LIMIT_SECONDS, until)
-        if ran.status != status or ran.cpu_seconds >= LIMIT_SECONDS:
-            sys.exit(f"{' '.join(words)} has not ended as expected:\n{ran.output}")
-        return ran.cpu_seconds
+    def terminal(self) -> Terminal:
+        return Terminal(self.options.manifest.parent, self.work, self.options.limit)
 
-    def campaign(self, out: str, jobs: int) -> list[str]:
-        return ["campaign", self.manifest.name, "--jobs", str(jobs), "--out", str(self.work / out)]
+    def campaign(self, manifest: Path, out: Path, jobs: int) -> list[str]:
+        shutil.rmtree(out, ignore_errors=True)
+        return [self.command, "campaign", str(manifest), "--jobs", str(jobs), "--out", str(out)]
 
-    def memory(self, jobs: int) -> float:
-        """The peak in the first seconds of the sweep. A failure ends the sampling, since its confirmation starts another system."""
-        samples: dict[float, float] = {}
+    def search(self, jobs: int, flags: list[str], is_enough: Callable[[Sample], bool], has_memory: bool = False) -> list[Sample]:
+        out, samples = self.work / "found", list[Sample]()
+        cpu, real, previous = 0.0, 0.0, (0.0, time.monotonic())
+        with self.terminal() as terminal:
+            for seconds, line in terminal.watch(self.campaign(self.options.manifest, out, jobs) + flags, (0, 1)):
+                if not (counters := COUNTERS.search(line)):
+                    continue
+                confirms, now = not all(is_confirmed for _, is_confirmed in logs(out)), time.monotonic()
+                # A second job goes on during a confirmation, so its time cannot be left out.
+                if not confirms or jobs > 1:
+                    cpu, real = cpu + seconds - previous[0], real + now - previous[1]
+                previous = seconds, now
+                swept, seeds = map(int, counters.groups("0"))
+                if not samples or (swept, seeds) != (samples[-1].swept, samples[-1].seeds):
+                    samples.append(Sample(swept, seeds, cpu, real, megabytes() if has_memory and not confirms else None))
+                    if is_enough(samples[-1]):
+                        return samples
+        raise Unmeasured(f"the campaign has ended too early; see {self.work / 'output'}")
 
-        def sample(output: str) -> bool:
-            if " sweeps " in output:
-                samples[time.monotonic()] = megabytes()
-            return "VIOLATED" in output or bool(samples) and max(samples) - min(samples) > SAMPLING_SECONDS
+    def seeds(self) -> Figures:
+        wanted = self.options.seeds
+        # The bar disappears with the last seed, so the campaign gets one more.
+        flags = ["--seeds", str(wanted + 1), *(["--sweep", "0"] if self.has_sweep() else [])]
+        first, *_, last = self.search(1, flags, lambda it: it.seeds >= wanted)
+        return {"first verdict with an empty cache": first.cpu, "mean seed": (last.cpu - first.cpu) / last.seeds}
 
-        self.run(self.campaign("sampled", jobs), sample)
-        return max(samples.values(), default=float("nan"))
+    def has_sweep(self) -> bool:
+        return b"--sweep" in subprocess.check_output([self.command, "campaign", "--help"])
 
-    def measure(self, node: str) -> dict[str, float]:
-        # The first command also fills the cache.
-        figures = {f"MB of a sweep with `--jobs {jobs}`": self.memory(jobs) for jobs in (1, 2)}
-        figures["CPU s of `campaign --fail-fast`"] = self.run([*self.campaign("logs", 1), "--fail-fast"], status=1)
-        log = [str(min(self.work.glob("logs/*.json"))), "--manifest", self.manifest.name]
-        figures["CPU s of `replay`"] = self.run(["replay", *log], status=0)
-        figures["CPU s of `exec`"] = self.run(["exec", *log, "--node", node, "--", "true"], status=0)
-        return figures
+    def swept(self, jobs: int, has_memory: bool) -> list[Sample]:
+        # The seeds fill the cache.
+        self.measure("seeds")
+        return self.search(jobs, ["--seeds", "1", "--sweep", "all"], lambda it: it.swept >= self.options.swept, has_memory)
+
+    def sweep(self, jobs: int = 1) -> Figures:
+        samples, name = self.swept(jobs, has_memory=True), "1 job" if jobs == 1 else f"{jobs} jobs"
+        runs = per_run(samples, lambda it: it.cpu)
+        figures = {"verdict of the fault-free run": samples[0].cpu, "median swept run": statistics.median(runs)} if jobs == 1 else {}
+        if memory := [it.megabytes for _, it in swept_intervals(samples) if it.megabytes]:
+            figures[f"MB, {name}"] = statistics.median(memory)
+        return figures | {f"mean swept run, {name}": statistics.mean(runs)}
+
+    def jobs(self) -> Figures:
+        return self.sweep(2)
+
+    def throughput(self) -> Figures:
+        one, two = (statistics.mean(per_run(self.swept(jobs, has_memory=False), lambda it: it.real)) for jobs in (1, 2))
+        return {"runs per real second, 1 job": 1 / one, "runs per real second, 2 jobs": 1 / two}
+
+    def failure(self) -> Figures:
+        words = self.campaign(self.options.failing, self.work / "logs", 1)
+        with self.terminal() as terminal:
+            for _ in terminal.watch([*words, "--fail-fast"], (1,)):
+                if any(size <= SMALL_LOG and is_confirmed for size, is_confirmed in logs(self.work / "logs")):
+                    break
+        if not (log := min(logs(self.work / "logs"), default=None)):
+            raise Unmeasured(f"the campaign has written no replay log; see {self.work / 'output'}")
+        return {"deviations of the replay log": log[0]}
+
+    def on_log(self, name: str) -> list[str]:
+        self.measure("failure")
+        return [self.command, name, str(min(self.work.glob("logs/*.json"))), "--manifest", str(self.options.failing)]
+
+    def replay(self) -> Figures:
+        with self.terminal() as terminal:
+            return {"verdict of `replay`": terminal.until(self.on_log("replay"), "exact:")}
+
+    def twice(self, name: str, *flags: str) -> Figures:
+        words = [*self.on_log(name), *flags]
+        with self.terminal() as terminal:
+            cache, first = set(self.work.glob("cache/*")), terminal.run(words)
+            has_kept = megabytes() > 0 or cache != set(self.work.glob("cache/*"))
+            return {f"first `{name}`": first, f"second `{name}`": terminal.run(words) if has_kept else first}
+
+    def exec(self) -> Figures:
+        return self.twice("exec", "--node", self.options.node, "--", "true")
+
+    def explain(self) -> Figures:
+        return self.twice("explain")
+
+    def measure(self, part: str) -> None:
+        file = self.work / f"{part}.json"
+        if not file.exists() and (part not in ("sweep", "jobs", "throughput") or self.has_sweep()):
+            print(f"{self.work}: {part}", file=sys.stderr)
+            file.write_text(json.dumps(getattr(self, part)()))
+
+    def figures(self) -> Figures:
+        files = [self.options.work / "native.json", *(self.work / f"{part}.json" for part in [*PARTS, "failure"])]
+        return {name: value for file in files if file.exists() for name, value in json.loads(file.read_text()).items()}
 
 
-def main() -> None:
+def native_start(options: argparse.Namespace) -> float:
+    with Terminal(options.manifest.parent, options.work, options.limit) as terminal:
+        return terminal.until(["sh", "-c", options.native], "ready$")
+
+
+def report(names: list[str], results: list[Figures]) -> None:
+    print("| figure (CPU s, unless it has a unit) |", *(f"{it} |" for it in names))
+    print("|---|" + "---:|" * len(results))
+    for figure in dict.fromkeys(name for it in reversed(results) for name in it):
+        print(f"| {figure} |", *(f"{it[figure]:.2f} |" if figure in it else "|" for it in results))
+    print("\n| figure of the last build | divided by | ratio |\n|---|---|---:|")
+    for dividend, divisor, build in RATIOS:
+        if dividend in results[-1] and results[build].get(divisor):
+            owner = " of the first build" if build == 0 and divisor != NATIVE else ""
+            print(f"| {dividend} | {divisor}{owner} | {results[-1][dividend] / results[build][divisor]:.3f} |")
+
+
+def main() -> int:
+    def path(text: str) -> Path:
+        return Path(text).resolve()
+
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("manifest", type=Path, help="a manifest whose sweep finds a failure")
+    parser.add_argument("manifest", type=path, help="a manifest that passes without faults")
     parser.add_argument("node", help="the node for `exec`")
-    parser.add_argument("commands", nargs="+", metavar="COMMAND", help="builds of stormglass; the ratio is last to first")
+    parser.add_argument("commands", nargs="+", metavar="COMMAND", help="builds of stormglass; the ratios are last to first")
+    parser.add_argument("--work", type=path, required=True, help="keeps this application's figures; only missing ones are measured")
+    parser.add_argument("--native", metavar="SHELL", help="starts the migrated application on Linux, and then prints the line `ready`")
+    parser.add_argument("--failing", type=path, help="the manifest for `replay`, `exec` and `explain`, if the first has no failure")
+    parser.add_argument("--parts", nargs="*", choices=PARTS, default=PARTS[:-1], help="default: all but throughput, which needs idle cores")
+    parser.add_argument("--seeds", type=int, default=4, help="number of seeds (default: 4)")
+    parser.add_argument("--swept", type=int, default=20, help="number of swept runs (default: 20)")
+    parser.add_argument("--limit", type=float, default=600, help="CPU seconds of one command (default: 600)")
     options = parser.parse_args()
-    results = []
-    for name in options.commands:
-        command = os.path.abspath(shutil.which(name) or parser.error(f"there is no program {name}"))
-        with tempfile.TemporaryDirectory() as work:
-            results.append(Build(command, options.manifest.resolve(), Path(work)).measure(options.node))
-    print("| figure |", *(f"{it} |" for it in options.commands), "ratio |")
-    print("|---|" + "---:|" * (len(results) + 1))
-    for figure in results[0]:
-        print(f"| {figure} |", *(f"{it[figure]:.1f} |" for it in results), f"{results[-1][figure] / results[0][figure]:.2f} |")
+    options.failing = options.failing or options.manifest
+    builds = [Build(os.path.abspath(shutil.which(it) or parser.error(f"there is no program {it}")), options) for it in options.commands]
+    metered.adopt_orphans()
+    if options.native and not (file := options.work / "native.json").exists():
+        try:
+            file.write_text(json.dumps({NATIVE: statistics.median(native_start(options) for _ in range(3))}))
+        except Unmeasured as error:
+            sys.exit(f"--native: {error}")
+    status = 0
+    for build in builds:
+        try:
+            for part in options.parts:
+                build.measure(part)
+        except Unmeasured as error:
+            print(f"{build.command}: {error}", file=sys.stderr)
+            status = 1
+    report(options.commands, [it.figures() for it in builds])
+    return status
 
 
 if __name__ == "__main__":
     # This also ends the running command.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
-    main()
+    sys.exit(main())
