@@ -57,11 +57,12 @@ class Sample:
     cpu: float
     real: float
     megabytes: float | None
+    confirms: bool
 
 
 def swept_intervals(samples: list[Sample]) -> list[tuple[Sample, Sample]]:
-    """The intervals without a seed. Those of the first two runs may include the start of a job."""
-    found = [(a, b) for a, b in pairwise(samples) if a.swept >= 2 and a.seeds == b.seeds]
+    """The intervals without a seed or a confirmation. Those of the first two runs may include the start of a job."""
+    found = [(a, b) for a, b in pairwise(samples) if a.swept >= 2 and a.seeds == b.seeds and not (a.confirms or b.confirms)]
     if not found:
         raise Unmeasured("the sweep is too short; raise --swept")
     return found
@@ -92,16 +93,17 @@ class Build:
         cpu, real, previous = 0.0, 0.0, (0.0, time.monotonic())
         with self.terminal() as terminal:
             for seconds, line in terminal.watch(self.campaign(self.options.manifest, out, jobs) + flags, (0, 1)):
+                if "this fails without any fault" in line:
+                    raise Unmeasured(line)
                 if not (counters := COUNTERS.search(line)):
                     continue
                 confirms, now = not all(is_confirmed for _, is_confirmed in logs(out)), time.monotonic()
-                # A second job goes on during a confirmation, so its time cannot be left out.
-                if not confirms or jobs > 1:
+                if not confirms:
                     cpu, real = cpu + seconds - previous[0], real + now - previous[1]
                 previous = seconds, now
                 swept, seeds = map(int, counters.groups("0"))
                 if not samples or (swept, seeds) != (samples[-1].swept, samples[-1].seeds):
-                    samples.append(Sample(swept, seeds, cpu, real, megabytes() if has_memory and not confirms else None))
+                    samples.append(Sample(swept, seeds, cpu, real, megabytes() if has_memory else None, confirms))
                     if is_enough(samples[-1]):
                         return samples
         raise Unmeasured(f"the campaign has ended too early; see {self.work / 'output'}")
