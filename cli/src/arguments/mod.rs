@@ -343,7 +343,7 @@ The command prints, in this order:
   what the same run violates next
 
 After Ctrl-C, the command prints its results so far. Without --for and --json, the text for a large \
-application is cached, and lacks the likelihoods if its other parts take over 10 s.")]
+application is cached, and lacks the likelihoods if its other parts take over 2 s.")]
 pub(crate) struct Explain {
     /// Replay log, as a campaign has written it: .json or .bin.
     pub(crate) log: PathBuf,

@@ -11,8 +11,8 @@ use crate::manifests::CacheEntry;
 use crate::problem::Problem;
 use crate::session::Session;
 
-/// If the other parts of a large application's explanation take so long, its likelihoods would take many minutes.
-const PATIENCE: Duration = Duration::from_secs(10);
+/// If the other parts of a large application's explanation take so long, its likelihoods would take minutes.
+const PATIENCE: Duration = Duration::from_secs(2);
 
 const WITHOUT_CURVE: &str = "the likelihoods are left out, since they need over a hundred runs; --for 1h gives them the time";
 
