@@ -108,6 +108,19 @@ fn a_recording_shows_the_requests_as_the_application_saw_them() {
 }
 
 #[test]
+fn an_encoded_link_leads_back_to_the_application() {
+    let (folder, application) = (tempfile::tempdir().expect("it is writable"), application());
+    let (mut child, _output, proxy) = recorder(&application, &folder.path().join("a.har"));
+    let [own, real] =
+        [&proxy, &application].map(|it| format!("to=http%3A%2F%2F{}%2F", it.replace(':', "%3A")));
+    let head = format!("POST /?{own} HTTP/1.1\r\nHost: {proxy}\r\nContent-Length: {}", own.len());
+    let request = format!("{head}\r\nContent-Type: application/x-www-form-urlencoded\r\n\r\n{own}");
+    let echo = ask(&mut connect(&proxy), &request);
+    child.kill().and_then(|()| child.wait()).expect("it ends");
+    assert_eq!(echo.matches(&real).count(), 2, "{echo}");
+}
+
+#[test]
 fn the_recorder_reaches_only_its_application() {
     let (folder, application) = (tempfile::tempdir().expect("it is writable"), application());
     let other = TcpListener::bind("127.0.0.1:0").expect("a port is free");

@@ -75,9 +75,9 @@ impl Flow {
         &self.secrets
     }
 
-    /// The port at which the application was recorded, if its URL has one.
-    pub fn recorded_port(&self) -> Option<u16> {
-        self.recording.as_ref()?.exchanges.first()?.origin.rsplit(':').next()?.parse().ok()
+    /// The host at which the application was recorded, with the port if its URL has one.
+    pub fn recorded_host(&self) -> Option<&str> {
+        self.recording.as_ref()?.exchanges.first()?.origin.rsplit('/').next()
     }
 
     /// The origins whose requests were left out, such as `https://example.org`.

@@ -199,6 +199,10 @@ impl Proxy {
         }
         if let Some(own) = &own {
             move_links(sent, own, &origin);
+            // Forms and queries send the links of a page back in this encoding.
+            let [own, origin] = [own, &origin].map(|it| it.replace(':', "%3A").replace('/', "%2F"));
+            move_links(sent, &own, &origin);
+            request.target = request.target.replace(&own, &origin);
         }
         sent.remove(&["expect", "keep-alive", "proxy-connection", "proxy-authorization"]);
         if !sent.has("upgrade", "websocket") {

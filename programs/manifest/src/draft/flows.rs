@@ -15,13 +15,15 @@ const CLIENTS: &str = "\
 [clients]
 url = \"http://<server>\"
 # Frameworks such as Django and Rails refuse a host that their settings do not list.
-headers = { Host = \"localhost\" }
+headers = { Host = \"<host>\" }
 ";
 
 /// Adds the table of clients for a host and its port. Without these, the table is a comment.
 pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
     let repository = Repository::with_tests(folder);
-    let clients = CLIENTS.replace("<server>", server.unwrap_or("web:8000"));
+    let clients = CLIENTS
+        .replace("<server>", server.unwrap_or("web:8000"))
+        .replace("<host>", recorded_host(&repository).as_deref().unwrap_or("localhost"));
     let recordings = recordings(&repository, &mut draft.notes);
     let table = if !recordings.is_empty() {
         let flows =
@@ -47,9 +49,16 @@ pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
 
 /// The port of the application in the first recording.
 pub(super) fn port(folder: &Path) -> Option<u16> {
-    let repository = Repository::with_tests(folder);
+    recorded_host(&Repository::with_tests(folder))?.rsplit(':').next()?.parse().ok()
+}
+
+/// The header `Host` of the first recording, which the application has accepted.
+fn recorded_host(repository: &Repository) -> Option<String> {
     let file = repository.files.iter().find(|it| it.ends_with(".har"))?;
-    Flow::from_har(file, &repository.read_start(file, MAX_HAR_BYTES + 1)).ok()?.recorded_port()
+    let flow = Flow::from_har(file, &repository.read_start(file, MAX_HAR_BYTES + 1)).ok()?;
+    let is_plain =
+        |host: &&str| host.chars().all(|it| it.is_ascii_alphanumeric() || ".:-[]".contains(it));
+    flow.recorded_host().filter(is_plain).map(str::to_owned)
 }
 
 /// The files that can be replayed.

@@ -6,7 +6,7 @@ use super::process::{Process, Role, has_word, names_worker, needs_shell};
 use super::repository::Repository;
 
 pub(super) const PROCFILE: &str = "Procfile";
-pub(super) const PACKAGE: &str = "package.json";
+const PACKAGE: &str = "package.json";
 
 const WEB_SERVERS: [&str; 7] =
     ["PORT", "gunicorn", "uvicorn", "hypercorn", "daphne", "runserver", "puma"];
