@@ -26,15 +26,17 @@ pub(crate) struct Guess {
     pub is_bold: bool,
     /// Whether a word of a path is an id if a write has brought it up, as the code of a short link is.
     pub takes_words: bool,
+    /// Whether a small id comes from the latest link to the whole path. In a new database, all kinds of ids are 1.
+    pub follows_links: bool,
 }
 
 impl Guess {
     const fn new(freshness: Freshness, doubts_account: bool, is_bold: bool) -> Self {
-        Self { freshness, doubts_account, is_bold, takes_words: false }
+        Self { freshness, doubts_account, is_bold, takes_words: false, follows_links: false }
     }
 
     /// The most probable first.
-    pub(crate) const ALL: [Self; 8] = [
+    pub(crate) const ALL: [Self; 9] = [
         Self::new(Freshness::Names, false, true),
         Self::new(Freshness::Names, true, true),
         Self::new(Freshness::Names, false, false),
@@ -43,6 +45,7 @@ impl Guess {
         Self::new(Freshness::Keys, false, false),
         Self { takes_words: true, ..Self::new(Freshness::Names, false, true) },
         Self::new(Freshness::Urls, false, true),
+        Self { follows_links: true, ..Self::new(Freshness::Names, false, true) },
     ];
 }
 
@@ -58,7 +61,7 @@ pub(crate) struct Plan {
 struct Binder<'a> {
     recording: &'a Recording,
     documents: &'a [Document<'a>],
-    is_bold: bool,
+    guess: Guess,
     /// The ids that look like words.
     codes: Vec<String>,
     typed: Vec<Typed>,
@@ -79,7 +82,7 @@ pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
     let mut binder = Binder {
         recording,
         documents: &documents,
-        is_bold: guess.is_bold,
+        guess,
         codes: if guess.takes_words { codes(recording) } else { Vec::new() },
         plan: Plan { typed: typed.iter().map(|t| t.value.clone()).collect(), ..Plan::default() },
         typed,
@@ -280,10 +283,21 @@ impl Binder<'_> {
             true => offers.iter().find(|(_, offer)| agrees(offer)),
             false => offers.iter().rfind(|(_, offer)| agrees(offer)),
         };
-        let is_weak = self.is_bold && is_reference && is_variable && slot.place != Place::Referer;
+        let is_weak =
+            self.guess.is_bold && is_reference && is_variable && slot.place != Place::Referer;
         let weak = || offers.iter().rfind(|(step, offer)| is_weak && is_new_id(*step, offer));
-        let (step, offer) = agreeing.or_else(weak)?;
+        let follows = self.guess.follows_links && slot.place == Place::Path;
+        let linked =
+            offers.iter().rfind(|(_, it)| follows && agrees(it) && self.leads_to(it, needed_by));
+        let (step, offer) = linked.or(agreeing).or_else(weak)?;
         Some(self.add_source(*step, needed_by, offer.locator.clone(), value))
+    }
+
+    /// Whether an offer is part of a link with the route of a step.
+    fn leads_to(&self, offer: &Offer, step: usize) -> bool {
+        let segments = url::segments(&self.recording.exchanges[step].target);
+        let own = Vec::from_iter(segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)));
+        matches!(&offer.locator, Locator::Segment { route, .. } if *route == own)
     }
 
     /// A form offers an id that a script has already sent, from a place that no locator describes.
@@ -325,7 +339,7 @@ impl Binder<'_> {
 
     /// A browser drops the content of pages that the user has left. An id in a path probably came from such a page.
     fn unrecorded_link(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
-        if !self.is_bold || slot.place != Place::Path || !is_id(&slot.value) {
+        if !self.guess.is_bold || slot.place != Place::Path || !is_id(&slot.value) {
             return None;
         }
         let exchanges = &self.recording.exchanges;

@@ -282,3 +282,16 @@ fn a_late_variant_makes_a_url_fresh_although_a_check_has_echoed_it() {
     let request = saved(&variants[1]);
     assert!(request.contains("//example.org/articles/") && !request.contains(url), "{request}");
 }
+
+#[test]
+fn a_late_variant_tells_equal_ids_apart_by_their_links() {
+    let page = |comment, topic| {
+        format!(
+            "200 || <a href=/comment/{comment}/edit>a</a><form action=/comment/{topic}/publish>"
+        )
+    };
+    let flow = recorded(&[("POST /topics", &page(1, 1)), ("POST /comment/1/publish", "200")]);
+    User::of(flow.variants().last().unwrap())
+        .sends(&[], &page(3, 2))
+        .sends(&["POST /comment/2/publish"], "200");
+}
