@@ -295,9 +295,13 @@ impl Binder<'_> {
 
     /// Whether an offer is part of a link with the route of a step.
     fn leads_to(&self, offer: &Offer, step: usize) -> bool {
+        matches!(&offer.locator, Locator::Segment { route, .. } if *route == self.route(step))
+    }
+
+    /// The path of a step, with `None` for each segment that may differ between replays.
+    fn route(&self, step: usize) -> Vec<Option<String>> {
         let segments = url::segments(&self.recording.exchanges[step].target);
-        let own = Vec::from_iter(segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)));
-        matches!(&offer.locator, Locator::Segment { route, .. } if *route == own)
+        segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)).collect()
     }
 
     /// A form offers an id that a script has already sent, from a place that no locator describes.
@@ -346,7 +350,7 @@ impl Binder<'_> {
         let segments = url::segments(&exchanges[needed_by].target);
         let index = segments.iter().position(|segment| *segment == slot.value)?;
         // A later use of the id has the same segments before it.
-        let route = Vec::from_iter(segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)));
+        let route = self.route(needed_by);
         let has_id = |source: &Source| {
             source.recorded == slot.value
                 && matches!(&source.locator, Locator::Segment { route: old, .. } if old.starts_with(&route[..=index]))

@@ -164,8 +164,8 @@ impl Commands<'_> {
         loop {
             let stepped =
                 rehearsal.step(LIMIT).map_err(|(_, message)| rehearsal.trace.add_to(message))?;
+            reports.extend(rehearsal.reports.remove(&id));
             let actor = rehearsal.actor(id);
-            *reports += actor.reports();
             let problem = match actor.end.clone() {
                 Some(End::Exited(0)) => return Ok(actor.kernel().copy_files()),
                 Some(end) => format!("it {end}"),

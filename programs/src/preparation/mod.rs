@@ -61,6 +61,10 @@ const MARGIN_OF_ORDER: Duration = Duration::from_secs(1);
 /// Number of lines of output in an error.
 const LAST_LINES: usize = 30;
 
+/// Ends the error of a start that follows cached jobs.
+const ADVICE_ON_CACHE: &str =
+    "\nIf a job's result is missing, remove its `cache`, which keeps nothing that lives in memory.";
+
 /// The results that all runs share.
 pub(crate) struct Prepared {
     pub(crate) names: Names,
@@ -219,11 +223,11 @@ impl Prepared {
             return Ok(Some(rehearsed));
         }
         let rehearsed = self.rehearse(all, stage, is_awaited).map_err(|mut error| {
-if setup::has_cached_jobs(all) {
-error.problem += "\nIf a job's result is missing, remove its `cache`, which keeps nothing that lives in memory.";
-}
-error
-})?;
+            if setup::has_cached_jobs(all) {
+                error.problem += ADVICE_ON_CACHE;
+            }
+            error
+        })?;
         if let (Some(remembered), Some(rehearsed)) = (remembered, &rehearsed) {
             remembered.write(rehearsed);
         }
