@@ -136,6 +136,9 @@ where
 
     /// Further [inputs](stormglass_simulator::Scenario::inputs) for logs.
     fn inputs(&self) -> Vec<(String, String)>;
+
+    /// A text that changes with each of its requests and checks.
+    fn description(&self) -> String;
 }
 
 /// The way in which an executable takes requests.

@@ -5,16 +5,17 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Duration;
 
+use stormglass_kernel::files::Layout;
 use stormglass_machine::{Effect, Kind, NodeId, Time};
-use stormglass_simulator::internal::Sharing;
 use stormglass_simulator::internal::cancel::abandon;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Observations, Profile};
+use stormglass_simulator::internal::{BaselineCache, Sharing};
 use stormglass_simulator::{Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World};
 
 use crate::calendar::Dates;
 use crate::isolation::Mix;
 use crate::last::{LastWorkload, successes};
-use crate::preparation::{Steps, elsewhere};
+use crate::preparation::{Moment, Remembered, Sources, Steps, elsewhere};
 use crate::strategy::Derived;
 use crate::{Program, Programs};
 
@@ -30,16 +31,29 @@ where
     }
 
     fn inherited_profile(&self) -> Option<&Profile> {
-        self.preparation().as_ref().ok()?.inherited_profile.as_ref()
+        self.inherited()?.profile.as_ref()
     }
 
     /// See [`Scenario::sharing`]. Only executables can be detached from a snapshot.
     pub(crate) fn shared_state(&self) -> Option<Sharing<'_>> {
         let Derived { profile, baseline, .. } = &self.servers.derived;
-        let instance = self.preparation().as_ref().ok()?.instance;
+        let instance = self.unprepared().is_none().then(|| self.start_facts().instance)?;
         self.inherited_profile().inspect(|it| _ = profile.get_or_init(|| Profile::clone(it)));
         let pays = self.is_expensive() && !Scenario::warm_up(self).is_zero();
-        (pays && self.mix() == Mix::Executables).then_some(Sharing { instance, profile, baseline })
+        (pays && self.mix() == Mix::Executables).then_some(Sharing {
+            instance,
+            profile,
+            baseline,
+            cache: self,
+        })
+    }
+
+    /// The place of the fault-free run in the cache. Only a driver can describe all its requests and checks.
+    fn place_of_baseline(&self) -> Option<Remembered> {
+        let driver = self.driver.as_ref().filter(|_| self.is_expensive())?.description();
+        let timing = (Scenario::settings(self), Scenario::seeds_per_start(self));
+        let inputs = format!("{driver} {:?}", (timing, &self.setup.switches, self.strategy()));
+        self.preparation().as_ref().ok()?.place_of_run("learned", &inputs)
     }
 
     /// Makes the whole fault-free run, and keeps its profile for the seeds. Without a learned plan, there is none.
@@ -56,6 +70,9 @@ where
         // This process needs the preparation, too.
         if self.prepare().is_err() {
             return Default::default();
+        }
+        if let Some(learned) = BaselineCache::read(self, is_whole) {
+            return learned;
         }
         let run = || {
             elsewhere(self.mix(), "makes the run without faults".to_owned(), |steps| {
@@ -84,10 +101,23 @@ where
         &'l self,
         steps: Option<&'l mut Steps<'s>>,
     ) -> Observer<'l, 's, Q, A> {
-        let (seen, deadlines, dates) = Default::default();
+        let (seen, deadlines, dates, layouts) = Default::default();
         let workload = self.last.as_ref().map(|last| &*last.workload);
         let unrefused = workload.filter(|it| !it.doubtful_refusals().is_empty());
-        Observer { seen, deadlines, dates, unrefused, steps, limit: self.step_limit() / 2 }
+        let (limit, began) = (self.step_limit() / 2, Moment::now());
+        Observer { seen, deadlines, dates, unrefused, steps, limit, layouts, began }
+    }
+}
+
+impl<Q, A, C> BaselineCache for Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    fn read(&self, is_whole: bool) -> Option<(Profile, Option<Baseline>)> {
+        let (profile, baseline): (_, Option<_>) = self.place_of_baseline()?.read()?.0;
+        (!is_whole || baseline.is_some()).then_some((profile, baseline))
     }
 }
 
@@ -102,6 +132,9 @@ pub(crate) struct Observer<'l, 's, Q, A> {
     steps: Option<&'l mut Steps<'s>>,
     /// The processor time of a step. It ends before a campaign gives up on this process.
     limit: Duration,
+    /// Those of all starts. They know the real files that the run has read since it `began`.
+    layouts: Vec<Layout>,
+    began: Moment,
 }
 
 impl<Q, A> Watch<Program<Q, A>> for Observer<'_, '_, Q, A>
@@ -112,6 +145,7 @@ where
     fn event(&mut self, cluster: &Cluster<Program<Q, A>>, event: Event<'_, Program<Q, A>>) {
         self.seen.event(cluster, event);
         match event {
+            Event::Started { node } => self.layouts.push(cluster.machine(node).layout().clone()),
             Event::Input { node, .. } => {
                 self.steps.iter_mut().for_each(|it| it.begin(node.to_string(), self.limit));
                 cluster.machine(node).inspection.deadlines.set(Some(Vec::new()));
@@ -152,12 +186,20 @@ where
         profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
         profile.occasions = programs.occasions(&self.dates);
         let finish = || world.finish_quiet(paused, self, |plan| serde_json::to_string(plan).ok());
-        let Some(mut baseline) = is_whole.then(finish).flatten() else { return (profile, None) };
-        programs.note_times(&mut baseline, &profile, &self.dates);
-        // Requests may well fail while an operator restarts a server.
-        if programs.driver.as_ref().is_some_and(|it| it.first_operator().is_some()) {
-            baseline.unanswered = 0;
+        let mut baseline = is_whole.then(finish).flatten();
+        if let Some(baseline) = &mut baseline {
+            programs.note_times(baseline, &profile, &self.dates);
+            // Requests may well fail while an operator restarts a server.
+            if programs.driver.as_ref().is_some_and(|it| it.first_operator().is_some()) {
+                baseline.unanswered = 0;
+            }
         }
-        (profile, Some(baseline))
+        // A failure may have its cause in this computer, such as a lack of memory.
+        if world.outcome().failure.is_none()
+            && let Some(place) = programs.place_of_baseline()
+        {
+            place.write(&((&profile, &baseline), Sources::of(&self.layouts, self.began)));
+        }
+        (profile, baseline)
     }
 }

@@ -22,7 +22,7 @@ use crate::clients::Client;
 use crate::executable::{Code, Workers, block_on};
 use crate::groups::{Group, NODE};
 use crate::internal::{Driver, Last};
-use crate::preparation::{Prepared, Unprepared};
+use crate::preparation::{Measurements, Prepared, Unprepared};
 use crate::published::Kept;
 use crate::strategy::{Derived, Wishes};
 use crate::temporary::Temporary;
@@ -60,6 +60,7 @@ pub(crate) struct Servers {
     pub(crate) common: Common,
     /// The result of the first call of `prepare` since the last change of an option.
     pub(crate) prepared: OnceLock<Result<Prepared, Unprepared>>,
+    pub(crate) inherited: OnceLock<Option<Measurements>>,
     pub(crate) planes: &'static [&'static str],
     /// The shortest warm-up.
     pub(crate) warm_up: Duration,

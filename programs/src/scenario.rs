@@ -28,7 +28,6 @@ use crate::isolation::{Forked, Mix};
 use crate::node::Tunables;
 use crate::places::Places;
 use crate::preemption::Limits;
-use crate::preparation::{Prepared, Stage, Unprepared};
 use crate::program::Code;
 use crate::stop::{GRACE, INTERVAL};
 use crate::{Executable, Program, Programs, damage};
@@ -77,7 +76,7 @@ where
 
     /// The time in which nodes get ready, also after a restart.
     pub(crate) fn time_to_start(&self) -> Duration {
-        self.prepared().warm_up.max(self.servers.warm_up)
+        self.start_facts().warm_up.max(self.servers.warm_up)
     }
 
     /// The time for which a client waits for an answer.
@@ -85,7 +84,7 @@ where
         self.servers.patience.unwrap_or(PATIENCE)
     }
 
-    fn usual_knobs(&self) -> Tunables {
+    pub(crate) fn usual_knobs(&self) -> Tunables {
         Tunables::Usual(self.setup.knobs.clone())
     }
 
@@ -107,37 +106,6 @@ where
         } else {
             Mix::Executables
         }
-    }
-
-    /// The error of [`Scenario::prepare`] as data.
-    #[doc(hidden)]
-    pub fn unprepared(&self) -> Option<&Unprepared> {
-        self.preparation().as_ref().err()
-    }
-
-    pub(crate) fn preparation(&self) -> &Result<Prepared, Unprepared> {
-        self.servers.prepared.get_or_init(|| {
-            let stage = Stage {
-                scenario: self.setup.name,
-                nodes: *self.nodes().end(),
-                knobs: &self.usual_knobs(),
-                common: &self.servers.common,
-                date: Scenario::start_date(self),
-                settings: &self.setup.settings,
-                step_limit: self.step_limit(),
-                mix: self.mix(),
-                least_warm_up: self.servers.warm_up,
-                study: self.driver.as_ref().and_then(|driver| driver.study()),
-            };
-            Prepared::new(&self.servers.groups, &stage).inspect(|_| self.decode_functions())
-        })
-    }
-
-    /// # Panics
-    ///
-    /// If the preparation fails.
-    pub(crate) fn prepared(&self) -> &Prepared {
-        self.preparation().as_ref().unwrap_or_else(|error| panic!("{}: {error}", self.setup.name))
     }
 
     /// Creates the machine of a node.
@@ -236,7 +204,7 @@ where
     }
 
     /// Decodes the code of functions if seeds may preempt them there. That can take longer than a step may.
-    fn decode_functions(&self) {
+    pub(crate) fn decode_functions(&self) {
         let gives_way =
             self.switch_of(GIVE_WAY_IN_CODE).unwrap_or(self.setup.settings.faults.sites);
         if (gives_way || self.is_on(HOLD_IN_CODE)) && self.mix() != Mix::Executables {
@@ -383,7 +351,7 @@ where
 
     /// Finds the executables, runs their preparations, and waits for the nodes to get ready.
     fn prepare(&self) -> Result<(), String> {
-        self.unprepared().map_or(Ok(()), |error| Err(error.to_string()))
+        self.preparation().as_ref().map(drop).map_err(ToString::to_string)
     }
 
     fn warm_up(&self) -> Duration {
@@ -394,7 +362,7 @@ where
         let seeds = self
             .servers
             .seeds_per_start
-            .unwrap_or_else(|| self.usual_sharing(self.prepared().calls));
+            .unwrap_or_else(|| self.usual_sharing(self.start_facts().calls));
         if Scenario::warm_up(self).is_zero() { 1 } else { seeds.max(1) }
     }
 
@@ -423,7 +391,8 @@ where
     }
 
     fn is_expensive(&self) -> bool {
-        self.preparation().as_ref().is_ok_and(|it| self.has_expensive_start(it.calls))
+        self.unprepared().is_none()
+            && self.has_expensive_start(self.start_facts().calls)
             && self.has_executables()
     }
 

@@ -151,7 +151,7 @@ pub mod internal {
     pub use crate::faults::point_of;
     pub use crate::run::branch::Branch;
     pub use crate::scenario::builder;
-    pub use crate::scenario::isolation::{Copies, Link, Sharing, Snapshots, Split};
+    pub use crate::scenario::isolation::{BaselineCache, Copies, Link, Sharing, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{
         Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileAccess, FileCall, Gravity,

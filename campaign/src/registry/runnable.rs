@@ -85,6 +85,7 @@ pub trait Runnable {
     fn run(&self, seed: u64, story: bool) -> Run {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
+        let _start = KeptStart::of_seed(tested.scenario(), seed);
         let (recorded, fatal, printed) = record_seed(tested, world, seed, Launch::of_command());
         let mut plan = recorded.deviations.clone();
         // The story of a known defect ends with that defect.

@@ -58,7 +58,7 @@ impl Sweeper {
         let workload = scenario.scenario().strategy().and_then(|it| it.swept.as_ref());
         let has_flows = workload.is_some_and(|it| it.is_self_contained);
         let least = if has_flows { FIRST_TURN_OF_FLOWS } else { FIRST_TURN };
-        // The campaign has made the fault-free run so far, so a start takes about as long.
+        // The campaign has made one start so far, so another one takes about as long.
         let turn = least.max(limit.elapsed() * FEWEST_STARTS);
         let mut part = earlier.or_else(new)?;
         let kept = KeptSweep::of(campaign);

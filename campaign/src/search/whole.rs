@@ -4,6 +4,7 @@ use std::ops::Range;
 
 use stormglass_replay::internal::KeptStart;
 use stormglass_simulator::Scenario;
+use stormglass_simulator::internal::cancel;
 
 use super::baseline::after_baseline;
 use super::context::{Campaign, Extras};
@@ -45,7 +46,13 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
         after_baseline(&campaign, || {
             // The first seeds may have that start, too.
             let is_first = options.seeds.start < scenario.seeds_per_start().into();
-            let _start = start.filter(|_| extras.swept_runs > 0 || is_first);
+            let start = start.filter(|_| extras.swept_runs > 0 || is_first);
+            // After a cached fault-free run, the warm-up would count against the first swept run.
+            if let Some(start) = start.as_ref().filter(|_| extras.swept_runs > 0 && !options.beyond)
+            {
+                scenario.begin_phase("starts the nodes");
+                cancel::catch(|| start.warm_up(scenario.scenario()));
+            }
             let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
             let (failures, known) = triage(&campaign, &searched.hits());
             Report::new(scenario, options, searched, failures, known)

@@ -82,7 +82,8 @@ pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64, che
 }
 
 fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: RunCheck) {
-    if scenario.prepare().is_err() {
+    // The copies of a kept start have the prepared files already.
+    if scenario.sharing().is_none() && scenario.prepare().is_err() {
         // It has no world, and only a check can report the reason.
         answer(&Answer::Ready);
         if let Ok(Order::Check { seeds, nth }) = orders.recv() {

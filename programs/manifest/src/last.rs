@@ -21,6 +21,8 @@ impl Manifest {
         let (clients, recovery) = (self.clients.clone().or(idle)?, self.phases.recovery);
         // Only the `finally` commands read the data of listed requests, and a further request could hide a loss.
         let checks_first = !clients.workload.listed.is_empty() && self.has_finally();
+        let of_http = self.http.iter().flat_map(|it| it.values()).map(|it| it.hosts.len());
+        let hosts = of_http.chain(self.flows.as_ref().map(|it| it.site.hosts.len())).max();
         Some(Last {
             progress: PROGRESS,
             readable: recovery,
@@ -28,8 +30,8 @@ impl Manifest {
             changes: if checks_first { self.time_of_finally() } else { recovery },
             recovery,
             driven: clients.operations,
-            // The last replays of flows cost most of a swept run.
-            swept_clients: self.flows.as_ref().map(|it| it.site.hosts.len() as u32),
+            // The last requests cost most of a swept run. A client with a process has a state of its own.
+            swept_clients: hosts.map(|it| it as u32),
             workload: Box::new(clients),
         })
     }

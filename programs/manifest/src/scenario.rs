@@ -430,4 +430,9 @@ impl Driver<Request, Answer, Judges> for Manifest {
     fn inputs(&self) -> Vec<(String, String)> {
         self.log_inputs()
     }
+
+    /// Its text would lack the variables of a Compose file.
+    fn description(&self) -> String {
+        format!("{self:?}")
+    }
 }

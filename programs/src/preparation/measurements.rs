@@ -9,22 +9,31 @@ use stormglass_host::Scans;
 use stormglass_simulator::internal::measurements;
 use stormglass_simulator::internal::strategy::Profile;
 
+/// The facts of the system's start. A worker whose runs are copies of a kept start needs no other part of the preparation.
+#[derive(Clone, Copy, Default, Serialize, Deserialize)]
+pub(crate) struct StartFacts {
+    /// Tells the snapshots of this scenario from those of others. No run depends on it.
+    pub(crate) instance: u64,
+    /// The time in which all nodes get ready, with a margin for other seeds.
+    pub(crate) warm_up: Duration,
+    /// The most system calls that a node makes until all are ready.
+    pub(crate) calls: u64,
+}
+
 /// The results of the rehearsal, and of the run without faults if that was made.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Measurements {
     pub(super) scenario: String,
-    pub(super) instance: u64,
-    pub(super) warm_up: Duration,
-    pub(super) calls: u64,
+    pub(crate) start: StartFacts,
     /// A list, since the keys of JSON are strings.
     pub(super) scans: Vec<<Scans as IntoIterator>::Item>,
     pub(super) studied: Option<String>,
-    pub(super) profile: Option<Profile>,
+    pub(crate) profile: Option<Profile>,
 }
 
 impl Measurements {
     /// Those of the parent, if this process is a worker for a scenario of this name.
-    pub(super) fn inherited(scenario: &str) -> Option<Measurements> {
+    pub(crate) fn inherited(scenario: &str) -> Option<Measurements> {
         let all: Measurements = serde_json::from_str(&measurements::inherited()).ok()?;
         (all.scenario == scenario).then_some(all)
     }

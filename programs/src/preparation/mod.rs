@@ -10,6 +10,7 @@ mod measurements;
 mod readiness;
 mod rehearsal;
 mod remembered;
+mod scenario;
 mod setup;
 mod sources;
 mod study;
@@ -32,11 +33,11 @@ pub use self::activity::observe_activities;
 use self::commands::Commands;
 use self::contents::Contents;
 pub use self::error::Unprepared;
-use self::measurements::Measurements;
+pub(crate) use self::measurements::{Measurements, StartFacts};
 use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
-use self::remembered::Remembered;
+pub(crate) use self::remembered::Remembered;
 pub(crate) use self::sources::{Moment, Sources};
 pub use self::study::{Laboratory, Study};
 use crate::boot::{Boot, Common};
@@ -73,20 +74,15 @@ pub(crate) struct Prepared {
     dependencies: Vec<Dependencies>,
     /// The files of clients' nodes.
     pub(crate) of_clients: Layout,
-    /// The time in which all nodes get ready, with a margin for other seeds.
-    pub(crate) warm_up: Duration,
-    /// The most system calls that a node makes until all are ready.
-    pub(crate) calls: u64,
+    start: StartFacts,
     /// Those of the rehearsal. Each run has a new process, and would repeat them.
     scans: Scans,
     /// The result of the [`Study`].
     pub(crate) studied: Option<String>,
     /// Only a process that has the result of a rehearsal knows them.
     pub(crate) contents: Option<Contents>,
-    /// Tells the snapshots of this scenario from those of others. No run depends on it.
-    pub(crate) instance: u64,
-    /// The profile that the parent of a worker has learned.
-    pub(crate) inherited_profile: Option<Profile>,
+    /// The place of that result in the cache.
+    remembered: Option<Remembered>,
 }
 
 /// The result of a rehearsal in which all nodes have started.
@@ -124,6 +120,8 @@ pub(crate) struct Stage<'s> {
     /// The warm-up for which the test asks.
     pub(crate) least_warm_up: Duration,
     pub(crate) study: Option<&'s dyn Study>,
+    /// A worker has these in place of a rehearsal.
+    inherited: Option<&'s Measurements>,
 }
 
 /// A node, and its programs in all versions.
@@ -152,35 +150,24 @@ impl Prepared {
         let bases = Base::of_all(&all, &dependencies, &order, early)?;
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
-        let (warm_up, calls, scans, studied, inherited_profile) = Default::default();
+        let (scans, studied, contents, remembered) = Default::default();
         let instance = RandomState::new().hash_one(std::process::id());
+        let start = StartFacts { instance, ..StartFacts::default() };
         let mut prepared = Prepared {
             names,
             bases,
             dependencies,
             of_clients,
-            warm_up,
-            calls,
+            start,
             scans,
             studied,
-            contents: None,
-            instance,
-            inherited_profile,
+            contents,
+            remembered,
         };
         let read_by_setup = prepared.set_up(&all, stage)?;
-        if let Some(Measurements { warm_up, calls, scans, studied, instance, profile, .. }) =
-            Measurements::inherited(stage.scenario)
-        {
-            let (scans, inherited_profile) = (Scans::from_iter(scans), profile);
-            return Ok(Prepared {
-                warm_up,
-                calls,
-                scans,
-                studied,
-                instance,
-                inherited_profile,
-                ..prepared
-            });
+        if let Some(Measurements { start, scans, studied, .. }) = stage.inherited {
+            let (scans, studied) = (Scans::from_iter(scans.clone()), studied.clone());
+            return Ok(Prepared { start: *start, scans, studied, ..prepared });
         }
         if let Some((Rehearsed { warm_up, calls, scans, studied }, mut read)) =
             prepared.rehearsed(&all, stage)?
@@ -188,26 +175,38 @@ impl Prepared {
             read.extend(read_by_setup);
             let mounted = mounted.into_iter().map(Into::into).collect();
             let contents = Some(Contents { launches: format!("{all:?}"), mounted, read });
-            prepared = Prepared { warm_up, calls, scans, studied, contents, ..prepared };
+            let start = StartFacts { instance, warm_up, calls };
+            prepared = Prepared { start, scans, studied, contents, ..prepared };
         }
         Ok(prepared)
     }
 
     pub(crate) fn measurements(&self, scenario: String, profile: Option<Profile>) -> Measurements {
         let (scans, studied) = (Vec::from_iter(self.scans.clone()), self.studied.clone());
-        let Prepared { instance, warm_up, calls, .. } = *self;
-        Measurements { scenario, instance, warm_up, calls, scans, studied, profile }
+        Measurements { scenario, start: self.start, scans, studied, profile }
+    }
+
+    /// The place in the cache for the result of a run, which depends on further `inputs`.
+    pub(crate) fn place_of_run(&self, kind: &str, inputs: &str) -> Option<Remembered> {
+        let own = (self.start.warm_up, self.start.calls, &self.studied, self.fingerprints());
+        Some(self.remembered.as_ref()?.followed_by(kind, &format!("{own:?} {inputs}")))
+    }
+
+    fn fingerprints(&self) -> Vec<u64> {
+        self.bases.iter().map(|it| it.layout.fingerprint()).collect()
     }
 
     /// A text that changes with the build, the nodes' commands, and the files that they mount or read at their start.
     pub(crate) fn stamp(&self) -> Option<String> {
-        let bases = Vec::from_iter(self.bases.iter().map(|it| it.layout.fingerprint()));
-        Some(format!("{:?}", (hash_of_build()?, self.contents.as_ref()?.stamp()?, bases)))
+        Some(format!(
+            "{:?}",
+            (hash_of_build()?, self.contents.as_ref()?.stamp()?, self.fingerprints())
+        ))
     }
 
     /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.
     fn rehearsed(
-        &self,
+        &mut self,
         all: &[Versions],
         stage: &Stage<'_>,
     ) -> Result<Option<(Rehearsed, Sources)>, Unprepared> {
@@ -218,8 +217,8 @@ impl Prepared {
         }
         let Settings { latency, flush, .. } = stage.settings;
         let inputs = format!("{:?}", (latency, flush, stage.study.map(Study::inputs)));
-        let remembered = Remembered::of(("rehearsed", inputs), self, all.iter(), stage);
-        if let Some(rehearsed) = remembered.as_ref().and_then(Remembered::read) {
+        self.remembered = Remembered::of(("rehearsed", inputs), self, all.iter(), stage);
+        if let Some(rehearsed) = self.remembered.as_ref().and_then(Remembered::read) {
             return Ok(Some(rehearsed));
         }
         let rehearsed = self.rehearse(all, stage, is_awaited).map_err(|mut error| {
@@ -228,7 +227,7 @@ impl Prepared {
             }
             error
         })?;
-        if let (Some(remembered), Some(rehearsed)) = (remembered, &rehearsed) {
+        if let (Some(remembered), Some(rehearsed)) = (&self.remembered, &rehearsed) {
             remembered.write(rehearsed);
         }
         Ok(rehearsed)

@@ -1,4 +1,4 @@
-//! Keeps the result of a rehearsal in the cache, so that later commands start the nodes once less.
+//! Keeps the result of a rehearsal or of a run in the cache, so that later commands need not repeat it.
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -10,7 +10,9 @@ use crate::cache::{Entry, Lock, hash_of_build};
 use crate::isolation::Mix;
 
 /// The place of a result. A scenario has one of each kind, which each change of the project replaces.
-pub(super) struct Remembered {
+pub(crate) struct Remembered {
+    /// The name and the directory of the scenario.
+    owner: String,
     entry: Entry,
     /// The hash of all that the result depends on, except for its sources.
     state: blake3::Hash,
@@ -37,8 +39,16 @@ impl Remembered {
             let files = (&layout, layout.fingerprint(), installed);
             text += &format!("{:?}", (node, programs, &boot.launch, &boot.prepared_reports, files));
         }
-        let entry = Entry::of(kind, &format!("{scenario} {:?}", std::env::current_dir().ok()));
-        Some(Remembered { entry, state: blake3::hash(text.as_bytes()) })
+        Some(Remembered::new(kind, format!("{scenario} {:?}", std::env::current_dir().ok()), &text))
+    }
+
+    /// The place of a result that has the inputs of this one, and further ones.
+    pub(super) fn followed_by(&self, kind: &str, inputs: &str) -> Self {
+        Remembered::new(kind, self.owner.clone(), &format!("{} {inputs}", self.state))
+    }
+
+    fn new(kind: &str, owner: String, inputs: &str) -> Self {
+        Remembered { entry: Entry::of(kind, &owner), owner, state: blake3::hash(inputs.as_bytes()) }
     }
 
     /// See [`Entry::lock`].
@@ -46,7 +56,7 @@ impl Remembered {
         self.entry.lock()
     }
 
-    pub(super) fn read<T: Serialize + DeserializeOwned>(&self) -> Option<(T, Sources)> {
+    pub(crate) fn read<T: Serialize + DeserializeOwned>(&self) -> Option<(T, Sources)> {
         let mut result: (T, Sources) =
             decode(self.entry.read()?.strip_prefix(self.state.as_bytes())?)?;
         if result.1.renew()? {
@@ -55,7 +65,7 @@ impl Remembered {
         Some(result)
     }
 
-    pub(super) fn write(&self, result: &(impl Serialize, Sources)) {
+    pub(crate) fn write(&self, result: &(impl Serialize, Sources)) {
         self.entry.write(&[self.state.as_bytes(), &encode(result)[..]].concat());
     }
 }

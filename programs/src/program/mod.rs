@@ -18,7 +18,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_host::Processes;
 use stormglass_kernel::Kernel;
-use stormglass_kernel::files::Files;
+use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::internal::SharedVolumes;
 use stormglass_machine::{Env, Kind, Machine, RequestId, Rng, Time};
 use stormglass_symbols::{Process, publish};
@@ -190,6 +190,10 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     pub(crate) fn host_name(&self) -> &str {
         &self.boot.launch.host_name
+    }
+
+    pub(crate) fn layout(&self) -> &Layout {
+        &self.boot.layout
     }
 
     pub(crate) fn cause_of_silence(&self) -> Option<&'static str> {

@@ -7,7 +7,7 @@
 use std::any::Any;
 
 use stormglass_simulator::internal::{Link, Start};
-use stormglass_simulator::{Deviation, Signature};
+use stormglass_simulator::{Deviation, Recorded, Signature};
 
 use crate::child::wire::{receive, send};
 use crate::dynamic::queries::{Query, Starts, Wanted};
@@ -22,6 +22,7 @@ use crate::log::format::Log;
 ///
 /// The constructors return nothing if the scenario cannot share its start, or if that start is kept already.
 pub struct KeptStart {
+    name: String,
     _process: Box<dyn Any>,
 }
 
@@ -46,13 +47,29 @@ impl KeptStart {
         KeptStart::new(starts, &Start::of(scenario, log.seed, &plan), digests)
     }
 
+    /// Keeps the start of a seed. If the seed needs a fault-free run first, that may share the start.
+    pub fn of_seed(scenario: &dyn Simulate, seed: u64) -> Option<KeptStart> {
+        let (starts, usual) = (Starts::of(scenario)?, KeptStart::of_sweep(scenario, &[]));
+        starts.learn(false);
+        let start = scenario.world_here(false).draw_start(Some(seed))?;
+        usual
+            .filter(|it| it.name == starts.name(&start))
+            .or_else(|| KeptStart::new(starts, &start, None))
+    }
+
+    /// Makes its warm-up, unless a query has done so.
+    pub fn warm_up(&self, scenario: &dyn Simulate) {
+        Starts::of(scenario).and_then(|starts| starts.connect(&self.name));
+    }
+
     /// Makes the fault-free run of a scenario if its start is kept. Otherwise the scenario makes that run when it is asked.
     pub fn run_baseline(scenario: &dyn Simulate) {
         Starts::of(scenario).and_then(|starts| starts.learn(true));
     }
 
     fn new(starts: Starts<'_>, start: &Start, digests: Option<&str>) -> Option<KeptStart> {
-        let process = starts.snapshots.listen(&starts.name(start), &mut |copies| {
+        let name = starts.name(start);
+        let process = starts.snapshots.listen(&name, &mut |copies| {
             // Never dropped: the process ends after this.
             let world = Box::leak(starts.scenario.world_here(false));
             let traces = Traces::new();
@@ -62,7 +79,7 @@ impl KeptStart {
                 answer(starts, world, warm, &traces, &mut *link);
             }
         });
-        Some(KeptStart { _process: process? })
+        Some(KeptStart { name, _process: process? })
     }
 }
 
@@ -83,6 +100,11 @@ fn answer(
             world.continue_after(&known);
             send(&(), link);
             serve(world, starts.snapshots, link, warm.events());
+        }
+        Query::Seed { seed, profile } => {
+            profile.into_iter().for_each(|it| _ = starts.sharing.profile.set(*it));
+            let Recorded { outcome, deviations } = warm.record(seed)?;
+            send(&((outcome, world.to_json(&deviations).ok()?), world.totals()), link);
         }
         Query::Plan { seed, plan: json, most_events: most, wanted } => {
             let plan = &world.of_json(&json).ok().filter(|_| warm.events() < most)?;

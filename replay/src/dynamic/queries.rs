@@ -5,7 +5,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::internal::hash_of;
 use stormglass_simulator::Signature;
-use stormglass_simulator::internal::strategy::{Baseline, Profile};
+use stormglass_simulator::internal::strategy::Profile;
 use stormglass_simulator::internal::{Link, Sharing, Snapshots, Start, cancel};
 
 use crate::child::wire::{receive, send};
@@ -18,6 +18,8 @@ pub(super) enum Query {
     Learn { is_whole: bool },
     /// Becomes the first process of a [stack of snapshots](super::snapshots).
     Orders { known: Vec<Signature>, profile: Option<Box<Profile>> },
+    /// Runs a seed, and returns its plan in JSON.
+    Seed { seed: u64, profile: Option<Box<Profile>> },
     /// Makes the run of a plan in JSON.
     Plan { seed: u64, plan: String, most_events: u64, wanted: Wanted },
 }
@@ -29,6 +31,15 @@ pub(super) enum Wanted {
     ReplayPast(Vec<String>),
     Trace { ends_exactly: bool, digests: Option<String> },
     Threads,
+}
+
+/// Completes the preparation before this process forks a run, since a worker postpones it while kept starts make its runs.
+pub(super) fn prepare_own_start(scenario: &dyn Simulate) {
+    if scenario.is_expensive()
+        && let Err(error) = scenario.prepare()
+    {
+        cancel::abandon(&format!("{}: {error}", scenario.name()));
+    }
 }
 
 /// The kept starts of a scenario, as any process of the command sees them.
@@ -50,18 +61,21 @@ impl<'s> Starts<'s> {
         format!("stormglass-start-{:x}-{:x}", self.sharing.instance, hash_of(format!("{start:?}")))
     }
 
+    /// Waits for the warm-up, and returns the link to a new copy. A read can be cancelled meanwhile, but a write cannot.
+    pub(super) fn connect(&self, name: &str) -> Option<Box<dyn Link>> {
+        let mut link = self.snapshots.connect(name)?;
+        link.read_exact(&mut [0]).inspect_err(|_| cancel::check()).ok().map(|()| link)
+    }
+
     /// Returns the first answer of a new copy, and the link to that copy.
     pub(super) fn ask<T: DeserializeOwned>(
         &self,
         start: &Start,
         query: &Query,
     ) -> Option<(T, Box<dyn Link>)> {
-        let mut link = self.snapshots.connect(&self.name(start))?;
-        // A read can be cancelled during the warm-up, but a write cannot.
-        let answer = link.read_exact(&mut [0]).ok().and_then(|()| {
-            send(query, &mut link);
-            receive(&mut link, |_| {}).next()
-        });
+        let mut link = self.connect(&self.name(start))?;
+        send(query, &mut link);
+        let answer = receive(&mut link, |_| {}).next();
         if answer.is_none() {
             cancel::check();
         }
@@ -70,17 +84,24 @@ impl<'s> Starts<'s> {
 
     /// The link to a copy that takes orders.
     pub(super) fn open_stack(&self, start: &Start, known: &[Signature]) -> Option<Box<dyn Link>> {
-        let profile = self.sharing.profile.get().cloned().map(Box::new);
-        self.ask(start, &Query::Orders { known: known.to_vec(), profile }).map(|((), link)| link)
+        let query = Query::Orders { known: known.to_vec(), profile: self.profile() };
+        self.ask(start, &query).map(|((), link)| link)
+    }
+
+    /// The profile for a copy, whose original may be older.
+    pub(super) fn profile(&self) -> Option<Box<Profile>> {
+        self.sharing.profile.get().cloned().map(Box::new)
     }
 
     /// Gives the scenario its profile, and the result of the fault-free run if that `is_whole`.
     pub(super) fn learn(&self, is_whole: bool) -> Option<()> {
-        let Sharing { profile, baseline, .. } = self.sharing;
+        let Sharing { profile, baseline, cache, .. } = self.sharing;
         let is_known = if is_whole { baseline.get().is_some() } else { profile.get().is_some() };
         self.scenario.strategy().filter(|it| it.learns && !is_known)?;
-        let start = self.scenario.world_here(false).draw_start(None)?;
-        let learned: (Profile, Option<Baseline>) = self.ask(&start, &Query::Learn { is_whole })?.0;
+        let learned = cache.read(is_whole).or_else(|| {
+            let start = self.scenario.world_here(false).draw_start(None)?;
+            Some(self.ask(&start, &Query::Learn { is_whole })?.0)
+        })?;
         profile.get_or_init(|| learned.0);
         is_whole.then(|| _ = baseline.set(learned.1))
     }

@@ -16,6 +16,7 @@ use stormglass_simulator::internal::{Anchored, Link, Snapshots, Split};
 
 use crate::child::wire::{receive, send};
 use crate::dynamic::pausable::Order;
+use crate::dynamic::queries::prepare_own_start;
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
 
@@ -97,6 +98,7 @@ impl<'s> Stack<'s> {
             self.link = self.link.take().or_else(|| kept.take()?());
             let is_new = self.link.is_none();
             if is_new {
+                prepare_own_start(scenario);
                 self.link = snapshots.start(&mut child).ok();
             }
             let link = self.link.as_deref_mut()?;

@@ -4,7 +4,7 @@ use std::cell::RefCell;
 
 use stormglass_simulator::internal::Start;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile};
-use stormglass_simulator::{Deviation, Scenario, World};
+use stormglass_simulator::{Deviation, Recorded, Scenario, World};
 
 use crate::dynamic::runs::{Traced, Until};
 use crate::trace::recorder::Recorder;
@@ -27,6 +27,8 @@ pub trait Warm {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Option<Traced>;
+    /// See [`World::record_from_warm_up`].
+    fn record(&self, seed: u64) -> Option<Recorded>;
     /// See [`Learner::learn`].
     fn learn(&mut self, is_whole: bool) -> Option<(Profile, Option<Baseline>)>;
 }
@@ -89,6 +91,10 @@ impl<S: Scenario> Warm for TypedWarm<'_, '_, S> {
         world.machines_mut().for_each(|program| (info.note_activity)(program));
         drop(world);
         Some((self.tracer)((recorder, steps.continued_with(digests)?), seed, plan, until))
+    }
+
+    fn record(&self, seed: u64) -> Option<Recorded> {
+        self.world.borrow_mut().record_from_warm_up(seed)
     }
 
     fn learn(&mut self, is_whole: bool) -> Option<(Profile, Option<Baseline>)> {

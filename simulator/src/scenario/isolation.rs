@@ -95,6 +95,14 @@ pub struct Sharing<'s> {
     pub profile: &'s OnceLock<Profile>,
     /// The result of [`Scenario::baseline`](crate::Scenario::baseline).
     pub baseline: &'s OnceLock<Option<Baseline>>,
+    /// Both results, as an earlier command has left them.
+    pub cache: &'s dyn BaselineCache,
+}
+
+/// Keeps the results of the fault-free run between commands.
+pub trait BaselineCache {
+    /// Returns them if nothing has changed on which the run depends. Only a run that `is_whole` must have a baseline.
+    fn read(&self, is_whole: bool) -> Option<(Profile, Option<Baseline>)>;
 }
 
 /// A stream in both directions between two processes.

@@ -346,7 +346,8 @@ impl<'s, S: Scenario> World<'s, S> {
 
     /// The end of the run, or its current state.
     #[inline(never)]
-    pub(crate) fn outcome(&self) -> Outcome {
+    #[doc(hidden)]
+    pub fn outcome(&self) -> Outcome {
         let mut failure = self.failure.clone();
         if let Some(failure) = &mut failure {
             if let Some(defect) = self.scenario.known_defect(&self.ghost, &self.cluster, failure) {

@@ -16,7 +16,7 @@ use crate::run::Run;
 use crate::strategy::timing::Timing;
 use crate::world::disk::RecordOutcome;
 use crate::world::modes::Outcome;
-use crate::{Event, Scenario, Watch, World};
+use crate::{Event, Recorded, Scenario, Watch, World};
 
 /// The part of a run that decides its warm-up.
 #[derive(Debug)]
@@ -168,19 +168,34 @@ impl<S: Scenario> World<'_, S> {
         start: &SharedStart,
         seed: u64,
     ) -> (Outcome, Option<Vec<Deviation>>) {
-        let (mut search, mut plan) = (self.draw(seed), None);
-        if self.scenario.is_expensive() {
-            self.cluster.requests.keep_all(&mut self.cluster.plan);
-            let mut recorder = Recorder::new(search);
-            self.finish_from(start, seed, Decider::Other(&mut recorder));
+        let mut plan = None;
+        self.sites = if self.scenario.is_expensive() {
+            let recorder = self.record_from(start, seed);
             plan = self.failing_plan(&recorder);
-            search = recorder.inner;
+            recorder.inner.sites
         } else {
+            let mut search = self.draw(seed);
             self.finish_from(start, seed, Decider::Search(&mut search));
-        }
-        self.sites = search.sites;
+            search.sites
+        };
         self.count_run();
         (self.outcome(), plan)
+    }
+
+    /// [`record_plan`](World::record_plan) after a [warm-up](World::warm_up). Returns nothing if the seed needs its own.
+    pub fn record_from_warm_up(&mut self, seed: u64) -> Option<Recorded> {
+        let start = self.run_shared_start(seed)?;
+        let Recorder { inner, recorded, .. } = self.record_from(&start, seed);
+        self.sites = inner.sites;
+        let deviations = [&self.cluster.plan[..], &recorded].concat();
+        Some(Recorded { outcome: self.outcome(), deviations })
+    }
+
+    fn record_from(&mut self, start: &SharedStart, seed: u64) -> Recorder<Search> {
+        let mut recorder = Recorder::new(self.draw(seed));
+        self.cluster.requests.keep_all(&mut self.cluster.plan);
+        self.finish_from(start, seed, Decider::Other(&mut recorder));
+        recorder
     }
 
     /// The deviations of a recorded run, if it has failed.

@@ -67,7 +67,7 @@ struct Region {
 pub(crate) struct Maps {
     file: Option<Arc<File>>,
     /// The content of the file while this real process is a snapshot.
-    saved: Option<Content>,
+    saved: Content,
     regions: Vec<Region>,
     /// By process and first address.
     mappings: BTreeMap<(ProcessId, u64), Mapping>,
@@ -120,14 +120,16 @@ impl Kernel {
     /// other.
     #[doc(hidden)]
     pub fn freeze(&mut self) {
-        self.maps.saved = self.maps.file.as_deref().map(Content::of);
+        if let Some(file) = &self.maps.file {
+            self.maps.saved.update(file);
+        }
     }
 
     /// Gives the memory file the content that was [saved](Kernel::freeze).
     #[doc(hidden)]
     pub fn thaw(&mut self) {
-        if let Some(content) = self.maps.saved.take() {
-            content.restore(self.maps.file().clone());
+        if let Some(file) = &self.maps.file {
+            self.maps.saved.restore(file.clone());
         }
     }
 

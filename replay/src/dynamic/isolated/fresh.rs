@@ -11,6 +11,7 @@ use stormglass_simulator::{Deviation, FatalStep, Outcome};
 use super::{Isolated, PlanWork, Work, numbered, portable};
 use crate::child::events::{LatestStep, Reported};
 use crate::child::wire::{FromChild, receive, send_answer, send_event};
+use crate::dynamic::queries::prepare_own_start;
 use crate::dynamic::runs::RunOf;
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::AnyWorld;
@@ -23,6 +24,7 @@ impl Isolated<'_> {
         each: &mut dyn FnMut(Reported<'_>),
     ) -> Result<T, ExitStatus> {
         cancel::check();
+        prepare_own_start(self.scenario);
         let (scenario, beyond, known) = (self.scenario, self.beyond, &*self.known.borrow());
         let selected = self.selected.get();
         let mut child = |to: &mut dyn Write| {

@@ -189,9 +189,12 @@ impl AnyWorld for Isolated<'_> {
 
     fn record(&self, seed: u64, known: Option<&FatalStep>) -> Recorded {
         self.learn();
-        let (outcome, plan) = self.make(RunOf::Seed(seed), &|world, fatal| {
-            let Recorded { outcome, deviations } = world.record(seed, fatal.or(known));
-            (outcome, portable(world, &deviations))
+        let of_copy = known.is_none().then(|| self.ask_for_seed(seed)).flatten();
+        let (outcome, plan) = of_copy.unwrap_or_else(|| {
+            self.make(RunOf::Seed(seed), &|world, fatal| {
+                let Recorded { outcome, deviations } = world.record(seed, fatal.or(known));
+                (outcome, portable(world, &deviations))
+            })
         });
         Recorded { outcome, deviations: numbered(&*self.here, &plan) }
     }

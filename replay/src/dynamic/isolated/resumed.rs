@@ -2,12 +2,13 @@
 
 use serde::de::DeserializeOwned;
 use stormglass_simulator::internal::{Anchored, Start};
-use stormglass_simulator::{Deviation, Replayed};
+use stormglass_simulator::{Deviation, Outcome, Replayed};
 
 use super::{Isolated, portable};
 use crate::dynamic::pausable::Order;
 use crate::dynamic::queries::{Query, Wanted};
 use crate::dynamic::runs::{Traced, Until};
+use crate::dynamic::totals::Totals;
 
 /// Most deviations of a plan whose run is remembered.
 const LONGEST_REMEMBERED: usize = 200;
@@ -50,9 +51,20 @@ impl Isolated<'_> {
     ) -> Option<T> {
         let (starts, start) = (self.starts.get()?, Start::of(self.scenario, seed, plan));
         let query = Query::Plan { seed, plan: portable(&*self.here, plan), most_events, wanted };
-        let (result, totals) = starts.ask(&start, &query)?.0;
+        Some(self.counted(starts.ask(&start, &query)?.0))
+    }
+
+    /// The same for a usual seed. Returns its plan in JSON.
+    pub(super) fn ask_for_seed(&self, seed: u64) -> Option<(Outcome, String)> {
+        let is_usual = self.selected.get().is_none() && self.known.borrow().is_empty();
+        let starts = self.starts.get().filter(|_| is_usual)?;
+        let start = self.start_of(&Order::new(seed, None, u64::MAX))?;
+        Some(self.counted(starts.ask(&start, &Query::Seed { seed, profile: starts.profile() })?.0))
+    }
+
+    fn counted<T>(&self, (result, totals): (T, Totals)) -> T {
         self.totals.borrow_mut().add(totals);
-        Some(result)
+        result
     }
 
     pub(super) fn ask_for_trace(
