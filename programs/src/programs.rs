@@ -66,6 +66,7 @@ pub(crate) struct Servers {
     pub(crate) warm_up: Duration,
     /// The time that passes between that and the faults.
     pub(crate) age: Duration,
+    pub(crate) waits_out_outages: bool,
     pub(crate) start_date: Option<Time>,
     pub(crate) grace: Option<Duration>,
     pub(crate) aims: Vec<Aim>,

@@ -298,6 +298,9 @@ where
             let program = cluster.machine(node);
             program.elapsed.set(cluster.now().since(Time::ZERO));
             program.follow_moves(cluster);
+            if self.servers.waits_out_outages {
+                program.restarts.rest_of_outage.set(cluster.rest_of_outage());
+            }
             program.startup().release(|other| cluster.get(other).map(Program::startup));
             if let Some(duty) = &program.duty {
                 duty.show(cluster.history(), cluster, matches!(input, Input::Request { .. }));

@@ -63,6 +63,14 @@ where
         self.replanned()
     }
 
+    /// If true, a [restart](crate::Executable::restart) that fails within 500 ms is not repeated until the next crashed node
+    /// starts or the next fault of a link ends. A crash loop then costs few starts of a large program.
+    #[must_use]
+    pub fn wait_out_outages(mut self, on: bool) -> Self {
+        self.servers.waits_out_outages = on;
+        self
+    }
+
     /// Sets the faults of single nodes, and whether seeds may lengthen the fault phase.
     #[doc(hidden)]
     #[must_use]

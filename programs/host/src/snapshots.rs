@@ -24,7 +24,12 @@ use crate::{Error, Processes};
 impl Processes {
     /// Prepares for copies of the simulator's process. In the original, the threads must never run again.
     pub fn freeze(&mut self) {
-        self.threads.values().for_each(|thread| thread.space.borrow_mut().stub.flush());
+        for thread in self.threads.values() {
+            let stub = &mut thread.space.borrow_mut().stub;
+            // No copy could use these hundreds of mappings, and each would pay for them.
+            stub.unmap_simulator();
+            stub.flush();
+        }
     }
 
     /// Copies the real processes, in a copy of the simulator's process.

@@ -44,7 +44,7 @@ where
                 settings: &self.setup.settings,
                 step_limit: self.step_limit(),
                 mix: self.mix(),
-                least_warm_up: self.servers.warm_up,
+                least_warm_up: self.servers.warm_up + self.servers.age,
                 study: self.driver.as_ref().and_then(|driver| driver.study()),
                 inherited: self.inherited(),
             };

@@ -1,5 +1,6 @@
 //! The supervisor of a node, which starts the first process again after a tolerated end.
 
+use std::cell::Cell;
 use std::time::Duration;
 
 use stormglass_machine::Time;
@@ -24,6 +25,8 @@ const LAST_LINES: usize = 3;
 pub(crate) struct Restarts {
     /// The delay grows. That saves most starts of a program that never gets ready.
     pub(crate) backs_off: bool,
+    /// The least delay after a restart that fails at once. See [`Programs::wait_out_outages`](crate::Programs::wait_out_outages).
+    pub(crate) rest_of_outage: Cell<Duration>,
     pub(crate) count: u32,
     pub(crate) last_end: Option<End>,
     /// That end with its output, if it was an error.
@@ -44,7 +47,10 @@ impl Restarts {
         self.had_started = self.has_started(now) || end == End::Exited(0);
         (self.count, self.last_end) = (self.count + 1, Some(end));
         let doublings = if self.has_backed_off() { self.count - PROMPT } else { 0 };
-        let delay = LONGEST_DELAY.min(DELAY * 2_u32.saturating_pow(doublings));
+        let mut delay = LONGEST_DELAY.min(DELAY * 2_u32.saturating_pow(doublings));
+        if self.count > 1 && self.last_error.is_some() && now < self.start + START {
+            delay = delay.max(self.rest_of_outage.get());
+        }
         self.start = now + delay;
         delay
     }

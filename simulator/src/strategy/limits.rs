@@ -240,6 +240,15 @@ impl<M: Machine> Cluster<M> {
         strategy.limits.has_room(node, outage, current.map(|it| (it.0, it.1)))
     }
 
+    /// The time until the next crashed node starts, or the next impairment of links ends. Zero if there is neither.
+    pub fn rest_of_outage(&self) -> Duration {
+        let down = self.outages.iter().filter(|(node, ..)| !self.is_up(*node));
+        let of_nodes = down.map(|(.., ready)| ready.since(self.now + self.time_to_start));
+        let impairments = self.network.current().filter_map(|it| self.plan[it].impairment());
+        let of_links = impairments.map(|it| it.ends(self.heal).since(self.now));
+        of_nodes.chain(of_links).min().unwrap_or_default().min(self.heal.since(self.now))
+    }
+
     /// Counts an outage for the bounds. A crash lasts until the node has had its time to get ready.
     pub(crate) fn note_outage(&mut self, node: NodeId, outage: Outage, lasts: Duration) {
         let start = if outage == Outage::Pause { Duration::ZERO } else { self.time_to_start };

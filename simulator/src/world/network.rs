@@ -130,6 +130,11 @@ impl Network {
         self.impaired.first().map(|one| one.position)
     }
 
+    /// The positions of the current impairments in the plan.
+    pub(crate) fn current(&self) -> impl Iterator<Item = usize> {
+        self.impaired.iter().map(|one| one.position)
+    }
+
     /// True if this impairment has begun and not ended.
     pub(crate) fn is_impaired_by(&self, position: usize) -> bool {
         self.impaired.iter().any(|one| one.position == position)

@@ -14,10 +14,9 @@ use crate::world::modes::Outcome;
 use crate::world::shared_start::{SharedStart, is_setting};
 use crate::{Deviation, Scenario, World};
 
-/// Fewest system calls between two pauses. A snapshot costs about as much, and usually serves several runs.
-const FEWEST_CALLS: u64 = 250;
-/// Most pauses of a run, with those that it has inherited. Each snapshot keeps the memory that the next one has changed.
-const MOST_PAUSES: u32 = 6;
+/// Fewest system calls before each pause of a run, with those that it has inherited. A snapshot costs about as much time as the
+/// first number. But each also keeps the memory that the next one changes, so further ones must save more.
+const FEWEST_CALLS: [u64; 4] = [250, 2_000, 4_000, 8_000];
 
 /// A swept run that has begun in a [`World`].
 pub struct SweptUnderway {
@@ -25,7 +24,7 @@ pub struct SweptUnderway {
     decisions: Recorder<Search>,
     /// Number of the deviations that were drawn. Those of the faults follow them.
     drawn: usize,
-    pauses: u32,
+    pauses: usize,
     /// Number of the system calls since the last pause.
     calls: u64,
     /// The latest count of each node, which a restart resets.
@@ -60,7 +59,7 @@ impl<S: Scenario> World<'_, S> {
     pub fn run_to_fault(&mut self, swept: &mut SweptUnderway) -> bool {
         for fault in swept.run.beginnings() {
             self.run_before(swept, Time::ZERO + fault);
-            let is_worth = swept.calls >= FEWEST_CALLS && swept.pauses < MOST_PAUSES;
+            let is_worth = FEWEST_CALLS.get(swept.pauses).is_some_and(|it| swept.calls >= *it);
             if is_worth && !swept.is_over && self.has_only_shared_past(swept) {
                 (swept.calls, swept.pauses) = (0, swept.pauses + 1);
                 return true;

@@ -42,9 +42,9 @@ const LATENCY: &str = "
 latency = \"500us\"
 ";
 
-const WARM_UP_OF_NODE: &str = "\
+const AGE_OF_NODE: &str = "\
 # Node.js compacts its heap soon after its start. With this line, it does so once for all runs.
-warm_up = \"20s\"
+age = \"20s\"
 ";
 
 /// The value of `--with` for a database without a server.
@@ -105,7 +105,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         name_of(folder)
     );
     if application.processes.iter().any(|it| it.is_active && it.is_of_node()) {
-        text += WARM_UP_OF_NODE;
+        text += AGE_OF_NODE;
     }
     if folder.join(".env").is_file() {
         text += "env_file = \".env\"\n";

@@ -35,6 +35,7 @@ pub(super) const TOP: &[ClusterKey<Simulated>] = &[
         let time = it.duration(LONG_TIMES)?;
         set(time, if TIMES.contains(&time) { Simulated::warm_up } else { Simulated::age })
     }),
+    ("age", |it, _| set(it.duration(LONG_TIMES)?, Simulated::age)),
 ];
 
 /// The keys of `[faults]`.
@@ -43,6 +44,7 @@ pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
     ("aimed", |it, _| {
         set(if it.boolean()? { AIMED_FAULTS.on() } else { AIMED_FAULTS.off() }, Simulated::switch)
     }),
+    ("wait_out_outages", |it, _| set(it.boolean()?, Simulated::wait_out_outages)),
     ("learned_plan", |it, _| set(it.boolean()?, Simulated::learned_plan)),
     ("crash_model", |it, _| {
         let models = [("ext4", CrashModel::Ext4), ("posix", CrashModel::Posix)];

@@ -55,4 +55,6 @@ impl Stub {
     pub(crate) fn make_room(&mut self, _: &Range<u64>) {}
 
     pub(crate) fn bar_visits(&mut self, _: Fallback) {}
+
+    pub(crate) fn unmap_simulator(&mut self) {}
 }

@@ -228,10 +228,15 @@ impl Stub {
         if !self.visited.is_barred && with(|_| Some(())).is_some() {
             count_visit(Err(reason));
         }
+        self.unmap_simulator();
+        self.visited.is_barred = true;
+    }
+
+    /// Removes the mappings that visits have left.
+    pub(crate) fn unmap_simulator(&mut self) {
         if self.visited.file.is_some() {
             self.clear_territory();
         }
-        self.visited.is_barred = true;
     }
 
     /// At first this removes the stack and the vDSO that Linux has given to the stub.
