@@ -35,6 +35,8 @@ pub struct Contents {
 pub struct Table {
     /// Names of the columns.
     pub columns: Vec<String>,
+    /// Names of the `columns` that are part of a declared foreign key.
+    pub foreign_keys: BTreeSet<String>,
     /// The rows in sorted order, each with one cell for each column.
     pub rows: Vec<Vec<Cell>>,
 }

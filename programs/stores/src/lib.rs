@@ -20,7 +20,7 @@
 //!
 //! **PostgreSQL.** All tables come from one snapshot. A partitioned table includes its partitions. A table is named
 //! as unread if the user may not read it, or if row security applies. Foreign tables and large objects are not read.
-//! The reader waits two seconds for a lock.
+//! A foreign key that only a partition declares is left out. The reader waits two seconds for a lock.
 //!
 //! **MySQL.** The tables of InnoDB come from one snapshot. If the address names no database, the names of tables
 //! include theirs. The server hides tables on which the user has no right at all, and invisible columns.

@@ -1,6 +1,6 @@
 //! Reads PostgreSQL with two queries in one snapshot: the list of the tables, and then all their rows.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::mem::take;
 
 use md5::{Digest as _, Md5};
@@ -13,10 +13,11 @@ use crate::{Address, Cell, Contents, Error, Read, Table, scram};
 const DATABASES: &str = "SELECT datname FROM pg_catalog.pg_database \
     WHERE datallowconn AND NOT datistemplate AND pg_catalog.has_database_privilege(oid, 'CONNECT')";
 
-/// Returns for each table its name, and its query if the user may read all rows.
+/// Returns for each table its name, and its query if the user may read all rows. Then returns the foreign keys.
 ///
 /// A partitioned table includes its partitions. A parent by inheritance excludes its children. The objects of users
-/// have identifiers from 16384. Unlike UTC, GMT needs no files of time zones.
+/// have identifiers from 16384. Unlike UTC, GMT needs no files of time zones. A join with the foreign keys would
+/// be slower than the separate statement.
 const TABLES: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;\
     SET LOCAL lock_timeout = '2s'; SET LOCAL statement_timeout = 0; \
     SET LOCAL search_path = pg_catalog; SET LOCAL max_parallel_workers_per_gather = 0; \
@@ -27,7 +28,8 @@ const TABLES: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;\
       THEN format('SELECT * FROM %s%I.%I;', CASE relkind WHEN 'r' THEN 'ONLY ' END, nspname, relname) END \
     FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace \
     WHERE c.oid >= 16384 AND relkind IN ('r', 'p') AND NOT relispartition AND relpersistence <> 't' \
-    ORDER BY c.oid";
+    ORDER BY c.oid;\
+    SELECT conrelid, conkey FROM pg_constraint WHERE contype = 'f'";
 
 const UNEXPECTED: Error = Error::Broken("the server does not follow the protocol of PostgreSQL");
 
@@ -47,6 +49,8 @@ pub struct Postgres {
     stage: Stage,
     /// Names of the tables whose rows have not arrived in full.
     awaited: VecDeque<String>,
+    /// The table's identifier and the column's number, for each column of a foreign key.
+    foreign_keys: BTreeSet<(usize, usize)>,
     /// The table whose rows are arriving, and the identifiers of its types.
     table: Option<(Table, Vec<usize>)>,
     contents: Contents,
@@ -65,6 +69,7 @@ impl Postgres {
             address: address.clone(),
             stage: Stage::Login,
             awaited: VecDeque::new(),
+            foreign_keys: BTreeSet::new(),
             table: None,
             contents: Contents::default(),
             budget: Budget::default(),
@@ -96,20 +101,26 @@ impl Postgres {
                 let [Some(name)] = values(body)?[..] else { return Err(UNEXPECTED) };
                 names.push(lossy(name));
             }
-            (b'D', Stage::Tables(queries)) => {
-                let [Some(schema), Some(name), query] = values(body)?[..] else {
-                    return Err(UNEXPECTED);
-                };
-                let name = Contents::table_name(&lossy(schema), &lossy(name));
-                match query {
-                    Some(query) => {
-                        queries.extend(query);
-                        self.awaited.push_back(name);
+            (b'D', Stage::Tables(queries)) => match values(body)?[..] {
+                [Some(schema), Some(name), query] => {
+                    let name = Contents::table_name(&lossy(schema), &lossy(name));
+                    match query {
+                        Some(query) => {
+                            queries.extend(query);
+                            self.awaited.push_back(name);
+                        }
+                        None => _ = self.contents.unread.insert(name),
                     }
-                    None => _ = self.contents.unread.insert(name),
                 }
-            }
-            (b'T', Stage::Rows) => self.table = Some(description(body)?),
+                [Some(table), Some([b'{', columns @ .., b'}'])] => {
+                    let number = |digits| lossy(digits).parse().map_err(|_| UNEXPECTED);
+                    for column in columns.split(|byte| *byte == b',') {
+                        self.foreign_keys.insert((number(table)?, number(column)?));
+                    }
+                }
+                _ => return Err(UNEXPECTED),
+            },
+            (b'T', Stage::Rows) => self.table = Some(description(body, &self.foreign_keys)?),
             (b'D', Stage::Rows) => self.add_row(body)?,
             (b'C', Stage::Rows) => {
                 if let Some((table, _)) = self.table.take() {
@@ -199,11 +210,18 @@ fn cell(value: Option<&[u8]>, type_id: usize) -> Cell {
 }
 
 /// Parses a `RowDescription` into an empty table and the identifiers of its types.
-fn description(mut body: Bytes) -> Result<(Table, Vec<usize>), Error> {
+fn description(
+    mut body: Bytes,
+    foreign_keys: &BTreeSet<(usize, usize)>,
+) -> Result<(Table, Vec<usize>), Error> {
     let (mut table, mut types) = (Table::default(), Vec::new());
     for _ in 0..body.big(2)? {
-        table.columns.push(lossy(body.terminated()?));
-        types.push(Bytes(&body.take(18)?[6..]).big(4)?);
+        let name = lossy(body.terminated()?);
+        if foreign_keys.contains(&(body.big(4)?, body.big(2)?)) {
+            table.foreign_keys.insert(name.clone());
+        }
+        table.columns.push(name);
+        types.push(Bytes(body.take(12)?).big(4)?);
     }
     Ok((table, types))
 }

@@ -2,7 +2,7 @@
 
 mod login;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 use std::mem::{replace, take};
 
 use crate::bytes::{Bytes, lossy};
@@ -14,8 +14,12 @@ const TABLES: &str = "SET NAMES utf8mb4, SESSION lock_wait_timeout = 2, time_zon
     sql_select_limit = 18446744073709551615; \
     SET TRANSACTION ISOLATION LEVEL REPEATABLE READ; \
     START TRANSACTION READ ONLY, WITH CONSISTENT SNAPSHOT; \
-    SELECT table_schema, table_name FROM information_schema.tables \
+    SELECT table_schema, table_name, NULL FROM information_schema.tables \
     WHERE table_type IN ('BASE TABLE', 'SYSTEM VERSIONED') AND table_schema ";
+/// Adds a row for each column of a foreign key to the list of tables.
+const FOREIGN_KEYS: &str = " UNION ALL \
+    SELECT table_schema, table_name, column_name FROM information_schema.key_column_usage \
+    WHERE referenced_table_name IS NOT NULL AND table_schema ";
 const OF_USERS: &str = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
 /// A packet of this length continues in the next one.
@@ -56,6 +60,8 @@ pub struct Mysql {
     is_listed: bool,
     /// The name and the query of each table whose rows have not arrived in full.
     awaited: VecDeque<(String, String)>,
+    /// The names of the table and the column, for each column of a foreign key.
+    foreign_keys: BTreeSet<(String, String)>,
     table: Table,
     types: Vec<Type>,
     contents: Contents,
@@ -70,6 +76,7 @@ impl Mysql {
             parts: Vec::new(),
             is_listed: false,
             awaited: VecDeque::new(),
+            foreign_keys: BTreeSet::new(),
             table: Table::default(),
             types: Vec::new(),
             contents: Contents::default(),
@@ -110,7 +117,7 @@ impl Mysql {
             (Stage::Login(_), [0, ..]) => {
                 let schemas =
                     if self.address.database.is_empty() { OF_USERS } else { "= DATABASE()" };
-                self.query(&[TABLES, schemas].concat(), output);
+                self.query(&[TABLES, schemas, FOREIGN_KEYS, schemas].concat(), output);
             }
             (Stage::Login(nonce), _) => {
                 if let Some(answer) = login::proceed(&self.address.password, nonce, packet)? {
@@ -150,7 +157,13 @@ impl Mysql {
         for _ in 0..4 {
             value(&mut packet)?;
         }
-        self.table.columns.push(lossy(value(&mut packet)?.ok_or(UNEXPECTED)?));
+        let name = lossy(value(&mut packet)?.ok_or(UNEXPECTED)?);
+        if let Some((table, _)) = self.awaited.front()
+            && self.foreign_keys.contains(&(table.clone(), name.clone()))
+        {
+            self.table.foreign_keys.insert(name.clone());
+        }
+        self.table.columns.push(name);
         value(&mut packet)?;
         packet.take(3)?;
         self.types.push(match (packet.little(4)?, packet.byte()?) {
@@ -174,15 +187,20 @@ impl Mysql {
             self.table.rows.push(values.into_iter().zip(&self.types).map(cell).collect());
             return Ok(());
         }
-        let [Some(schema), Some(table)] = values[..] else { return Err(UNEXPECTED) };
+        let [Some(schema), Some(table), column] = values[..] else { return Err(UNEXPECTED) };
         let (schema, table) = (lossy(schema), lossy(table));
         let shown = if self.address.database.is_empty() { &schema } else { "" };
+        let name = Contents::table_name(shown, &table);
+        if let Some(column) = column {
+            self.foreign_keys.insert((name, lossy(column)));
+            return Ok(());
+        }
         let query = format!(
             "SELECT * FROM `{}`.`{}`;",
             schema.replace('`', "``"),
             table.replace('`', "``")
         );
-        self.awaited.push_back((Contents::table_name(shown, &table), query));
+        self.awaited.push_back((name, query));
         Ok(())
     }
 

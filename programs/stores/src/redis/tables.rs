@@ -117,7 +117,7 @@ impl Tables {
                 rows.iter().flat_map(|(_, fields)| fields.keys()).cloned().collect();
             let columns =
                 fixed.iter().map(|&name| name.into()).chain(names.iter().cloned()).collect();
-            let mut table = Table { columns, rows: Vec::new() };
+            let mut table = Table { columns, ..Table::default() };
             for (mut cells, mut fields) in rows {
                 // Many distinct fields make many empty cells.
                 budget.add_row(table.columns.len(), 0)?;

@@ -94,6 +94,8 @@ fn table(
         rows.push(cells.collect::<Option<Vec<_>>>());
         budget.add_row(columns.len(), size)
     })?;
+    let keys = columns.iter().filter(|column| column.is_foreign_key);
+    let foreign_keys = keys.map(|column| column.name.clone()).collect();
     let columns = columns.iter().map(|column| column.name.clone()).collect();
-    Ok(rows.into_iter().collect::<Option<_>>().map(|rows| Table { columns, rows }))
+    Ok(rows.into_iter().collect::<Option<_>>().map(|rows| Table { columns, foreign_keys, rows }))
 }

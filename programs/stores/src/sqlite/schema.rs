@@ -1,5 +1,7 @@
 //! Finds in `CREATE TABLE` the columns of a table and their places in a record.
 
+use std::collections::BTreeSet;
+
 use super::tokens::{Token, tokens};
 use super::tree::Value;
 use crate::Cell;
@@ -39,6 +41,7 @@ pub struct Column {
     /// The index of the value in a record.
     pub place: usize,
     pub is_rowid: bool,
+    pub is_foreign_key: bool,
     /// The value in rows that are older than the column. `None` if it is not a literal.
     pub default: Option<Cell>,
     declared: Type,
@@ -133,6 +136,10 @@ impl Schema {
                 );
             }
         }
+        let foreign_keys = foreign_keys(definitions);
+        for column in &mut columns {
+            column.is_foreign_key |= foreign_keys.contains(&column.name.to_ascii_lowercase());
+        }
         if let [only] = key[..] {
             columns[only].is_rowid = may_be_rowid && columns[only].declared == Type::Integer;
         }
@@ -147,6 +154,15 @@ impl Schema {
         }
         Some(Self { columns, has_rowids })
     }
+}
+
+/// The column names in all `FOREIGN KEY` constraints, in lower case. Commas between constraints are optional.
+fn foreign_keys(definitions: &[Token]) -> BTreeSet<String> {
+    let names = definitions.windows(3).flat_map(|tokens| match tokens {
+        [first, _, Token::Group(names)] if first.is("FOREIGN") => &names[..],
+        _ => &[],
+    });
+    names.filter_map(Token::name).map(str::to_ascii_lowercase).collect()
 }
 
 fn items(list: &[Token]) -> impl Iterator<Item = &[Token]> {
@@ -182,6 +198,7 @@ fn column(definition: &[Token], place: usize) -> Option<Column> {
         name: name.name()?.into(),
         place,
         is_rowid: false,
+        is_foreign_key: after(rest, "REFERENCES").is_some(),
         default: Some(Cell::Null),
         declared,
     };

@@ -7,7 +7,12 @@
 //! INSERT INTO orders VALUES (18446744073709551615, -19.90, 1e-3, 1, 0, '2020-01-01', x'00ff', 'é'),
 //!     (1, NULL, 1e300, 0, 1, NULL, '', '42');
 //! CREATE TABLE `a``;b` (n INT); CREATE TABLE hidden (n INT); CREATE VIEW seen AS SELECT 1 AS n;
-//! CREATE USER app IDENTIFIED BY 'secret';
+//! CREATE TABLE links (id INT PRIMARY KEY, n INT, Up INT, `a``,é` INT, total INT, unseen INT INVISIBLE,
+//!     UNIQUE (id, n), FOREIGN KEY (uP) REFERENCES links (id), FOREIGN KEY (unseen) REFERENCES links (id),
+//!     FOREIGN KEY (total, `A``,é`) REFERENCES links (id, n));
+//! ALTER TABLE `a``;b` ADD FOREIGN KEY (n) REFERENCES links (id);
+//! ALTER TABLE hidden ADD FOREIGN KEY (n) REFERENCES links (id);
+//! CREATE USER app IDENTIFIED BY 'secret'; GRANT SELECT ON links TO app;
 //! GRANT SELECT ON orders TO app; GRANT SELECT ON `a``;b` TO app; GRANT INSERT ON hidden TO app;
 //! ```
 
@@ -16,6 +21,7 @@ use stormglass_stores::{Address, Error};
 
 use crate::support::{assert_robust, contents, print, replay};
 
+const LINKS: &str = "links: id, n, Up->, a`,é->, total->";
 const ORDERS: &str = r"orders: id, total, rate, paid, sent, at, token, note
   1, NULL, '1e300', 'false', 'true', NULL, '', '42'
   18446744073709551615, -19.9, 0.001, 'true', 'false', '2020-01-01 00:00:00', '\x00ff', 'é'
@@ -26,7 +32,7 @@ fn assert_replays(url: &str, received: &[u8], schema: &str, login: [u8; 4]) {
     let address = Address::parse(url).unwrap();
     let (result, sent) = replay(&address, received, usize::MAX);
     let contents = contents(result.unwrap());
-    assert_eq!(print(&contents), format!("{schema}a`;b: n\n{schema}{ORDERS}"));
+    assert_eq!(print(&contents), format!("{schema}a`;b: n->\n{schema}{LINKS}\n{schema}{ORDERS}"));
     assert_eq!(Vec::from_iter(contents.unread), [format!("{schema}hidden")]);
     assert!(String::from_utf8_lossy(&sent).contains("SELECT * FROM `shop`.`a``;b`;"));
     let first_query = sent.windows(4).position(|bytes| bytes == b"\x03SET").unwrap() - 4;
@@ -41,7 +47,7 @@ fn mysql_is_read_after_a_login_by_rsa() {
         "mysql://app:secret@db/shop",
         include_bytes!("mysql.bin"),
         "",
-        [195, 160, 111, 12],
+        [155, 182, 96, 38],
     );
 }
 
@@ -51,7 +57,7 @@ fn all_databases_of_mariadb_are_read() {
         "mysql://app:secret@db",
         include_bytes!("mariadb.bin"),
         "shop.",
-        [70, 19, 161, 147],
+        [231, 113, 144, 221],
     );
 }
 

@@ -24,7 +24,11 @@ CREATE TABLE events (n int) PARTITION BY RANGE (n);
 CREATE TABLE early PARTITION OF events FOR VALUES FROM (0) TO (10); INSERT INTO events VALUES (2), (1);
 CREATE TABLE parent (n int); CREATE TABLE child () INHERITS (parent); INSERT INTO child VALUES (3);
 CREATE VIEW seen AS SELECT 1; ALTER TABLE parent ENABLE ROW LEVEL SECURITY;
-GRANT SELECT ON events, parent, "Odd"."a"";b" TO app"#;
+CREATE TABLE links (dropped int, id int PRIMARY KEY, n int, "Up" int REFERENCES links, up int CHECK (up > 0),
+  "a"",{é}" int, b int, UNIQUE (id, n), FOREIGN KEY (b, "a"",{é}") REFERENCES links (id, n));
+ALTER TABLE links DROP dropped; ALTER TABLE "Odd"."a"";b" ADD FOREIGN KEY ("select") REFERENCES links;
+GRANT SELECT ON events, links, parent, "Odd"."a"";b" TO app"#;
+const LINKS: &str = r#"links: id, n, Up->, up, a",{é}->, b->"#;
 
 #[test]
 #[ignore = "slow"]
@@ -57,7 +61,7 @@ fn postgres_is_read_with_each_kind_of_login() {
 
     let expected = format!(
         r#""Odd.x": 
-Odd."a"";b": select
+Odd."a"";b": select->
 child: n
   3
 events: n
@@ -66,6 +70,7 @@ events: n
 kinds: id, a, b, c, d, e, f, g
   -1, 19.990001, 0.000015, -1234.5, 'true', '2020-01-01 10:00:00+00', '\x00ff', '42'
   9223372036854775807, 'NaN', '1e+300', NULL, 'false', NULL, '\x', '{}… sha256:557bf944b8c2f7b5ac98cd98'
+{LINKS}
 parent: n
 "#,
         "é".repeat(100)
@@ -78,7 +83,7 @@ parent: n
     assert_robust(&login, &talk(&login).unwrap().1);
 
     let limited = contents(read(&url("app:p%40ss", "postgres")));
-    assert_eq!(print(&limited), "events: n\n  1\n  2\n");
+    assert_eq!(print(&limited), format!("events: n\n  1\n  2\n{LINKS}\n"));
     let unread = [r#""Odd.x""#, r#"Odd."a"";b""#, "child", "kinds", "parent"];
     assert_eq!(Vec::from_iter(limited.unread), unread);
     for login in ["plain:a", "old:b"] {

@@ -18,6 +18,10 @@ CREATE TABLE "odd (name" ( -- a comment, with 'signs
 INSERT INTO "odd (name" VALUES (-5, 2, 'é'), (9223372036854775807, -0.125, NULL);
 CREATE TABLE descending (id INTEGER PRIMARY KEY DESC, done BOOLEAN, at DATETIME);
 INSERT INTO descending VALUES (70, 1, 1700000000), (NULL, 0, '2020-01-01');
+CREATE TABLE links (id INTEGER PRIMARY KEY, up references links, "A, b", [c`], É, é, Last, unstored AS (up),
+    "references" DEFAULT 'REFERENCES' /* REFERENCES plain */, "foreign" KEY (1), n,
+    CONSTRAINT "foreign" FOREIGN KEY ([a, B], `C```) REFERENCES keyed (id, n) foreign key ('É') REFERENCES links,
+    UNIQUE (n) FOREIGN KEY (lAST) REFERENCES links (n), FOREIGN KEY (unstored) REFERENCES plain);
 """
 ADDED = ["DEFAULT -1.5e-2", "TEXT DEFAULT 5", "INT NOT NULL DEFAULT '6'", "DEFAULT 'it''s'", "DEFAULT x'ff00'",
          "BOOL DEFAULT TRUE", "DEFAULT (+3)", "DEFAULT '4'", "REFERENCES plain ON DELETE SET DEFAULT"]
@@ -46,7 +50,8 @@ def save(name):
     db, lines = sqlite3.connect("recovered"), []
     for (table,) in db.execute("SELECT name FROM sqlite_master WHERE type = 'table' AND name NOT LIKE 'sqlite%'"):
         columns = [column for column in db.execute(f'PRAGMA table_xinfo("{table}")') if column[6] != 2]
-        lines.append(f"{table}: " + ", ".join(column[1] for column in columns))
+        marks = {key[3]: "->" for key in db.execute(f'PRAGMA foreign_key_list("{table}")')}
+        lines.append(f"{table}: " + ", ".join(column[1] + marks.get(column[1], "") for column in columns))
         names = ", ".join(f'"{column[1]}"' for column in columns)
         for row in db.execute(f'SELECT {names} FROM "{table}"'):
             lines.append("  " + ", ".join(show(value, column[2]) for value, column in zip(row, columns)))

@@ -65,11 +65,14 @@ pub fn read(url: &str) -> Result<Read, Error> {
     talk(&Address::parse(url).unwrap()).expect("the server answers").0
 }
 
-/// Prints each table as its name and columns, and then its rows. Texts are in quotes.
+/// Prints each table as its name and columns, and then its rows. Texts are in quotes. `->` marks foreign keys.
 pub fn print(contents: &Contents) -> String {
     let mut text = String::new();
     for (name, table) in &contents.tables {
-        writeln!(text, "{name}: {}", table.columns.join(", ")).unwrap();
+        assert!(table.foreign_keys.iter().all(|key| table.columns.contains(key)));
+        let mark = |column| if table.foreign_keys.contains(column) { "->" } else { "" };
+        let columns = Vec::from_iter(table.columns.iter().map(|name| name.clone() + mark(name)));
+        writeln!(text, "{name}: {}", columns.join(", ")).unwrap();
         for row in &table.rows {
             assert_eq!(row.len(), table.columns.len());
             let quoted = |cell: &Cell| match cell {
