@@ -201,7 +201,7 @@ pub(crate) struct Checks {
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Phases {
     pub(crate) latency: Duration,
-    /// The key `warm_up`, or zero.
+    /// The sum of the keys `warm_up` and `age`.
     pub(crate) warm_up: Duration,
     /// Duration of the fault phase.
     pub(crate) faults: Duration,

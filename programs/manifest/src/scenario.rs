@@ -121,7 +121,7 @@ impl Manifest {
             .settings(self.settings.apply(self.settings()))
             .patience(if has_clients { self.phases.patience } else { self.phases.check })
             .simpler(Request::simpler)
-.wait_out_outages(self.flows.is_some())
+            .wait_out_outages(self.flows.is_some())
             // Choices belong to the workload, so `only` keeps them.
             .switch(RANDOM_CHOICE.on())
             .settled(|world| {

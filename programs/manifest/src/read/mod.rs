@@ -424,7 +424,8 @@ fn phases(
     };
     Ok(Phases {
         latency: time(faults, "latency", LATENCIES, 10)?,
-        warm_up: time(Some(top), "warm_up", LONG_TIMES, 0)?,
+        warm_up: time(Some(top), "warm_up", LONG_TIMES, 0)?
+            + time(Some(top), "age", LONG_TIMES, 0)?,
         faults: time(faults, "lasts", LONG_TIMES, 10_000)?,
         recovery: time(faults, "recovery", TIMES, 5_000)?,
         patience: time(clients, "patience", TIMES, 3_000)?,

@@ -110,12 +110,14 @@ impl Census {
         }
     }
 
-    fn add_table(&mut self, table: &str, Table { columns, rows }: &Table) {
+    fn add_table(&mut self, table: &str, Table { columns, rows, foreign_keys }: &Table) {
         add(&mut self.amounts, Quantity::Rows(table.to_owned()), rows.len() as i128);
         for (position, name) in columns.iter().enumerate() {
             let (mut sum, mut digest, mut words) = (0_i128, 0, BTreeMap::<&str, i128>::new());
             for row in rows {
                 match &row[position] {
+                    // The id of the newest row grows like a counter, until a rollback skips one.
+                    Cell::Number(_) if foreign_keys.contains(name) => {}
                     Cell::Number(number) => {
                         sum = sum.wrapping_add(*number);
                         digest += i128::from(hash_of(number));
@@ -176,4 +178,23 @@ fn is_word(text: &str) -> bool {
 fn add<K: Ord>(all: &mut BTreeMap<K, i128>, key: K, amount: i128) {
     let sum = all.remove(&key).unwrap_or(0).wrapping_add(amount);
     all.extend((sum != 0).then_some((key, sum)));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_foreign_key_is_no_amount() {
+        let census = |posts| {
+            let (columns, mut census) =
+                (["last_post", "posts"].map(String::from), Census::default());
+            let (foreign_keys, rows) =
+                ([columns[0].clone()].into(), vec![vec![Cell::Number(posts); 2]]);
+            census.add_table("forums", &Table { columns: columns.into(), rows, foreign_keys });
+            census
+        };
+        let change = census(2).since(&census(1));
+        assert_eq!(Vec::from_iter(change.updated_columns().map(|it| &it.name)), ["posts"]);
+    }
 }
