@@ -166,3 +166,19 @@ fn a_cancelled_run_ends_its_copy_and_no_other_process() {
     });
     assert_eq!(left, "");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_seed_and_its_story_share_one_start() {
+    let system = System::new();
+    // The second seed has another start than the fault-free run.
+    for (seed, starts) in [(5, 1), (23, 2)] {
+        let expected = system.programs().world(false).record(seed, None);
+        let before = system.starts();
+        let run = system.programs().run(seed, true);
+        assert_eq!(
+            (run.chain, run.deviations, system.starts() - before),
+            (format!("{:016x}", expected.outcome.chain), expected.deviations.len(), starts)
+        );
+    }
+}

@@ -8,6 +8,7 @@ import select
 import subprocess
 import termios
 import time
+from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -18,17 +19,23 @@ class Unmeasured(Exception):
     """A command has failed, or has reached its limit."""
 
 
+class TooSlow(Unmeasured):
+    """A command has reached its limit."""
+
+
 def cpu_seconds() -> float:
     return metered.ended_seconds() + sum(metered.descendants().values())
 
 
 def megabytes() -> float:
-    """The memory of all descendants. A page that they share counts once."""
-    total = 0
-    for number in metered.descendants():
+    """The memory of all descendants. A page that they share counts once. Open memory files count with their unmapped pages."""
+    mapped, files = Counter[str](), dict[int, int]()
+    for folder in (Path(f"/proc/{number}") for number in metered.descendants()):
         with contextlib.suppress(OSError):
-            total += sum(map(int, re.findall(r"(?m)^Pss: +(\d+)", Path(f"/proc/{number}/smaps_rollup").read_text())))
-    return total / 1024
+            mapped.update({kind: int(size) for kind, size in re.findall(r"Pss_(\w+): +(\d+)", (folder / "smaps_rollup").read_text())})
+            own = [it.stat() for it in (folder / "fd").iterdir() if os.readlink(it).startswith("/memfd:")]
+            files |= {it.st_ino: it.st_blocks // 2 for it in own}
+    return (mapped["Anon"] + mapped["File"] + max(mapped["Shmem"], sum(files.values()))) / 1024
 
 
 class Terminal(contextlib.ExitStack):
@@ -63,7 +70,7 @@ class Terminal(contextlib.ExitStack):
             latest = lines
             yield seconds, ""
             if seconds >= self.limit:
-                raise Unmeasured(f"the command needs more than {self.limit:g} CPU s; raise --limit")
+                raise TooSlow(f"the command needs more than {self.limit:g} CPU s; raise --limit")
             if status is not None and status not in statuses:
                 raise Unmeasured(f"the command has exited with {status}; see {self.transcript.name}")
             if status is not None:

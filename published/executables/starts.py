@@ -19,21 +19,25 @@ from itertools import pairwise
 from pathlib import Path
 
 import metered
-from pseudoterminal import Terminal, Unmeasured, megabytes
+from pseudoterminal import Terminal, TooSlow, Unmeasured, megabytes
 
 Figures = dict[str, float]
-PARTS = ["seeds", "sweep", "jobs", "replay", "exec", "explain", "throughput"]
+PARTS = ["seeds", "sweep", "jobs", "edit", "replay", "exec", "explain", "throughput"]
 COUNTERS = re.compile(r"(?:(\d+) of \d+ swept runs, )?(\d+) seeds?, .*distinct")
 SMALL_LOG = 6
+# The earlier seeds may share the start of the fault-free run.
+FIRST_SEED = 16
 NATIVE = "start on Linux"
 # Each dividend is of the last build. The number selects the build of the divisor.
 RATIOS = [
-    ("verdict of the fault-free run", NATIVE, 0),
+    ("first swept run", NATIVE, 0),
+    ("first verdict after an edit", NATIVE, 0),
     ("verdict of `replay`", NATIVE, 0),
     ("median swept run", "mean seed", 0),
     ("mean seed", "mean seed", 0),
     ("second `exec`", "second `exec`", 0),
     ("second `explain`", "second `explain`", 0),
+    ("second `explain`", "`explain` stopped after", 0),
     ("MB, 2 jobs", "MB, 1 job", -1),
     ("mean swept run, 2 jobs", "mean swept run, 1 job", -1),
     ("runs per real second, 2 jobs", "runs per real second, 1 job", -1),
@@ -76,13 +80,14 @@ def per_run(samples: list[Sample], clock: Callable[[Sample], float]) -> list[flo
 class Build:
     """A build of the command, with a directory for its cache, its replay logs and its figures."""
 
-    def __init__(self, command: str, options: argparse.Namespace) -> None:
+    def __init__(self, command: str, options: argparse.Namespace, manifests: list[Path]) -> None:
         self.command, self.options = command, options
+        self.manifest, self.failing = manifests
         self.work: Path = options.work / hashlib.sha256(Path(command).read_bytes()).hexdigest()[:12]
         self.work.mkdir(parents=True, exist_ok=True)
 
-    def terminal(self) -> Terminal:
-        return Terminal(self.options.manifest.parent, self.work, self.options.limit)
+    def terminal(self, limit: float | None = None) -> Terminal:
+        return Terminal(self.manifest.parent, self.work, limit or self.options.limit)
 
     def campaign(self, manifest: Path, out: Path, jobs: int) -> list[str]:
         shutil.rmtree(out, ignore_errors=True)
@@ -92,7 +97,7 @@ class Build:
         out, samples = self.work / "found", list[Sample]()
         cpu, real, previous = 0.0, 0.0, (0.0, time.monotonic())
         with self.terminal() as terminal:
-            for seconds, line in terminal.watch(self.campaign(self.options.manifest, out, jobs) + flags, (0, 1)):
+            for seconds, line in terminal.watch(self.campaign(self.manifest, out, jobs) + flags, (0, 1)):
                 if "this fails without any fault" in line:
                     raise Unmeasured(line)
                 if not (counters := COUNTERS.search(line)):
@@ -111,7 +116,7 @@ class Build:
     def seeds(self) -> Figures:
         wanted = self.options.seeds
         # The bar disappears with the last seed, so the campaign gets one more.
-        flags = ["--seeds", str(wanted + 1), *(["--sweep", "0"] if self.has_sweep() else [])]
+        flags = ["--seeds", f"{FIRST_SEED}..{FIRST_SEED + wanted + 1}", *(["--sweep", "0"] if self.has_sweep() else [])]
         first, *_, last = self.search(1, flags, lambda it: it.seeds >= wanted)
         return {"first verdict with an empty cache": first.cpu, "mean seed": (last.cpu - first.cpu) / last.seeds}
 
@@ -126,7 +131,8 @@ class Build:
     def sweep(self, jobs: int = 1) -> Figures:
         samples, name = self.swept(jobs, has_memory=True), "1 job" if jobs == 1 else f"{jobs} jobs"
         runs = per_run(samples, lambda it: it.cpu)
-        figures = {"verdict of the fault-free run": samples[0].cpu, "median swept run": statistics.median(runs)} if jobs == 1 else {}
+        first = next(it.cpu for it in samples if it.swept)
+        figures = {"first swept run": first, "median swept run": statistics.median(runs)} if jobs == 1 else {}
         if memory := [it.megabytes for _, it in swept_intervals(samples) if it.megabytes]:
             figures[f"MB, {name}"] = statistics.median(memory)
         return figures | {f"mean swept run, {name}": statistics.mean(runs)}
@@ -134,12 +140,19 @@ class Build:
     def jobs(self) -> Figures:
         return self.sweep(2)
 
+    def edit(self) -> Figures:
+        """Removes the cache entries that depend on the application's code. The set-up stays."""
+        self.measure("seeds")
+        for entry in [*self.work.glob("cache/rehearsed-*"), *self.work.glob("cache/learned-*")]:
+            entry.unlink()
+        return {"first verdict after an edit": self.search(1, [], lambda _: True)[0].cpu}
+
     def throughput(self) -> Figures:
         one, two = (statistics.mean(per_run(self.swept(jobs, has_memory=False), lambda it: it.real)) for jobs in (1, 2))
         return {"runs per real second, 1 job": 1 / one, "runs per real second, 2 jobs": 1 / two}
 
     def failure(self) -> Figures:
-        words = self.campaign(self.options.failing, self.work / "logs", 1)
+        words = self.campaign(self.failing, self.work / "logs", 1)
         with self.terminal() as terminal:
             for _ in terminal.watch([*words, "--fail-fast"], (1,)):
                 if any(size <= SMALL_LOG and is_confirmed for size, is_confirmed in logs(self.work / "logs")):
@@ -150,15 +163,15 @@ class Build:
 
     def on_log(self, name: str) -> list[str]:
         self.measure("failure")
-        return [self.command, name, str(min(self.work.glob("logs/*.json"))), "--manifest", str(self.options.failing)]
+        return [self.command, name, str(min(self.work.glob("logs/*.json"))), "--manifest", str(self.failing)]
 
     def replay(self) -> Figures:
         with self.terminal() as terminal:
             return {"verdict of `replay`": terminal.until(self.on_log("replay"), "exact:")}
 
-    def twice(self, name: str, *flags: str) -> Figures:
+    def twice(self, name: str, *flags: str, limit: float | None = None) -> Figures:
         words = [*self.on_log(name), *flags]
-        with self.terminal() as terminal:
+        with self.terminal(limit) as terminal:
             cache, first = set(self.work.glob("cache/*")), terminal.run(words)
             has_kept = megabytes() > 0 or cache != set(self.work.glob("cache/*"))
             return {f"first `{name}`": first, f"second `{name}`": terminal.run(words) if has_kept else first}
@@ -167,11 +180,15 @@ class Build:
         return self.twice("exec", "--node", self.options.node, "--", "true")
 
     def explain(self) -> Figures:
-        return self.twice("explain")
+        self.measure("failure")
+        try:
+            return self.twice("explain", limit=self.options.explain_limit)
+        except TooSlow:
+            return {"`explain` stopped after": self.options.explain_limit}
 
     def measure(self, part: str) -> None:
         file = self.work / f"{part}.json"
-        if not file.exists() and (part not in ("sweep", "jobs", "throughput") or self.has_sweep()):
+        if not file.exists() and (part not in ("sweep", "jobs", "edit", "throughput") or self.has_sweep()):
             print(f"{self.work}: {part}", file=sys.stderr)
             file.write_text(json.dumps(getattr(self, part)()))
 
@@ -209,12 +226,15 @@ def main() -> int:
     parser.add_argument("--native", metavar="SHELL", help="starts the migrated application on Linux, and then prints the line `ready`")
     parser.add_argument("--failing", type=path, help="the manifest for `replay`, `exec` and `explain`, if the first has no failure")
     parser.add_argument("--parts", nargs="*", choices=PARTS, default=PARTS[:-1], help="default: all but throughput, which needs idle cores")
-    parser.add_argument("--seeds", type=int, default=4, help="number of seeds (default: 4)")
+    parser.add_argument("--seeds", type=int, default=16, help="number of seeds (default: 16)")
     parser.add_argument("--swept", type=int, default=20, help="number of swept runs (default: 20)")
     parser.add_argument("--limit", type=float, default=600, help="CPU seconds of one command (default: 600)")
+    parser.add_argument("--explain-limit", type=float, default=120, help="CPU seconds after which `explain` is stopped (default: 120)")
+    parser.add_argument("--old", type=path, nargs=2, metavar="FILE", help="both manifests for the first build, if it lacks their keys")
     options = parser.parse_args()
-    options.failing = options.failing or options.manifest
-    builds = [Build(os.path.abspath(shutil.which(it) or parser.error(f"there is no program {it}")), options) for it in options.commands]
+    usual = [options.manifest, options.failing or options.manifest]
+    first, *others = (os.path.abspath(shutil.which(it) or parser.error(f"there is no program {it}")) for it in options.commands)
+    builds = [Build(first, options, options.old or usual), *(Build(it, options, usual) for it in others)]
     metered.adopt_orphans()
     if options.native and not (file := options.work / "native.json").exists():
         try:

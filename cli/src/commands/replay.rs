@@ -3,6 +3,7 @@ mod bisect;
 use std::fmt::Write as _;
 
 use serde::Serialize;
+use stormglass_campaign::internal::phase;
 use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
 use stormglass_replay::internal::is_story;
 use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched, shown, write_line};
@@ -17,9 +18,6 @@ use crate::session::Session;
 
 #[derive(Serialize)]
 struct Replayed<'r> {
-    /// The summary of the violation, as text.
-    #[serde(skip)]
-    summary: Vec<String>,
     #[serde(flatten)]
     replay: &'r campaign::Replay,
     /// The run ends with a known defect.
@@ -54,23 +52,20 @@ pub(crate) fn replay_opened(
     arguments: &Replay,
 ) -> Result<Exit, Problem> {
     let mut replay = log.scenario.replay(&log.raw)?;
-    // A story takes only the irrelevant steps from a summary. That of a manifest has none, and costs many runs.
-    let is_needless = arguments.story && is_of_manifest(&log.raw);
-    let mut summary =
-        match is_needless || arguments.bisect || session.json || replay.verdict == "absent" {
-            true => None,
-            false => log.scenario.summary(&log.raw)?,
-        };
+    let has_summary = !arguments.bisect && !session.json && replay.verdict != "absent";
+    let summary_if = |is_wanted| {
+        if has_summary && is_wanted { log.scenario.summary(&log.raw) } else { Ok(None) }
+    };
     if arguments.story {
-        let irrelevant = summary.take().map(|summary| summary.irrelevant).unwrap_or_default();
+        // A story takes only the irrelevant steps from a summary. That of a manifest has none.
+        let irrelevant =
+            summary_if(!is_of_manifest(&log.raw))?.map(|it| it.irrelevant).unwrap_or_default();
         replay.story = replay.timeline.story_without(&irrelevant, session.form(arguments.full));
     }
-    let summary = summary.map(|summary| summary.lines(session.form(false)));
     let replayed = Replayed {
         replay: &replay,
         known: replay.timeline.is_known_defect(),
         inconclusive: replay.timeline.inconclusive().filter(|_| !arguments.healthy),
-        summary: summary.unwrap_or_default(),
         story: arguments.story.then_some(&replay.story),
         steps: (arguments.story && session.json).then(|| replay.timeline.steps()),
     };
@@ -78,7 +73,14 @@ pub(crate) fn replay_opened(
     let repairable = !arguments.healthy && session.registry.of(&log.raw, false).is_ok();
     let log_again = campaign::quoted(&arguments.log);
     let repair = repairable.then(|| format!("{} replay {log_again} --repair", session.program));
-    session.print(&replayed, || text(log, &replayed, arguments, repair.as_deref()));
+    session.print(&replayed, || verdict(log, &replayed, arguments));
+    if !session.json {
+        // The summary costs many runs, so the verdict does not wait for it.
+        session.screen.flush();
+        phase::begin("writes the summary");
+        let summary = summary_if(!arguments.story)?.map(|it| it.lines(session.form(false)));
+        session.screen.text(details(log, &replay, &summary.unwrap_or_default(), repair.as_deref()));
+    }
     if replay.not_deterministic {
         return Ok(if arguments.bisect { Exit::CannotTell } else { Exit::Failed });
     }
@@ -91,7 +93,7 @@ pub(crate) fn replay_opened(
     })
 }
 
-fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&str>) -> String {
+fn verdict(log: &Opened, replayed: &Replayed, arguments: &Replay) -> String {
     let mut text = lines(replayed.story.unwrap_or_default());
     let campaign::Replay { verdict, signature, chain, deviations, .. } = replayed.replay;
     let meaning = match *verdict {
@@ -123,33 +125,44 @@ fn text(log: &Opened, replayed: &Replayed, arguments: &Replay, repair: Option<&s
     let (deviations, steps) =
         (counted(*deviations as u64, "deviation"), counted(steps as u64, "step"));
     let _ = write_line!(text, "  {title}, {deviations}, {steps}, run hash {chain}");
+    text
+}
+
+/// The violation, and the differences from the log's run.
+fn details(
+    log: &Opened,
+    replay: &campaign::Replay,
+    summary: &[String],
+    repair: Option<&str>,
+) -> String {
+    let (campaign::Replay { verdict, signature, .. }, mut text) = (replay, String::new());
     let _ = match signature {
-        Some(_) if !replayed.summary.is_empty() => {
-            writeln!(text, "  {}", replayed.summary.join("\n"))
+        Some(_) if !summary.is_empty() => {
+            writeln!(text, "  {}", summary.join("\n"))
         }
         Some(signature) => write_line!(text, "  VIOLATED: {signature}"),
         None => writeln!(text, "  all properties held"),
     };
-    for line in replayed.replay.stack.iter().flat_map(|stack| stack.lines()) {
+    for line in replay.stack.iter().flat_map(|stack| stack.lines()) {
         let _ = write_line!(text, "{line}");
     }
     if *verdict == "absent" {
-        let _ = write_line!(text, "  expected: {}", replayed.replay.expected);
+        let _ = write_line!(text, "  expected: {}", replay.expected);
     }
     // The first step that differs is more precise than the story, but that of a program shows only our own timers and packets.
-    let step = replayed.replay.drift.step.as_ref().filter(|_| !log.raw.has_hosts());
-    let line = replayed.replay.first_difference.as_ref().filter(|_| step.is_none());
+    let step = replay.drift.step.as_ref().filter(|_| !log.raw.has_hosts());
+    let line = replay.first_difference.as_ref().filter(|_| step.is_none());
     if let Some((then, now)) = line {
         let _ = writeln!(text, "  the first line of the story that differs:");
         let (then, now) = (shortened(then), shortened(now));
         let _ = writeln!(text, "    then {then}\n    now  {now}");
     } else if *verdict == "drifted"
-        && replayed.replay.first_difference.is_none()
+        && replay.first_difference.is_none()
         && log.scenario.story(&log.raw).is_ok_and(|it| is_story(&it))
     {
         let _ = writeln!(text, "  the story is the same; the difference is in steps that it omits");
     }
-    write_drift(&mut text, replayed.replay, step);
+    write_drift(&mut text, replay, step);
     if let Some(repair) = repair.filter(|_| *verdict != "exact") {
         let purpose = match *verdict {
             "drifted" => "to write a log that is exact again",

@@ -23,6 +23,9 @@ faults.only = []
 nodes.job = { run = "cp schema /v/data", once = true, cache = true, volumes."/v" = "v" }
 nodes.db = { run = "sh -c 'sleep 3; exit 3'", depends_on = "job", volumes."/v" = "v" }"#;
 
+const SERVER: &str =
+    "name = 'kept'\nwarm_up = '1s'\nfaults.only = ['crash']\nnodes.db.run = 'sleep 1000'";
+
 struct User {
     project: TempDir,
     cache: TempDir,
@@ -122,4 +125,28 @@ fn an_explanation_is_kept_until_a_file_changes() {
     assert_eq!(explain(), first);
     user.save("unread", "");
     assert_eq!(explain().1.len(), 2);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_free_run_is_kept_until_a_check_or_a_file_that_it_reads_differs() {
+    let manifest = format!("{SERVER}\nchecks.finally = \"sh -c 'sleep 1; grep -q yes late'\"");
+    let user = User { project: project(&manifest), cache: tempdir().expect("a folder") };
+    user.save("late", "yes");
+    let campaign = || {
+        let ran = user.runs("campaign stormglass.toml --seeds 2 --sweep 5 --jobs 2");
+        (ran.code, ran.out.contains("without any fault"), user.entries("learned"))
+    };
+    let run = || user.runs("run stormglass.toml --seed 17 --story").out;
+    let (cold, first) = (run(), campaign());
+    assert_eq!((first.0, first.2.len()), (0, 1));
+    assert_eq!((run(), campaign()), (cold, first.clone()));
+    user.save("late", "no");
+    assert_eq!(campaign(), (1, true, first.2.clone()));
+    user.save("late", "yes");
+    let again = campaign();
+    // This order keeps the ranks of the files' times.
+    user.save("stormglass.toml", &format!("{manifest}\nchecks.within = '1ms'"));
+    user.save("late", "yes");
+    assert_eq!((again.0, campaign().1), (0, true));
 }

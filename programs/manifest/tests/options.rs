@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use stormglass_campaign::Runnable as _;
 use stormglass_machine::NodeId;
-use stormglass_simulator::Scenario;
+use stormglass_replay::Simulate as _;
+use stormglass_simulator::{Crash, Deviation, Scenario};
 
 use crate::Project;
 
@@ -105,5 +106,31 @@ fn a_wrong_option_names_its_remedy() {
     ] {
         let error = project(key, "").open().expect_err(key);
         assert!(error.starts_with("stormglass.toml:4: ") && error.contains(remedy), "{error}");
+    }
+}
+
+#[test]
+fn an_age_does_not_lengthen_the_recovery_phase() {
+    let [usual, aged] =
+        ["", "age = '20s'"].map(|keys| Scenario::settings(&scenario(&project(keys, ""))));
+    assert_eq!((aged.storm - usual.storm, aged.calm), (Duration::from_secs(20), usual.calm));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_crash_loop_waits_for_the_end_of_an_outage() {
+    // The first node exits at each start, and prints the seconds of its first five starts.
+    let script = "[ $(uname -n) = db-1 ] && exec sleep 1000; [ -e /starts ] || sleep 2\n\
+        date +%S >> /starts; [ $(wc -l < /starts) = 5 ] && echo starts $(cat /starts); exit 1";
+    for (waits, expected) in [(false, "starts 02 02 03 03 04"), (true, "starts 02 02 08 08 09")] {
+        let keys = format!(
+            "nodes.db.restart = true\nnodes.db.fail_on_output = 'starts'\nfaults.wait_out_outages = {waits}"
+        );
+        let project = project(&keys, script);
+        let (at, down) = (Duration::from_secs(1), Duration::from_millis(7_100));
+        let crash = Crash { at, nodes: vec![NodeId(1)], down, lose: 0, after_effects: None };
+        let run = scenario(&project).world(false).replay(0, &[Deviation::Crash(crash)], u64::MAX);
+        let detail = run.outcome.failure.expect("it prints the line").violation.detail;
+        assert!(detail.contains(expected), "{detail}");
     }
 }
