@@ -15,8 +15,8 @@ use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strat
 use stormglass_simulator::internal::{CounterKind, Sharing};
 use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
-    Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation, Knob, Knobs,
-    LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
+    AIMED_FAULTS, Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation,
+    Knob, Knobs, LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
 };
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
@@ -298,7 +298,8 @@ where
             let program = cluster.machine(node);
             program.elapsed.set(cluster.now().since(Time::ZERO));
             program.follow_moves(cluster);
-            if self.servers.waits_out_outages {
+            // An aimed partition may end sooner than its search knows.
+            if self.servers.waits_out_outages && !self.is_on(AIMED_FAULTS) {
                 program.restarts.rest_of_outage.set(cluster.rest_of_outage());
             }
             program.startup().release(|other| cluster.get(other).map(Program::startup));

@@ -96,8 +96,9 @@ impl Hit {
         }
     }
 
-    /// Records its run, up to a fatal step if there is one.
+    /// Records its run, up to a fatal step if there is one. That confirms the run, so the world takes no kept start from now on.
     pub(crate) fn record(&self, world: &dyn AnyWorld) -> Recorded {
+        world.avoid_kept_starts();
         world.select_swept(self.swept.map(|turn| turn.run));
         let recorded = world.record(self.seed, self.fatal.as_ref());
         world.select_swept(None);

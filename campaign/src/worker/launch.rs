@@ -35,6 +35,8 @@ pub(crate) struct Task {
     pub(crate) nth_check: u64,
     /// Another process has run the seeds before. State that outlives a run must differ from its state there.
     pub(crate) again: bool,
+    /// The worker may postpone its preparation while a kept start makes its runs. If it fails there, its successor may not.
+    pub(crate) is_lazy: bool,
     /// The run of a sweep that takes the place of its seeds.
     pub(crate) swept: Option<SweptRun>,
     /// The folder with a run that it makes for a debugger, in place of taking orders.

@@ -81,20 +81,20 @@ impl<'s> Runner<'s> {
         if again {
             runner.world.avoid_kept_starts();
         }
-        runner.start();
+        runner.start(!again);
         runner
     }
 
-    fn start(&mut self) {
-        self.worker =
-            self.launch.and_then(|launch| launch.start(&self.task, self.limit, self.shown));
+    fn start(&mut self, is_lazy: bool) {
+        let task = &Task { is_lazy, ..self.task.clone() };
+        self.worker = self.launch.and_then(|launch| launch.start(task, self.limit, self.shown));
     }
 
     /// Starts another worker after one was lost. In this process, the next such seed would end the
     /// campaign.
     fn restart(&mut self) {
         for _ in 0..TRIES {
-            self.start();
+            self.start(false);
             if self.worker.is_some() {
                 return;
             }

@@ -15,7 +15,7 @@ use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Outcome};
 
 use super::gdb;
-use super::launch::Task;
+use super::launch::{Launch, Task};
 use super::protocol::{Answer, Encoded, Ended, Order, Subject};
 use super::seed::{run_seed, run_swept};
 use crate::clock::Stopwatch;
@@ -82,8 +82,12 @@ pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64, che
 }
 
 fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: RunCheck) {
-    // The copies of a kept start have the prepared files already.
-    if scenario.sharing().is_none() && scenario.prepare().is_err() {
+    let postpones = task.is_lazy && scenario.sharing().is_some();
+    if !postpones && scenario.prepare().is_err() {
+        // The files have changed since the command's own preparation. The command must not take that for a fatal step.
+        if Launch::of_command().is_some() {
+            return;
+        }
         // It has no world, and only a check can report the reason.
         answer(&Answer::Ready);
         if let Ok(Order::Check { seeds, nth }) = orders.recv() {

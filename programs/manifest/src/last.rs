@@ -21,7 +21,9 @@ impl Manifest {
         let (clients, recovery) = (self.clients.clone().or(idle)?, self.phases.recovery);
         // Only the `finally` commands read the data of listed requests, and a further request could hide a loss.
         let checks_first = !clients.workload.listed.is_empty() && self.has_finally();
-        let of_http = self.http.iter().flat_map(|it| it.values()).map(|it| it.hosts.len());
+        // With a checker, each client changes another key.
+        let http = self.http.iter().filter(|_| clients.workload.checker.is_none());
+        let of_http = http.flat_map(|it| it.values()).map(|it| it.hosts.len());
         let hosts = of_http.chain(self.flows.as_ref().map(|it| it.site.hosts.len())).max();
         Some(Last {
             progress: PROGRESS,

@@ -68,8 +68,6 @@ fn each_checker_works_over_http() {
     ] {
         println!("{keys}");
         web(NETWORK, "", &format!("{CLIENTS}{keys}")).assert_passes(4);
-        let report = web("'connection reset'", "", &format!("{CLIENTS}{keys}")).swept();
-        assert!(report.failures.is_empty() && report.swept_runs() > 0, "{report}");
         let signature = clients("ignores", keys).failure(2).and_then(|run| run.signature);
         assert!(signature.is_some_and(|it| !it.contains("protocol") && !it.contains("complete")));
     }

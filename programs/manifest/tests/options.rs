@@ -114,6 +114,8 @@ fn an_age_does_not_lengthen_the_recovery_phase() {
     let [usual, aged] =
         ["", "age = '20s'"].map(|keys| Scenario::settings(&scenario(&project(keys, ""))));
     assert_eq!((aged.storm - usual.storm, aged.calm), (Duration::from_secs(20), usual.calm));
+    let error = project("age = '20s'\nwarm_up = '2h'", "").open().expect_err("both are ages");
+    assert!(error.contains("age") && error.contains("remove one"), "{error}");
 }
 
 #[test]

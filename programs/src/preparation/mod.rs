@@ -216,7 +216,10 @@ impl Prepared {
             return Ok(None);
         }
         let Settings { latency, flush, .. } = stage.settings;
-        let inputs = format!("{:?}", (latency, flush, stage.study.map(Study::inputs)));
+        let inputs = format!(
+            "{:?}",
+            (latency, flush, stage.study.map(|it| (it.inputs(), stage.least_warm_up)))
+        );
         self.remembered = Remembered::of(("rehearsed", inputs), self, all.iter(), stage);
         if let Some(rehearsed) = self.remembered.as_ref().and_then(Remembered::read) {
             return Ok(Some(rehearsed));

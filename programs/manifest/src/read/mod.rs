@@ -422,10 +422,13 @@ fn phases(
         let value = table.and_then(|table| table.get(key));
         value.map_or(Ok(Duration::from_millis(usual)), |value| value.duration(allowed))
     };
+    let warm_up = time(Some(top), "warm_up", LONG_TIMES, 0)?;
+    if let Some(age) = top.get("age").filter(|_| warm_up > *TIMES.end()) {
+        return Err(age.error("cannot stand beside a `warm_up` of more than one hour, which is an age, too; remove one"));
+    }
     Ok(Phases {
         latency: time(faults, "latency", LATENCIES, 10)?,
-        warm_up: time(Some(top), "warm_up", LONG_TIMES, 0)?
-            + time(Some(top), "age", LONG_TIMES, 0)?,
+        warm_up: warm_up + time(Some(top), "age", LONG_TIMES, 0)?,
         faults: time(faults, "lasts", LONG_TIMES, 10_000)?,
         recovery: time(faults, "recovery", TIMES, 5_000)?,
         patience: time(clients, "patience", TIMES, 3_000)?,
