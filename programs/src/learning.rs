@@ -8,7 +8,9 @@ use std::time::Duration;
 use stormglass_kernel::files::Layout;
 use stormglass_machine::{Effect, Kind, NodeId, Time};
 use stormglass_simulator::internal::cancel::abandon;
-use stormglass_simulator::internal::strategy::{Baseline, Learner, Observations, Profile};
+use stormglass_simulator::internal::strategy::{
+    Baseline, Learner, Observations, Profile, Strategy,
+};
 use stormglass_simulator::internal::{BaselineCache, Sharing};
 use stormglass_simulator::{Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World};
 
@@ -52,7 +54,9 @@ where
     fn place_of_baseline(&self) -> Option<Remembered> {
         let driver = self.driver.as_ref().filter(|_| self.is_expensive())?.description();
         let timing = (Scenario::settings(self), Scenario::seeds_per_start(self));
-        let inputs = format!("{driver} {:?}", (timing, &self.setup.switches, self.strategy()));
+        // The address of that function differs between commands.
+        let strategy = Strategy { read_site: None, ..self.new_strategy() };
+        let inputs = format!("{driver} {:?}", (timing, &self.setup.switches, strategy));
         self.preparation().as_ref().ok()?.place_of_run("learned", &inputs)
     }
 

@@ -12,10 +12,11 @@ use std::time::Duration;
 use stormglass_replay::internal::child::{GRACE, receive_orders, send_answer, send_event};
 use stormglass_replay::{AnyWorld, Log, RawLog, RunOf};
 use stormglass_shrinker::Budget;
+use stormglass_simulator::internal::measurements;
 use stormglass_simulator::{Deviation, Outcome};
 
 use super::gdb;
-use super::launch::{Launch, Task};
+use super::launch::Task;
 use super::protocol::{Answer, Encoded, Ended, Order, Subject};
 use super::seed::{run_seed, run_swept};
 use crate::clock::Stopwatch;
@@ -85,7 +86,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
     let postpones = task.is_lazy && scenario.sharing().is_some();
     if !postpones && scenario.prepare().is_err() {
         // The files have changed since the command's own preparation. The command must not take that for a fatal step.
-        if Launch::of_command().is_some() {
+        if !measurements::inherited().is_empty() {
             return;
         }
         // It has no world, and only a check can report the reason.

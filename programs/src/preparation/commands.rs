@@ -28,7 +28,7 @@ const LIMIT: Duration = Duration::from_secs(600);
 pub(super) const LATENCY: Duration = Duration::from_millis(1);
 
 /// Version of the stored [`Product`]. All builds of a test share their cache.
-const FORMAT: u32 = 3;
+const FORMAT: u32 = 4;
 
 /// The result of the commands of a node.
 #[derive(Serialize, Deserialize)]

@@ -26,8 +26,15 @@ pub(crate) struct Sources(BTreeMap<(ByteBuf, bool), State>);
 #[derive(Default, Serialize, Deserialize)]
 struct State {
     stamp: String,
-    /// The [`identity`] and the [`content`] of a file or a link.
-    original: Option<(String, String)>,
+    /// Only files and links have one.
+    original: Option<Original>,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Original {
+    identity: String,
+    modified: (i64, i64),
+    content: String,
 }
 
 /// A real time, in seconds and nanoseconds.
@@ -88,7 +95,10 @@ impl Sources {
 impl State {
     /// A file that has changed `since` gets a state that never fits, since a node may have read its former content.
     fn of(path: &Path, is_listed: bool, since: Moment) -> State {
-        let original = |file| Some((identity(&file), content(path, &file)?));
+        let original = |file: Metadata| {
+            let modified = (file.mtime(), file.mtime_nsec());
+            Some(Original { identity: identity(&file), modified, content: content(path, &file)? })
+        };
         let original = fs::symlink_metadata(path).ok().and_then(original);
         let stamp = stamp(path, is_listed);
         let file = fs::symlink_metadata(path).ok().filter(|it| !it.is_dir() || is_listed);
@@ -97,10 +107,14 @@ impl State {
         if is_new { State::default() } else { State { stamp, original } }
     }
 
-    /// True for the same content in another file, as in a new checkout. A `touch` is a change, as it is for `make`.
+    /// True for the same content in another file, as in a new checkout, and for a file to which uv or pnpm has added a hard link.
+    /// A `touch` is a change, as it is for `make`.
     fn is_copy_of(&self, other: &State) -> bool {
         let both = self.original.as_ref().zip(other.original.as_ref());
-        both.is_some_and(|(new, old)| new.0 != old.0 && new.1 == old.1)
+        both.is_some_and(|(new, old)| {
+            new.content == old.content
+                && (new.identity != old.identity || new.modified == old.modified)
+        })
     }
 }
 

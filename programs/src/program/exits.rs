@@ -1,4 +1,4 @@
-//! The ends of a container: its stop signal, and the exits after which it stays down.
+//! The ends of a node's first process: its stop signal, and the exits after which it restarts or stays down.
 
 use std::time::Duration;
 
@@ -21,8 +21,60 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.earlier_exit.set(Some(status));
     }
 
+    /// Handles the end of the first process. `printed` is the output of the step. False if the run fails.
+    #[cold]
+    #[inline(never)]
+    pub(super) fn handle_end(&mut self, end: End, printed: &str, now: Time) -> bool {
+        let end = self.with_usual_signal(end);
+        if self.is_final(&end) {
+            self.end_for_good(end);
+            return true;
+        }
+        let kernel = self.running.as_mut().expect("it has been started").kernel();
+        let is_done = self.boot.startup.runs_once && end == End::Exited(0);
+        if is_done || self.boot.is_command && matches!(end, End::Exited(_) | End::Killed(_)) {
+            self.boot.startup.finish();
+            // It does not run again, so no power failure may take its work.
+            self.volumes.get().inspect(|_| kernel.sync());
+            kernel.kill();
+            self.end = Some(end);
+            return true;
+        }
+        let output = self.output.latest();
+        let hints = || self.boot.common.rules.hidden_paths(kernel, output);
+        let answer = self.duty.as_mut().and_then(|it| it.ended(&end, output, hints));
+        if answer.is_some()
+            || self.duty.as_mut().is_some_and(|it| it.ended_for_agent(&end, output, kernel))
+        {
+            self.desk.answers.borrow_mut().extend(answer);
+            kernel.kill();
+            let kernel = kernel.restarted();
+            self.spawn(kernel, now, Duration::ZERO);
+            return true;
+        }
+        let is_stopped = matches!(self.stop, Stop::Signalled(_)) && end.is_orderly();
+        let output = if matches!(end, End::Panicked(_)) { printed } else { self.output.latest() };
+        let may_end = is_stopped || self.operated.lets_exit(&end);
+        if !self.ends.borrow_mut().tolerate_end((end.clone(), now), may_end, output, kernel) {
+            return false;
+        }
+        if is_stopped {
+            self.stop = Stop::Done;
+            return true;
+        }
+        kernel.kill();
+        let kernel = kernel.restarted();
+        // No destructor of the old process may run.
+        std::mem::forget(self.desk.waiting.take());
+        let delay = self.restarts.add(end, self.output.latest(), now);
+        self.output.is_stale = true;
+        self.stop = Stop::None(now + delay);
+        self.spawn(kernel, now, delay);
+        true
+    }
+
     /// True if the node stays down after this end of its first process.
-    pub(super) fn is_final(&mut self, end: &End) -> bool {
+    fn is_final(&mut self, end: &End) -> bool {
         end.status().is_some_and(|status| self.boot.common.rules.allowed_exits.contains(&status))
             && !matches!(self.stop, Stop::Signalled(_))
             && !self.boot.startup.runs_once
@@ -52,7 +104,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     }
 
     /// In a graceful stop, the node's own stop signal counts as `SIGTERM`.
-    pub(super) fn with_usual_signal(&self, end: End) -> End {
+    fn with_usual_signal(&self, end: End) -> End {
         let own = self.boot.stop_signal;
         let is_answer = matches!(self.stop, Stop::Signalled(_)) && end.signal() == Some(own);
         if is_answer && own != SIGTERM { End::Killed(SIGTERM) } else { end }

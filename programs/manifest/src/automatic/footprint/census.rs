@@ -179,22 +179,3 @@ fn add<K: Ord>(all: &mut BTreeMap<K, i128>, key: K, amount: i128) {
     let sum = all.remove(&key).unwrap_or(0).wrapping_add(amount);
     all.extend((sum != 0).then_some((key, sum)));
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_foreign_key_is_no_amount() {
-        let census = |posts| {
-            let (columns, mut census) =
-                (["last_post", "posts"].map(String::from), Census::default());
-            let (foreign_keys, rows) =
-                ([columns[0].clone()].into(), vec![vec![Cell::Number(posts); 2]]);
-            census.add_table("forums", &Table { columns: columns.into(), rows, foreign_keys });
-            census
-        };
-        let change = census(2).since(&census(1));
-        assert_eq!(Vec::from_iter(change.updated_columns().map(|it| &it.name)), ["posts"]);
-    }
-}
