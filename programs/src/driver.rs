@@ -137,8 +137,10 @@ where
     /// Further [inputs](stormglass_simulator::Scenario::inputs) for logs.
     fn inputs(&self) -> Vec<(String, String)>;
 
-    /// A text that changes with each of its requests and checks.
-    fn description(&self) -> String;
+    /// A text that changes with each of its requests and checks. Without it, the fault-free run is not cached.
+    fn description(&self) -> Option<String> {
+        None
+    }
 }
 
 /// The way in which an executable takes requests.

@@ -52,7 +52,7 @@ where
 
     /// The place of the fault-free run in the cache. Only a driver can describe all its requests and checks.
     fn place_of_baseline(&self) -> Option<Remembered> {
-        let driver = self.driver.as_ref().filter(|_| self.is_expensive())?.description();
+        let driver = self.driver.as_ref().filter(|_| self.is_expensive())?.description()?;
         let timing = (Scenario::settings(self), Scenario::seeds_per_start(self));
         // The address of that function differs between commands.
         let strategy = Strategy { read_site: None, ..self.new_strategy() };

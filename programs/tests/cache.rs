@@ -74,6 +74,9 @@ fn a_preparation_holds_for_a_copy_of_its_file_but_not_after_a_touch() {
     assert_eq!(seen(), "a");
     // The stamps of files have a coarse clock.
     std::thread::park_timeout(Duration::from_millis(20));
+    fs::hard_link(&file, folder.path().join("link")).unwrap();
+    assert_eq!(seen(), "a");
+    std::thread::park_timeout(Duration::from_millis(20));
     date(&file, 3);
     assert_eq!(seen(), "a+\n");
     replace(&file, "b");

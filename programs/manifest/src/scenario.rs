@@ -433,7 +433,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     }
 
     /// Its text would lack the variables of a Compose file.
-    fn description(&self) -> String {
-        format!("{self:?}")
+    fn description(&self) -> Option<String> {
+        Some(format!("{self:?}"))
     }
 }

@@ -87,6 +87,14 @@ fn a_failed_step_may_leave_a_row_that_its_repetition_reuses() {
 
 #[test]
 #[ignore = "slow"]
+fn a_skipped_id_is_no_finding_in_a_foreign_key() {
+    let forum = |column| shop_with(column, RESETS, "'POST /posts'", "");
+    assert_found(&forum("integer"), "forum.last_post", "the sum of");
+    assert_passes(&forum("\"references items\""));
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_lost_update_is_found_without_a_fault() {
     let signature = "answered steps take effect once [values: stock.amount]";
     assert_found(&shop("race", "", ""), signature, "the sum of stock.amount has changed by -");

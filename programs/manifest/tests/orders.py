@@ -1,5 +1,6 @@
 """A shop on SQLite with a login, and with the flaw that its argument names. With `prices`, it is the shop's supplier."""
 
+import itertools
 import json
 import os
 import signal
@@ -11,6 +12,7 @@ import time
 
 FLAW = sys.argv[1]
 BANNERS = {}
+SEQUENCE = itertools.count(1)
 SCHEMA = """
 create table if not exists users(name text unique);
 create table if not exists orders(id integer primary key, user text, state text, made real);
@@ -76,6 +78,11 @@ def route(db, path, user, body):
             if db.execute("insert or ignore into users values (?)", (path,)).rowcount or FLAW == "twice":
                 db.execute("insert into items values (0, ?)", (cost,))
         return 200, {}
+    if path == "/posts":
+        number = next(SEQUENCE)
+        db.execute("insert into items values (?, ?)", (number, price()))
+        db.execute("update forum set last_post = max(last_post, ?)", (number,))
+        return 201, {}
     if path.startswith("/pages/"):
         return 200, f"<p class={BANNERS.get(path.split('/')[2], 'green')}>"
     if not user:
@@ -126,6 +133,8 @@ def beat():
             db.execute("insert into heartbeats values (?)", (time.time(),))
 
 
+if FLAW in ("integer", "references items"):
+    SCHEMA += f"create table forum(last_post {FLAW}); insert into forum values (0);"
 if FLAW != "prices":
     connect().executescript(SCHEMA)
     threading.Thread(target=beat).start()
