@@ -23,8 +23,10 @@ faults.only = []
 nodes.job = { run = "cp schema /v/data", once = true, cache = true, volumes."/v" = "v" }
 nodes.db = { run = "sh -c 'sleep 3; exit 3'", depends_on = "job", volumes."/v" = "v" }"#;
 
-const SERVER: &str =
-    "name = 'kept'\nwarm_up = '1s'\nfaults.only = ['crash']\nnodes.db.run = 'sleep 1000'";
+const SERVER: &str = r#"name = "kept"
+warm_up = "1s"
+faults.only = ["crash"]
+nodes.db = { run = "sleep 1000", restart = true }"#;
 
 struct User {
     project: TempDir,
