@@ -5,6 +5,7 @@ import os
 import pty
 import re
 import select
+import signal
 import subprocess
 import termios
 import time
@@ -27,6 +28,26 @@ def cpu_seconds() -> float:
     return metered.ended_seconds() + sum(metered.descendants().values())
 
 
+@contextlib.contextmanager
+def stopped() -> Iterator[None]:
+    """Stops all descendants. A process that forks during a count of memory would hide its share of the pages."""
+
+    def send(numbers: set[int], kind: signal.Signals) -> None:
+        for number in numbers:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(number, kind)
+
+    known = set[int]()
+    while new := set(metered.descendants()) - known:
+        send(new, signal.SIGSTOP)
+        known |= new
+    try:
+        yield
+    finally:
+        send(known, signal.SIGCONT)
+
+
+@stopped()
 def megabytes() -> float:
     """The memory of all descendants. A page that they share counts once. Open memory files count with their unmapped pages."""
     mapped, files = Counter[str](), dict[int, int]()

@@ -22,11 +22,13 @@ import metered
 from pseudoterminal import Terminal, TooSlow, Unmeasured, megabytes
 
 Figures = dict[str, float]
-PARTS = ["seeds", "sweep", "jobs", "edit", "replay", "exec", "explain", "throughput"]
+PARTS = ["seeds", "sweep", "edit", "replay", "exec", "explain", "jobs", "memory"]
 COUNTERS = re.compile(r"(?:(\d+) of \d+ swept runs, )?(\d+) seeds?, .*distinct")
 SMALL_LOG = 6
 # The earlier seeds may share the start of the fault-free run.
 FIRST_SEED = 16
+# Real seconds between two counts of memory.
+PERIOD = 0.25
 NATIVE = "start on Linux"
 # Each dividend is of the last build. The number selects the build of the divisor.
 RATIOS = [
@@ -39,7 +41,6 @@ RATIOS = [
     ("second `explain`", "second `explain`", 0),
     ("second `explain`", "`explain` stopped after", 0),
     ("MB, 2 jobs", "MB, 1 job", -1),
-    ("mean swept run, 2 jobs", "mean swept run, 1 job", -1),
     ("runs per real second, 2 jobs", "runs per real second, 1 job", -1),
 ]
 
@@ -60,7 +61,7 @@ class Sample:
     seeds: int
     cpu: float
     real: float
-    megabytes: float | None
+    megabytes: list[float]
     confirms: bool
 
 
@@ -96,10 +97,14 @@ class Build:
     def search(self, jobs: int, flags: list[str], is_enough: Callable[[Sample], bool], has_memory: bool = False) -> list[Sample]:
         out, samples = self.work / "found", list[Sample]()
         cpu, real, previous = 0.0, 0.0, (0.0, time.monotonic())
+        memory, counted = list[float](), 0.0
         with self.terminal() as terminal:
             for seconds, line in terminal.watch(self.campaign(self.manifest, out, jobs) + flags, (0, 1)):
                 if "this fails without any fault" in line:
                     raise Unmeasured(line)
+                if has_memory and samples and samples[-1].swept >= 2 and time.monotonic() > counted + PERIOD:
+                    memory.append(megabytes())
+                    counted = time.monotonic()
                 if not (counters := COUNTERS.search(line)):
                     continue
                 confirms, now = not all(is_confirmed for _, is_confirmed in logs(out)), time.monotonic()
@@ -108,7 +113,8 @@ class Build:
                 previous = seconds, now
                 swept, seeds = map(int, counters.groups("0"))
                 if not samples or (swept, seeds) != (samples[-1].swept, samples[-1].seeds):
-                    samples.append(Sample(swept, seeds, cpu, real, megabytes() if has_memory else None, confirms))
+                    samples.append(Sample(swept, seeds, cpu, real, memory, confirms))
+                    memory = []
                     if is_enough(samples[-1]):
                         return samples
         raise Unmeasured(f"the campaign has ended too early; see {self.work / 'output'}")
@@ -123,22 +129,23 @@ class Build:
     def has_sweep(self) -> bool:
         return b"--sweep" in subprocess.check_output([self.command, "campaign", "--help"])
 
-    def swept(self, jobs: int, has_memory: bool) -> list[Sample]:
+    def swept(self, jobs: int, has_memory: bool = False) -> list[Sample]:
         # The seeds fill the cache.
         self.measure("seeds")
         return self.search(jobs, ["--seeds", "1", "--sweep", "all"], lambda it: it.swept >= self.options.swept, has_memory)
 
-    def sweep(self, jobs: int = 1) -> Figures:
-        samples, name = self.swept(jobs, has_memory=True), "1 job" if jobs == 1 else f"{jobs} jobs"
-        runs = per_run(samples, lambda it: it.cpu)
+    def sweep(self) -> Figures:
+        samples = self.swept(1)
         first = next(it.cpu for it in samples if it.swept)
-        figures = {"first swept run": first, "median swept run": statistics.median(runs)} if jobs == 1 else {}
-        if memory := [it.megabytes for _, it in swept_intervals(samples) if it.megabytes]:
-            figures[f"MB, {name}"] = statistics.median(memory)
-        return figures | {f"mean swept run, {name}": statistics.mean(runs)}
+        return {"first swept run": first, "median swept run": statistics.median(per_run(samples, lambda it: it.cpu))}
 
-    def jobs(self) -> Figures:
-        return self.sweep(2)
+    def memory(self) -> Figures:
+        # A command that renews the cache needs more memory, and the other manifest may have replaced its entries.
+        self.search(1, [], lambda _: True)
+        one, two = ([size for _, it in swept_intervals(self.swept(jobs, has_memory=True)) for size in it.megabytes] for jobs in (1, 2))
+        if not (one and two):
+            raise Unmeasured("the sweep is too short; raise --swept")
+        return {"MB, 1 job": statistics.median(one), "MB, 2 jobs": statistics.median(two)}
 
     def edit(self) -> Figures:
         """Removes the cache entries that depend on the application's code. The set-up stays."""
@@ -147,8 +154,8 @@ class Build:
             entry.unlink()
         return {"first verdict after an edit": self.search(1, [], lambda _: True)[0].cpu}
 
-    def throughput(self) -> Figures:
-        one, two = (statistics.mean(per_run(self.swept(jobs, has_memory=False), lambda it: it.real)) for jobs in (1, 2))
+    def jobs(self) -> Figures:
+        one, two = (statistics.mean(per_run(self.swept(jobs), lambda it: it.real)) for jobs in (1, 2))
         return {"runs per real second, 1 job": 1 / one, "runs per real second, 2 jobs": 1 / two}
 
     def failure(self) -> Figures:
@@ -188,7 +195,7 @@ class Build:
 
     def measure(self, part: str) -> None:
         file = self.work / f"{part}.json"
-        if not file.exists() and (part not in ("sweep", "jobs", "edit", "throughput") or self.has_sweep()):
+        if not file.exists() and (part not in ("sweep", "edit", "jobs", "memory") or self.has_sweep()):
             print(f"{self.work}: {part}", file=sys.stderr)
             file.write_text(json.dumps(getattr(self, part)()))
 
@@ -225,7 +232,7 @@ def main() -> int:
     parser.add_argument("--work", type=path, required=True, help="keeps this application's figures; only missing ones are measured")
     parser.add_argument("--native", metavar="SHELL", help="starts the migrated application on Linux, and then prints the line `ready`")
     parser.add_argument("--failing", type=path, help="the manifest for `replay`, `exec` and `explain`, if the first has no failure")
-    parser.add_argument("--parts", nargs="*", choices=PARTS, default=PARTS[:-1], help="default: all but throughput, which needs idle cores")
+    parser.add_argument("--parts", nargs="*", choices=PARTS, default=PARTS[:-2], help="default: all but the last two, which need idle cores")
     parser.add_argument("--seeds", type=int, default=16, help="number of seeds (default: 16)")
     parser.add_argument("--swept", type=int, default=20, help="number of swept runs (default: 20)")
     parser.add_argument("--limit", type=float, default=600, help="CPU seconds of one command (default: 600)")
