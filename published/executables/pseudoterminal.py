@@ -5,11 +5,9 @@ import os
 import pty
 import re
 import select
-import signal
 import subprocess
 import termios
 import time
-from collections import Counter
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -28,35 +26,21 @@ def cpu_seconds() -> float:
     return metered.ended_seconds() + sum(metered.descendants().values())
 
 
-@contextlib.contextmanager
-def stopped() -> Iterator[None]:
-    """Stops all descendants. A process that forks during a count of memory would hide its share of the pages."""
-
-    def send(numbers: set[int], kind: signal.Signals) -> None:
-        for number in numbers:
-            with contextlib.suppress(ProcessLookupError):
-                os.kill(number, kind)
-
-    known = set[int]()
-    while new := set(metered.descendants()) - known:
-        send(new, signal.SIGSTOP)
-        known |= new
-    try:
-        yield
-    finally:
-        send(known, signal.SIGCONT)
+def megabytes(file: str, keys: str) -> float:
+    """The sum of some lines of a file in /proc."""
+    with contextlib.suppress(OSError):
+        return sum(map(int, re.findall(rf"(?m)^(?:{keys}): +(\d+)", Path("/proc", file).read_text()))) / 1024
+    return 0
 
 
-@stopped()
-def megabytes() -> float:
-    """The memory of all descendants. A page that they share counts once. Open memory files count with their unmapped pages."""
-    mapped, files = Counter[str](), dict[int, int]()
-    for folder in (Path(f"/proc/{number}") for number in metered.descendants()):
-        with contextlib.suppress(OSError):
-            mapped.update({kind: int(size) for kind, size in re.findall(r"Pss_(\w+): +(\d+)", (folder / "smaps_rollup").read_text())})
-            own = [it.stat() for it in (folder / "fd").iterdir() if os.readlink(it).startswith("/memfd:")]
-            files |= {it.st_ino: it.st_blocks // 2 for it in own}
-    return (mapped["Anon"] + mapped["File"] + max(mapped["Shmem"], sum(files.values()))) / 1024
+def used_memory() -> float:
+    """The computer's memory without its page cache. The PSS of the processes would lack page tables and unmapped memory files."""
+    return megabytes("meminfo", "AnonPages|Shmem|PageTables")
+
+
+def mapped_files() -> float:
+    """The pages of programs and libraries that the descendants use."""
+    return sum(megabytes(f"{number}/smaps_rollup", "Pss_File") for number in metered.descendants())
 
 
 class Terminal(contextlib.ExitStack):

@@ -19,7 +19,7 @@ from itertools import pairwise
 from pathlib import Path
 
 import metered
-from pseudoterminal import Terminal, TooSlow, Unmeasured, megabytes
+from pseudoterminal import Terminal, TooSlow, Unmeasured, mapped_files, used_memory
 
 Figures = dict[str, float]
 PARTS = ["seeds", "sweep", "edit", "replay", "exec", "explain", "jobs", "memory"]
@@ -27,8 +27,6 @@ COUNTERS = re.compile(r"(?:(\d+) of \d+ swept runs, )?(\d+) seeds?, .*distinct")
 SMALL_LOG = 6
 # The earlier seeds may share the start of the fault-free run.
 FIRST_SEED = 16
-# Real seconds between two counts of memory.
-PERIOD = 0.25
 NATIVE = "start on Linux"
 # Each dividend is of the last build. The number selects the build of the divisor.
 RATIOS = [
@@ -97,14 +95,14 @@ class Build:
     def search(self, jobs: int, flags: list[str], is_enough: Callable[[Sample], bool], has_memory: bool = False) -> list[Sample]:
         out, samples = self.work / "found", list[Sample]()
         cpu, real, previous = 0.0, 0.0, (0.0, time.monotonic())
-        memory, counted = list[float](), 0.0
+        memory, idle, files = list[float](), used_memory(), 0.0
         with self.terminal() as terminal:
             for seconds, line in terminal.watch(self.campaign(self.manifest, out, jobs) + flags, (0, 1)):
                 if "this fails without any fault" in line:
                     raise Unmeasured(line)
-                if has_memory and samples and samples[-1].swept >= 2 and time.monotonic() > counted + PERIOD:
-                    memory.append(megabytes())
-                    counted = time.monotonic()
+                if has_memory and samples and samples[-1].swept >= 2:
+                    files = files or mapped_files()
+                    memory.append(used_memory() - idle + files)
                 if not (counters := COUNTERS.search(line)):
                     continue
                 confirms, now = not all(is_confirmed for _, is_confirmed in logs(out)), time.monotonic()
@@ -180,7 +178,7 @@ class Build:
         words = [*self.on_log(name), *flags]
         with self.terminal(limit) as terminal:
             cache, first = set(self.work.glob("cache/*")), terminal.run(words)
-            has_kept = megabytes() > 0 or cache != set(self.work.glob("cache/*"))
+            has_kept = mapped_files() > 0 or cache != set(self.work.glob("cache/*"))
             return {f"first `{name}`": first, f"second `{name}`": terminal.run(words) if has_kept else first}
 
     def exec(self) -> Figures:

@@ -277,7 +277,7 @@ fn a_checkout_can_do_without_its_compose_file() {
 }
 
 #[test]
-fn only_a_draft_for_node_has_a_warm_up() {
+fn only_a_draft_for_node_has_an_age() {
     let files = [r#"package.json {"scripts": {"start": "node a.js"}}"#, "manage.py django"];
-    assert_eq!(files.map(|it| draft_of(&[it]).contains("\nwarm_up = ")), [true, false]);
+    assert_eq!(files.map(|it| draft_of(&[it]).contains("\nage = ")), [true, false]);
 }
