@@ -182,3 +182,11 @@ fn a_seed_and_its_story_share_one_start() {
         );
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_seed_that_shares_no_start_warms_up_no_kept_one() {
+    let system = System::new();
+    system.programs().seeds_per_start(1).run(5, false);
+    assert_eq!(system.starts(), 2, "one for the fault-free run, and one for the seed");
+}

@@ -66,7 +66,7 @@ struct Region {
 #[derive(Default)]
 pub(crate) struct Maps {
     file: Option<Arc<File>>,
-    /// The content of the file while this real process is a snapshot.
+    /// The content of the file at the latest snapshot.
     saved: Content,
     regions: Vec<Region>,
     /// By process and first address.

@@ -57,7 +57,8 @@ impl Isolated<'_> {
     /// The same for a usual seed. Returns its plan in JSON.
     pub(super) fn ask_for_seed(&self, seed: u64) -> Option<(Outcome, String)> {
         let is_usual = self.selected.get().is_none() && self.known.borrow().is_empty();
-        let starts = self.starts.get().filter(|_| is_usual)?;
+        let starts =
+            self.starts.get().filter(|_| is_usual && self.scenario.seeds_per_start() > 1)?;
         let start = self.start_of(&Order::new(seed, None, u64::MAX))?;
         Some(self.counted(starts.ask(&start, &Query::Seed { seed, profile: starts.profile() })?.0))
     }

@@ -114,10 +114,11 @@ impl Census {
         add(&mut self.amounts, Quantity::Rows(table.to_owned()), rows.len() as i128);
         for (position, name) in columns.iter().enumerate() {
             let (mut sum, mut digest, mut words) = (0_i128, 0, BTreeMap::<&str, i128>::new());
+            let is_foreign_key = foreign_keys.contains(name);
             for row in rows {
                 match &row[position] {
                     // The id of the newest row grows like a counter, until a rollback skips one.
-                    Cell::Number(_) if foreign_keys.contains(name) => {}
+                    Cell::Number(_) if is_foreign_key => {}
                     Cell::Number(number) => {
                         sum = sum.wrapping_add(*number);
                         digest += i128::from(hash_of(number));
