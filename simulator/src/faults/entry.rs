@@ -10,7 +10,7 @@ use crate::world::disk::RecordOutcome;
 
 /// What a family says of itself, apart from its faults.
 pub(crate) struct Entry {
-    /// The rows of `docs/internals/machine-faults.md`, each with its switch.
+    /// The rows of `docs/reference/machine-faults.md`, each with its switch.
     pub(crate) families: &'static [Family],
     /// How searches draw it.
     pub(crate) drawn: Drawn,

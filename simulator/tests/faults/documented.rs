@@ -1,4 +1,4 @@
-//! `docs/internals/machine-faults.md` says what the code says.
+//! `docs/reference/machine-faults.md` says what the code says.
 
 use std::fmt::Write;
 
@@ -21,6 +21,6 @@ fn table() -> String {
 
 #[test]
 fn the_table_of_faults_is_that_of_the_code() {
-    let document = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/internals/machine-faults.md");
+    let document = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/reference/machine-faults.md");
     stormglass_generated::check_section(document, "families", &table());
 }
