@@ -188,6 +188,8 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-corpus", &[]),
     ("stormglass-generated", &[]),
     ("stormglass-servers", &[]),
+    // Each new clone builds it before any check.
+    ("stormglass-xtask", &[]),
     // Re-exports only.
     (
         "stormglass",
@@ -260,9 +262,11 @@ fn feature_tree(name: &str) -> String {
 fn no_dependency_of_a_machine_turns_on_the_standard_library() {
     let standard = "feature \"std\"";
     assert!(feature_tree("stormglass-simulator").contains(standard), "this test sees nothing");
-    for name in dependencies().keys() {
-        let manifest = cargo(&["pkgid", "--offline", "-p", name]);
-        if !manifest.contains("/machine/") {
+    let (metadata, machines) = (metadata(), Path::new(env!("CARGO_MANIFEST_DIR")).join("machine"));
+    for package in metadata["packages"].as_array().expect("there are packages") {
+        let [name, manifest] =
+            ["name", "manifest_path"].map(|key| package[key].as_str().expect(key));
+        if !Path::new(manifest).starts_with(&machines) {
             continue;
         }
         let tree = feature_tree(name);

@@ -17,7 +17,7 @@ pub fn build(folder: &Path, (file, source): (&str, &str), command: &[&str]) -> P
     fs::write(folder.join(file), source).unwrap();
     let mut compiler = Command::new(command[0]);
     compiler.current_dir(folder).args(&command[1..]).args(["-o", "program", file]);
-    compiler.env("GOCACHE", Path::new(env!("CARGO_TARGET_TMPDIR")).join("go"));
+    compiler.env("GOCACHE", Path::new(env!("CARGO_TARGET_TMPDIR")).with_file_name("go"));
     assert!(compiler.status().unwrap().success());
     folder.join("program")
 }
