@@ -2,8 +2,8 @@ name: ci
 on:
   push:
   pull_request:
-  schedule:
-    - cron: "0 3 * * *"
+permissions:
+  contents: read
 jobs:
   check:
     runs-on: ubuntu-latest
@@ -11,7 +11,9 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [lints, workspace, published]
+        include:
+          - { name: gate, arguments: "" }
+          - { name: published, arguments: --shard published }
     steps:
       - uses: actions/checkout@v4
         with:
@@ -19,15 +21,17 @@ jobs:
           fetch-depth: 0
       # The oldest compiler that is promised to work.
       - run: rustup toolchain install 1.95 --profile minimal --component rustfmt,clippy && rustup default 1.95
-      # The builds of dependencies, the tools of the checks, and the descriptions of the released API.
+      # The mirror with its builds, the tools of the checks, and the descriptions of the released API.
       - uses: actions/cache@v4
         with:
           path: |
             ~/.cache/stormglass
             ~/.cargo/registry/cache
+            ~/.cargo/bin/cargo-nextest
             ~/.cargo/bin/cargo-semver-checks
-          key: ${{ matrix.part }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', '.ci/*') }}
-      - run: .ci/run --part=${{ matrix.part }} ${{ github.event_name == 'schedule' && '--all' || '' }}
+          key: ${{ matrix.name }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}-${{ github.sha }}
+          restore-keys: ${{ matrix.name }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}-
+      - run: .ci/run ${{ matrix.arguments }}
   arm:
     runs-on: ubuntu-24.04-arm
     timeout-minutes: 90

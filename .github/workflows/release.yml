@@ -4,7 +4,7 @@ on:
     tags: ["v*"]
   workflow_dispatch:
 permissions:
-  contents: write
+  contents: read
 jobs:
   command:
     strategy:
@@ -27,6 +27,8 @@ jobs:
           path: target/release/stormglass
   packages:
     needs: command
+    permissions:
+      contents: write
     runs-on: ubuntu-latest
     timeout-minutes: 10
     steps:
