@@ -9,7 +9,7 @@ use stormglass_campaign::check;
 use stormglass_simulator::Violation;
 
 use crate::support::rumours::{once, repeats, rumours};
-use crate::support::{adds, assert_has, message_of, nodes, run};
+use crate::support::{adds, assert_has, has_run_with_own_seeds, message_of, nodes, run};
 
 /// The place that a panic of this thread names.
 fn place_of_panic(panics: impl FnOnce() + std::panic::UnwindSafe) -> String {
@@ -36,9 +36,11 @@ fn check_points_at_the_test_that_called_it() {
 }
 
 #[test]
-#[should_panic(expected = "would run none")]
 fn a_campaign_without_seeds_is_no_pass() {
-    check(&rumours(repeats), 7..7);
+    if has_run_with_own_seeds() {
+        return;
+    }
+    assert_has(&message_of(|| check(&rumours(repeats), 7..7)), &["would run none"]);
 }
 
 #[test]
@@ -70,6 +72,9 @@ fn the_texts_of_a_scenario_are_no_commands_in_reports_and_in_the_messages_of_tes
 
 #[test]
 fn a_check_that_needs_more_seeds_runs_only_the_new_ones() {
+    if has_run_with_own_seeds() {
+        return;
+    }
     static RUNS: AtomicU64 = AtomicU64::new(0);
     let scenario = nodes("idle", 1, adds).sometimes("a miracle", |_, _| false).finally(
         "runs are counted",

@@ -14,7 +14,8 @@ use stormglass_simulator::{
 };
 
 use crate::support::{
-    Node, assert_has, exact_log, message_of, nodes, only, only_failure, options, run, run_with,
+    Node, assert_has, exact_log, has_run_with_own_seeds, message_of, nodes, only, only_failure,
+    options, run, run_with,
 };
 
 /// Answers with the last value that was written to it, and does not replicate it.
@@ -187,6 +188,9 @@ static STEPS: AtomicU64 = AtomicU64::new(0);
 #[test]
 #[ignore = "slow"]
 fn a_seed_whose_check_reaches_the_default_bounds_is_cheap_counted_and_passes() {
+    if has_run_with_own_seeds() {
+        return;
+    }
     // The journal has 40 kB at the end, and the search keeps each of its states.
     let scenario = Plain::new("journal", 1, |_| Forgetful::default())
         .settings(only(Faults::NONE))

@@ -9,7 +9,8 @@ use stormglass_simulator::{Facts, Faults, Property, Scenario, World};
 
 use crate::support::rumours::{repeats, rumours};
 use crate::support::{
-    Node, adds, assert_has, compared, message_of, nodes, only, options, run, run_with,
+    Node, adds, assert_has, compared, has_run_with_own_seeds, message_of, nodes, only, options,
+    run, run_with,
 };
 
 #[test]
@@ -35,6 +36,9 @@ fn a_sometimes_property_that_no_seed_shows_fails_the_campaign() {
 #[test]
 #[ignore = "slow"]
 fn an_expected_counter_that_no_seed_raises_fails_the_campaign() {
+    if has_run_with_own_seeds() {
+        return;
+    }
     let run = |seeds, scenario: &Expecting| run(scenario, seeds).0;
     let report = run(0..500, &Expecting::these(&["a crash", "a start"]));
     assert!(report.passed && report.unreached.is_empty(), "{report}");

@@ -8,7 +8,9 @@ use stormglass_campaign::{Options, check, is_worker};
 use stormglass_machine::Input;
 use stormglass_simulator::{Plain, STEP_RETURNS, World, ensure};
 
-use crate::support::{Node, assert_has, message_of, nodes, only_failure, run_with};
+use crate::support::{
+    Node, assert_has, has_run_with_own_seeds, message_of, nodes, only_failure, run_with,
+};
 
 #[path = "../../replay/tests/isolation/threads.rs"]
 pub mod threads;
@@ -38,6 +40,9 @@ fn counters(most: u64) -> Plain<Node> {
 #[test]
 #[ignore = "slow"]
 fn a_test_leaves_isolated_runs_to_another_process() {
+    if has_run_with_own_seeds() {
+        return;
+    }
     let elsewhere = || {
         let is_elsewhere =
             |_: &World<'_, _>, _| ensure(is_worker(), || "it is run by the test itself");

@@ -1,8 +1,10 @@
-//! The faction and replica machines, through the command.
+//! The faction and replica machines, through `check` and through the command.
 
 use std::path::Path;
 
 use serde_json::Value;
+use stormglass_faction_scenarios::Faction;
+use stormglass_replica_scenarios::{Mode, PLANS, Replication};
 
 use crate::stormglass;
 
@@ -10,7 +12,22 @@ fn list(value: &Value) -> &[Value] {
     value.as_array().filter(|list| !list.is_empty()).expect("it is a list with items")
 }
 
-/// The full tier compares the same digests in an optimised build.
+/// `STORMGLASS_SEEDS=0..100000 cargo test` widens this test and the next one.
+#[test]
+fn faction_holds_under_faults() {
+    for scenario in Faction::all() {
+        stormglass::check(&scenario, 0..200);
+    }
+}
+
+#[test]
+fn replica_holds_under_faults() {
+    for plan in PLANS {
+        stormglass::check(&Replication::new(plan, Mode::Hardened), 0..20);
+    }
+}
+
+/// The gate compares the same digests in an optimised build.
 #[test]
 fn seeds_pass_and_are_the_same_runs_without_optimisation() {
     let digests = include_str!("../../tests/first-digests.txt");

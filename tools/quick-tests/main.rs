@@ -1,4 +1,4 @@
-//! One path through the command, functions and executables. The full tier has their other tests.
+//! One path through the command, functions and executables. The gate has their other tests.
 
 mod machines;
 #[cfg(all(

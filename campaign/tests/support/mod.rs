@@ -10,4 +10,7 @@ pub use campaigns::{
     written,
 };
 pub use node::{Node, TICK, adds, asked, nodes, only};
-pub use subject::{NO_WORKERS, QUICK, SHOWN, Subject, check_one_seed, is_subject, named_log};
+pub use subject::{
+    NO_WORKERS, QUICK, SHOWN, Subject, check_one_seed, has_run_with_own_seeds, is_subject,
+    named_log,
+};

@@ -87,6 +87,18 @@ pub fn is_subject() -> bool {
     std::env::var_os("SUBJECT").is_some()
 }
 
+/// For a test that needs its own seeds. If a variable chooses other seeds, runs the test in a process without that
+/// variable, and returns true.
+pub fn has_run_with_own_seeds() -> bool {
+    let is_chosen = ["STORMGLASS_SEED", "STORMGLASS_SEEDS"].map(std::env::var_os) != [None, None];
+    if is_chosen {
+        let test = std::thread::current().name().expect("a test names its thread").to_owned();
+        let text = Subject::new(test.leak()).passes(&[]);
+        assert!(text.contains("1 passed"), "{text}");
+    }
+    is_chosen
+}
+
 /// The log that the message of a test names first.
 #[track_caller]
 pub fn named_log(message: &str) -> &str {
