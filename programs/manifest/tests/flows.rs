@@ -3,8 +3,10 @@
 use stormglass_campaign::{Options, Report, Runnable as _};
 
 use crate::Project;
+use crate::written::{Event, request};
 
 const RESETS: &str = "'connection reset'";
+const BUY: Event = request("buy");
 const SIGN_UP: &str = "{ request = 'POST /users', json = { name = '{fresh}' } }";
 
 fn shop_with(flaw: &str, faults: &str, steps: &str, rest: &str) -> Project {
@@ -32,88 +34,107 @@ fn report(project: &Project, seeds: u64) -> Report {
     scenario.campaign(&options)
 }
 
-#[track_caller]
-fn assert_found(project: &Project, signature: &str, detail: &str) {
-    let text = report(project, 40).to_string();
-    assert!(text.contains(signature) && text.contains(detail), "{text}");
-}
-
-#[track_caller]
-fn assert_passes(project: &Project) {
-    let report = report(project, 12);
-    let text = report.to_string();
-    assert!(report.passed && !text.contains("compared"), "{text}");
+/// One replay, in which this call to the supplier is reset.
+fn with_reset(nth: u32) -> [Event; 2] {
+    [BUY, Event::Fault { node: "prices-0", name: "GET /: connection reset", nth }]
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_correct_shop_passes_with_retries_random_stock_and_heartbeats() {
-    assert_passes(&shop("none", &format!("{RESETS}, 'crash', 'delay'"), ""));
+    let report = report(&shop("none", &format!("{RESETS}, 'crash', 'delay'"), ""), 12);
+    assert!(report.passed && !report.to_string().contains("compared"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_and_the_seeds_find_flaws_by_themselves() {
+    shop("half", RESETS, "").assert_swept(&["[half done: POST /orders]"]);
+    shop("race", "", "").assert_fails(40, "answered steps take effect once", "stock.amount");
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_it() {
-    let signature = "steps take effect wholly or not at all [half done: POST /orders]";
-    assert_found(
-        &shop("half", RESETS, ""),
-        signature,
+    shop("half", RESETS, "").assert_run_fails(
+        &with_reset(1),
+        "steps take effect wholly or not at all [half done: POST /orders]",
         "step 3 of `buy` (POST /orders) is half done",
     );
-    assert_passes(&shop("noted", RESETS, ""));
-    assert_passes(&shop("half", RESETS, "checks.accept = ['rows: orders']"));
+    shop("noted", RESETS, "").assert_run_passes(&with_reset(1));
+    shop("half", RESETS, "checks.accept = ['rows: orders']").assert_run_passes(&with_reset(1));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_lost_write_is_found_unless_the_next_page_reports_it() {
     let shop = |flaw| shop_with(flaw, RESETS, "'POST /wishes/{fresh}', 'GET /pages/{fresh}'", "");
-    assert_found(&shop("silent"), "[rows: items]", "in step 1");
-    assert_passes(&shop("banner"));
+    shop("silent").assert_run_fails(&with_reset(0), "[rows: items]", "in step 1");
+    shop("banner").assert_run_passes(&with_reset(0));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_commit_that_a_power_failure_undoes_gets_its_remedy() {
-    let shop = shop_with("none", "'power failure'", SIGN_UP, "");
-    assert_found(&shop, "[rows: users]", "PRAGMA synchronous");
+    let shop = |flaw| shop_with(flaw, "'power failure'", SIGN_UP, "");
+    let events = [BUY, Event::PowerFailure { node: "web-0", at: 200 }];
+    shop("none").assert_run_fails(&events, "[rows: users]", "PRAGMA synchronous");
+    shop("durable").assert_run_passes(&events);
 }
 
 #[test]
-#[ignore = "slow"]
 fn a_failed_step_may_leave_a_row_that_its_repetition_reuses() {
-    assert_passes(&shop_with("none", RESETS, "'POST /lists/{fresh}'", ""));
+    shop_with("none", RESETS, "'POST /lists/{fresh}'", "").assert_run_passes(&with_reset(0));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_skipped_id_is_no_finding_in_a_foreign_key() {
     let forum = |column| shop_with(column, RESETS, "'POST /posts'", "");
-    assert_found(&forum("integer"), "forum.last_post", "the sum of");
-    assert_passes(&forum("\"references items\""));
+    forum("integer").assert_run_fails(
+        &with_reset(0),
+        "[half done: POST /posts]",
+        "the sum of forum.last_post",
+    );
+    forum("\"references items\"").assert_run_passes(&with_reset(0));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_lost_update_is_found_without_a_fault() {
-    let signature = "answered steps take effect once [values: stock.amount]";
-    assert_found(&shop("race", "", ""), signature, "the sum of stock.amount has changed by -");
+    let events = [BUY, Event::Request { client: 1, name: "buy", at: 40 }];
+    shop("race", "", "").assert_run_fails(
+        &events,
+        "answered steps take effect once [values: stock.amount]",
+        "the sum of stock.amount has changed by -",
+    );
+    shop("none", "", "").assert_run_passes(&events);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_double_click_must_not_do_more_than_a_repetition() {
-    let shop = |flaw| shop_with(flaw, "'delay'", "'POST /coupons/{fresh}'", "");
-    shop("twice").assert_swept(&["[rows: items]", "A double click has sent step 1 twice"]);
-    let correct = shop("none").swept();
-    assert!(correct.passed, "{correct}");
+    let shop = |flaw| shop_with(flaw, "'pause'", "'POST /coupons/{fresh}'", "");
+    let events = [
+        BUY,
+        Event::Pause { node: "prices-0", at: 0 },
+        Event::DoubleClick { name: "buy", at: 100 },
+    ];
+    shop("twice").assert_run_fails(
+        &events,
+        "[rows: items]",
+        "A double click has sent step 1 twice",
+    );
+    shop("none").assert_run_passes(&events);
 }
 
 #[test]
 #[ignore = "slow"]
 fn work_that_a_crash_loses_after_its_answer_is_found() {
+    let events = [BUY, Event::Kill { node: "web-0", at: 600 }];
     let signature = "answered steps take effect once [values: orders.state]";
-    assert_found(&shop("forgets", "'crash'", ""), signature, "with state = \"paid\"");
+    shop("forgets", "'crash'", "").assert_run_fails(&events, signature, "with state = \"paid\"");
+    shop("none", "'crash'", "").assert_run_passes(&events);
 }
 
 #[test]
@@ -129,20 +150,20 @@ fn a_deploy_that_drops_a_step_fails_although_its_retry_succeeds() {
         );
         Project::new(&text).with("orders.py", include_str!("orders.py"))
     };
-    assert_found(
-        &deploy("0s"),
+    deploy("0s").assert_fails(
+        1,
         "a deploy drops no request [look]",
         "is only ok, after a retry of step 1",
     );
-    let correct = report(&deploy("2s"), 4);
-    assert!(correct.passed, "{correct}");
+    deploy("2s").assert_passes(1);
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_success_without_its_content_is_found() {
     let signature = "a success has its usual form [answer: GET /price]";
-    assert_found(&shop("empty", RESETS, ""), signature, "JSON without `price`");
+    shop("empty", RESETS, "").assert_run_fails(&with_reset(0), signature, "JSON without `price`");
+    shop("none", RESETS, "").assert_run_passes(&with_reset(0));
 }
 
 #[test]

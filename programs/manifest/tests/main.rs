@@ -55,6 +55,7 @@ mod watch;
 mod work;
 mod workers;
 mod workloads;
+mod written;
 
 use std::fs;
 

@@ -24,7 +24,10 @@ insert into stock select 1000 + abs(random() % 1000) where not exists (select * 
 
 
 def connect():
-    return sqlite3.connect("/tmp/shop.db", timeout=30)
+    db = sqlite3.connect("/tmp/shop.db", timeout=30)
+    if FLAW == "durable":
+        db.execute("pragma synchronous = extra")
+    return db
 
 
 def price():

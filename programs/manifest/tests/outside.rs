@@ -4,6 +4,7 @@ use stormglass_campaign::Runnable as _;
 
 use crate::Project;
 use crate::http::assert_refused;
+use crate::written::{Event, request};
 
 const ONCE: &str = "outside calls take effect once [POST pay.test/v1/charges]";
 
@@ -26,6 +27,14 @@ fn shop(variant: &str, keys: &str) -> Project {
 
 fn only(faults: &str) -> String {
     format!("[faults]\nonly = [{faults}]\nlasts = '3s'")
+}
+
+#[test]
+fn a_retry_after_a_lost_answer_charges_twice_unless_it_has_an_idempotency_key() {
+    let name = "POST pay.test/v1/charges: it takes effect, and the answer is lost";
+    let events = [request("buy"), Event::Fault { node: "outside-0", name, nth: 0 }];
+    shop("retries", "").assert_run_fails(&events, ONCE, "shop-0 has repeated it");
+    shop("key", "").assert_run_passes(&events);
 }
 
 #[test]

@@ -1,0 +1,123 @@
+//! Runs whose requests and faults a test names. A checker's test needs one such run that fails, and one that passes.
+
+use std::time::Duration;
+
+use serde_json::{Value, json};
+use stormglass_machine::{NodeId, Rng};
+use stormglass_replay::{Form, Simulate as _};
+use stormglass_simulator::{Crash, Deviation, Failure, Pause, Scenario, SiteFires};
+
+use crate::Project;
+
+/// The time at which the nodes of all tests are ready. The times of events are milliseconds after it.
+const READY: Duration = Duration::from_secs(2);
+/// The duration of a pause, and of the outage after a crash.
+const OUTAGE: Duration = Duration::from_millis(500);
+
+/// A request or a fault.
+#[derive(Clone, Copy, Debug)]
+pub enum Event {
+    /// A client sends a request of this type, or replays this flow.
+    Request {
+        client: u32,
+        name: &'static str,
+        at: u64,
+    },
+    /// Client 1 sends the step of a flow again for which client 0 waits.
+    DoubleClick {
+        name: &'static str,
+        at: u64,
+    },
+    /// A call meets the fault that has this name in stories. The calls count from 0.
+    Fault {
+        node: &'static str,
+        name: &'static str,
+        nth: u32,
+    },
+    Pause {
+        node: &'static str,
+        at: u64,
+    },
+    Kill {
+        node: &'static str,
+        at: u64,
+    },
+    /// The node loses all writes that are not synced.
+    PowerFailure {
+        node: &'static str,
+        at: u64,
+    },
+}
+
+/// The first request of a run.
+pub const fn request(name: &'static str) -> Event {
+    Event::Request { client: 0, name, at: 0 }
+}
+
+impl Project {
+    /// Asserts that the run with these events fails, with these texts in its signature and its detail.
+    #[track_caller]
+    pub fn assert_run_fails(&self, events: &[Event], signature: &str, detail: &str) {
+        self.assert_run(events, &|failure| {
+            failure.is_some_and(|it| {
+                it.signature().to_string().contains(signature)
+                    && it.violation.detail.contains(detail)
+            })
+        });
+    }
+
+    #[track_caller]
+    pub fn assert_run_passes(&self, events: &[Event]) {
+        self.assert_run(events, &|failure| failure.is_none());
+    }
+
+    /// Makes the run with these events and the final checks. Each event must occur.
+    #[track_caller]
+    fn assert_run(&self, events: &[Event], is_expected: &dyn Fn(Option<&Failure>) -> bool) {
+        let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
+        let (world, names, count) =
+            (scenario.world(false), scenario.node_names(), *scenario.nodes().start());
+        let id = |name| (0..count).map(NodeId).find(|it| names.get(*it) == Some(name)).expect(name);
+        let time = |at| READY + Duration::from_millis(at);
+        let sent = |client, node, at, request: Value| {
+            let request = world.read_json(&request.to_string()).expect("it is a request");
+            Deviation::Request { client, nth: 0, at, node, request }
+        };
+        let listed = |client, at, body: Value| {
+            let node = names.node_of(client).expect("the client exists");
+            sent(client, node, time(at), json!({ "Listed": body.to_string() }))
+        };
+        let crash = |node, at, lose| {
+            let (nodes, at) = (vec![id(node)], time(at));
+            Deviation::Crash(Crash { nodes, at, after_effects: None, down: OUTAGE, lose })
+        };
+        let mut plan = Vec::from_iter(events.iter().map(|event| match *event {
+            Event::Request { client, name, at } => {
+                listed(client, at, json!({ "number": client + 1, "type": name }))
+            }
+            Event::DoubleClick { name, at } => {
+                listed(1, at, json!({ "double_click": true, "number": 1, "type": name }))
+            }
+            Event::Fault { node, name, nth } => {
+                Deviation::Site(SiteFires { node: id(node), site: name.into(), nth })
+            }
+            Event::Pause { node, at } => {
+                Deviation::Pause(Pause { node: id(node), at: time(at), lasts: OUTAGE })
+            }
+            Event::Kill { node, at } => crash(node, at, 0),
+            Event::PowerFailure { node, at } => crash(node, at, 1_000),
+        }));
+        let mut workload = Vec::new();
+        scenario.requests(count, &mut Rng::new(0, "workload", 0), &mut workload);
+        let checks = workload.iter().filter(|it| json!(it.request) == "Check");
+        plan.extend(checks.map(|it| sent(it.client, it.node, it.at, json!(it.request))));
+
+        let run = world.replay(0, &plan, u64::MAX);
+        let story = || world.timeline_of(0, &plan, None).story(Form { width: 200, full: true });
+        let failure = run.outcome.failure.as_ref();
+        assert!(is_expected(failure), "{failure:?}\n{}", story().join("\n"));
+        for (event, has_occurred) in events.iter().zip(run.matched) {
+            assert!(has_occurred, "{event:?} has not occurred\n{}", story().join("\n"));
+        }
+    }
+}
