@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::num::NonZeroUsize;
 use std::ops::Range;
 use std::path::Path;
-use std::sync::LazyLock;
 
 use stormglass::campaigns::Options;
 use stormglass::reports::Report;
@@ -34,8 +33,6 @@ fn alone(divisor: u64) -> Hashes {
     hashes.collect()
 }
 
-static ALONE: LazyLock<Hashes> = LazyLock::new(|| alone(1));
-
 /// The digest of run hashes that a campaign reports.
 fn digest(hashes: &[u64]) -> String {
     let sum = (0..)
@@ -56,23 +53,17 @@ fn campaign(name: &str, jobs: usize) -> Report {
 
 #[test]
 #[ignore = "slow"]
-fn a_seed_is_the_same_run_alone_and_in_a_batch_on_one_thread_and_on_two() {
-    for (name, hashes) in &*ALONE {
+fn a_seed_is_the_same_run_alone_and_in_a_batch_on_any_thread_and_in_each_build() {
+    let alone = alone(1);
+    check_digests("digests.txt", &alone);
+    for (name, hashes) in &alone {
+        assert_eq!(BTreeSet::from_iter(hashes).len(), hashes.len(), "{name} has equal runs");
         let (one, two) = (campaign(name, 1), campaign(name, 2));
         assert_eq!(one.chains, digest(hashes), "{name} on one thread");
         assert_eq!(two.chains, one.chains, "{name} on two threads");
         assert_eq!(two.events, one.events, "{name}");
         assert_eq!(two.sometimes, one.sometimes, "{name}");
         assert_eq!(two.coverage.pairs, one.coverage.pairs, "{name}");
-    }
-}
-
-#[test]
-#[ignore = "slow"]
-fn seeds_are_different_runs() {
-    for (name, hashes) in &*ALONE {
-        let distinct: BTreeSet<_> = hashes.iter().collect();
-        assert_eq!(distinct.len() as u64, seeds(name).end, "{name}");
     }
 }
 
@@ -83,13 +74,7 @@ fn check_digests(file: &str, hashes: &Hashes) {
     stormglass_generated::check(&file, &String::from_iter(digests));
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_seed_is_the_same_run_as_in_the_build_that_wrote_the_digests() {
-    check_digests("digests.txt", &ALONE);
-}
-
-/// The quick tier compares the digests of two machines without optimisation, and the nightly tier compares all.
+/// The quick tier compares the digests of two machines without optimisation, and a nightly shard compares all.
 #[test]
 fn a_seed_is_the_same_run_with_and_without_optimisation() {
     check_digests("first-digests.txt", &alone(6));

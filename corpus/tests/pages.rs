@@ -42,6 +42,7 @@ fn chosen(browser: &mut Browser) -> u64 {
 }
 
 #[test]
+#[ignore = "slow"]
 fn stories_open_in_a_browser_and_can_be_walked_through() {
     let mut browser = Browser::start();
     let folder = tempfile::tempdir().expect("there is room for a folder");
@@ -245,6 +246,7 @@ fn pictures_are_whole(browser: &mut Browser, folder: &Path) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn the_morning_report_warns_first_and_leads_to_the_page_of_a_failure() {
     let folder = tempfile::tempdir().expect("there is room for a folder");
     let (registry, path) = (stormglass_scenarios::registry(), folder.path().join("report.html"));

@@ -20,7 +20,7 @@ use stormglass_simulator::{Deviation, Faults, Scenario, Settings, SiteFires, ens
 
 use crate::programs::Word;
 pub use crate::support::{build, compile};
-use crate::{assert_contains, each_seed, search, with};
+use crate::{any_fails, assert_contains, each_seed, search, with};
 
 /// Answers each connection to port 80 with its argument.
 const SERVER: &str = r#"
@@ -142,7 +142,7 @@ fn an_exit_for_a_disk_error_is_counted() {
         world.counters().get("panics and exits caused by a disk error [exit of sh]").total
     });
     assert!(counts.sum::<u64>() > 0);
-    assert_ne!(search(&appending().must_survive_disk_errors(), 20), []);
+    assert!(any_fails(&appending().must_survive_disk_errors(), 20));
 }
 
 #[test]

@@ -18,7 +18,7 @@ use tokio::fs::{self, File};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::{TcpListener, TcpStream};
 
-use crate::{forked, search, with};
+use crate::{any_fails, forked, search, with};
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
 struct Draw;
@@ -90,7 +90,7 @@ fn failures(syncs: Syncs, faults: Faults) -> usize {
 #[ignore = "slow"]
 fn only_synced_files_survive_every_crash() {
     assert_eq!(failures(SAFE, Faults::ALL), 0);
-    assert!(failures(Syncs { file: false, folder: false, ..SAFE }, Faults::ALL) > 0);
+    assert!(any_fails(&numbers(Syncs { file: false, folder: false, ..SAFE }, Faults::ALL), 100));
 }
 
 #[test]
@@ -133,7 +133,7 @@ fn a_switch_aims_faults_at_a_program_and_its_runs_replay() {
 fn a_repeated_sync_succeeds_without_the_data() {
     let syncs = Syncs { retried: true, ..SAFE };
     let faults = Faults { crash: true, failing_flush: true, sites: true, ..Faults::NONE };
-    assert!(failures(syncs, faults.clone()) > 0);
+    assert!(any_fails(&numbers(syncs, faults.clone()), 100));
     assert_eq!(failures(SAFE, faults.clone()), 0);
     assert_eq!(failures(syncs, Faults { failing_flush: false, ..faults }), 0);
 }

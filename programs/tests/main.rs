@@ -64,6 +64,11 @@ fn search(scenario: &impl Scenario, seeds: u64) -> Vec<Failure> {
     each_seed(scenario, seeds, |world, seed| world.search(seed).failure).flatten().collect()
 }
 
+/// True if one of the first seeds fails. The search ends with that seed.
+fn any_fails(scenario: &impl Scenario, seeds: u64) -> bool {
+    each_seed(scenario, seeds, |world, seed| world.search(seed).failure).any(|it| it.is_some())
+}
+
 /// Runs this test in a new process with these variables. Returns true if it passes, and its errors.
 fn rerun(variables: &[(&str, &str)]) -> (bool, String) {
     let mut command =

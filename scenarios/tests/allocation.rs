@@ -222,6 +222,7 @@ fn a_world_of_factions_allocates_nothing() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_world_of_replicas_allocates_nothing() {
     for plan in replica::PLANS {
         allocates_nothing(&Replication::new(plan, Mode::Hardened));
@@ -232,6 +233,7 @@ fn a_world_of_replicas_allocates_nothing() {
 /// Here those who ask do not wait for the answers, since clients that do keep a history, which grows;
 /// and no operator restarts anything, since each list of nodes to restart is made anew.
 #[test]
+#[ignore = "slow"]
 fn a_world_of_rafts_allocates_nothing_but_for_the_histories_of_clients() {
     for plan in raft::PLANS {
         for count in plan.nodes.clone() {

@@ -36,11 +36,13 @@ fn each_type_of_faction_has_the_plan_of_its_name() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_run_of_replicas_is_the_same() {
     check(&replica::list(), 30);
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_run_of_one_raft_group_and_of_many_is_the_same() {
     let (many, one): (Vec<_>, Vec<_>) =
         raft::list().into_iter().partition(|listed| listed.name == raft::Many::NAME);
@@ -54,6 +56,7 @@ fn each_run_of_a_workflow_is_the_same() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn each_run_of_the_fabric_is_the_same() {
     check(&fabric::list(), 2);
 }

@@ -41,6 +41,7 @@ fn number(property: &str) -> &str {
 }
 
 #[test]
+#[ignore = "slow"]
 fn every_property_is_violated_by_a_bug_or_a_strategy() {
     let mut looked_at: BTreeSet<_> = Bug::ALL.iter().map(|bug| bug.expected()).collect();
     looked_at.insert(BY_STRATEGIES);

@@ -98,6 +98,7 @@ fn every_bug_of_the_fabric_is_found_and_shrinks() {
 /// The longest log is of a race, in which a store refuses a commit while an input and an answer are
 /// under way. The examples have bugs of their own, besides those of the runtime.
 #[test]
+#[ignore = "slow"]
 fn every_bug_of_the_workflows_is_found_and_shrinks() {
     let limits = Limits { seeds: 400, attempts: 1_000, median: 3, most: Some(20) };
     let planted = check(workflow::list(), &limits);

@@ -19,6 +19,7 @@ fn peak_memory(seconds: u64) -> (u64, u64) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn memory_does_not_grow_with_the_run() {
     let (few_bytes, few) = peak_memory(120);
     let (many_bytes, many) = peak_memory(360);

@@ -35,6 +35,7 @@ fn two_bugs_are_reported_as_two_causes() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_bug_with_several_properties_is_one_cause() {
     for bug in [NeverTruncates, OverwritesNeedlessly] {
         let report = campaign("raft-partitions", &[bug]);

@@ -141,7 +141,7 @@ fn errors_of_the_connection_say_what_to_do() {
     project.run(&status).refuses("start nats-server");
 }
 
-/// The full tier builds rustls with two providers, as the crates of a user may.
+/// The gate builds rustls with two providers, as the crates of a user may.
 #[test]
 fn a_failed_handshake_of_tls_is_an_error() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();

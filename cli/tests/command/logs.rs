@@ -1,36 +1,40 @@
 //! Logs for the tests, written by campaigns of the counter.
 
-use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use std::sync::Mutex;
 
 use tempfile::{TempDir, tempdir};
 
 use crate::{run, text};
 
-type NamedFile = (PathBuf, Vec<u8>);
+/// The log of a shrunk failure. Shrinking takes longer than most tests, so they share this file.
+const SMALL: &str = "tests/golden/counter-answers-first-what-was-answered-is-kept-2.json";
 
 /// Writes the log of the first failure with a planted bug, shrunk in at most so many runs.
-pub fn find(folder: &Path, bug: &'static str, runs: &'static str) -> PathBuf {
-    /// Shrinking takes longer than most tests, so they share its result.
-    static FOUND: Mutex<BTreeMap<[&str; 2], NamedFile>> = Mutex::new(BTreeMap::new());
-    let mut found = FOUND.lock().expect("the earlier campaigns have found their bugs");
-    let (name, content) = found.entry([bug, runs]).or_insert_with(|| {
-        let out = tempdir().expect("a folder");
-        let campaign =
-            ["campaign", "counter", "--seeds", "20", "--json", "--out", text(out.path())];
-        let ran = run(&[&campaign[..], &["--planted", bug, "--shrink-runs", runs]].concat());
-        assert_eq!(ran.code, 1, "{ran:?}");
-        let log = PathBuf::from(ran.object()["failures"][0]["log"].as_str().expect("a log"));
-        (log.file_name().expect("a name").into(), std::fs::read(&log).expect("it was written"))
-    });
-    std::fs::write(folder.join(&name), content).expect("the folder is writable");
-    folder.join(name)
+pub fn find(folder: &Path, bug: &str, runs: &str) -> PathBuf {
+    let out = tempdir().expect("a folder");
+    let campaign = ["campaign", "counter", "--seeds", "20", "--json", "--out", text(out.path())];
+    let ran = run(&[&campaign[..], &["--planted", bug, "--shrink-runs", runs]].concat());
+    assert_eq!(ran.code, 1, "{ran:?}");
+    copy(ran.object()["failures"][0]["log"].as_str().expect("a log").as_ref(), folder)
+}
+
+fn copy(log: &Path, folder: &Path) -> PathBuf {
+    let copy = folder.join(log.file_name().expect("a name"));
+    std::fs::copy(log, &copy).expect("the folder is writable");
+    copy
 }
 
 /// Writes the log of a shrunk failure.
 pub fn small(folder: &Path) -> PathBuf {
-    find(folder, "answers-first", "50000")
+    copy(SMALL.as_ref(), folder)
+}
+
+#[test]
+fn a_campaign_writes_the_shared_log() {
+    let folder = tempdir().expect("a folder");
+    let log = find(folder.path(), "answers-first", "50000");
+    assert_eq!(log.file_name(), Path::new(SMALL).file_name());
+    stormglass_generated::check(SMALL, &std::fs::read_to_string(log).expect("it is text"));
 }
 
 /// A new folder with that log.

@@ -131,7 +131,7 @@ fn the_story_of_a_compact_log_with_requests_asks_for_the_manifest() {
     let lasting = MANIFEST.replace("exit 3", "sleep 1000");
     let folder = project(&format!("{lasting}[checks]\nfinally = \"false\"\n"));
     let here = folder.path();
-    failure(here, "campaign stormglass.toml --seeds 1");
+    failure(here, "campaign stormglass.toml --seeds 1 --shrink-runs 1");
     assert_eq!(stormglass(here, "convert log.json log.bin").code, 0);
     stormglass(here, "story log.bin").assert_refused(&["add --manifest FILE"]);
     assert_eq!(stormglass(here, "story log.bin --manifest stormglass.toml").code, 0);

@@ -51,6 +51,7 @@ fn a_log_runs_its_own_manifest_only_if_it_is_trusted() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_replay_takes_the_manifest_and_the_scripts_of_today() {
     let (project, log) = failed();
     let fingerprint = project.open().expect("it is valid").fingerprint();

@@ -48,6 +48,7 @@ fn a_step_ends_before_its_dependents_start_and_never_runs_again() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn faults_wait_for_a_step_that_outlasts_the_warm_up() {
     // The warm-up is measured with the first value. The step fails if it meets a crash of `web`.
     let script =

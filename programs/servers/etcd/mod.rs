@@ -13,6 +13,7 @@ fn runs_repeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn is_linearizable() {
     assert_no_false_alarm(&etcd(), 6);
 }

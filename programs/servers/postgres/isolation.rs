@@ -83,6 +83,7 @@ fn assert_shows(setting: &str, anomaly: &str, requests: usize) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn read_committed_keeps_its_promise() {
     assert_keeps("postgres-read-committed", "read committed", Level::ReadCommitted);
 }

@@ -34,6 +34,7 @@ fn runs_of_one_server_repeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn one_server_that_syncs_is_linearizable() {
     assert_no_false_alarm(&single(), 15);
 }

@@ -49,11 +49,13 @@ fn runs_repeat() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn is_linearizable() {
     assert_no_false_alarm(&registers(&[]), 30);
 }
 
 #[test]
+#[ignore = "slow"]
 fn loses_writes_without_a_sync_of_its_folder() {
     assert_found(&registers(&["--no-sync"]), Store::CONSISTENT, 5);
 }

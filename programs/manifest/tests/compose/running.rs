@@ -187,6 +187,7 @@ fn a_campaign_passes_if_only_a_later_try_of_a_health_check_does() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_stop_sends_the_signal_of_the_service_or_its_image() {
     let stopped = |keys| {
         services(

@@ -167,6 +167,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn each_bug_is_measured_and_written_into_the_last_columns() {
         let folder = tempfile::tempdir().expect("a folder");
         let page = folder.path().join("page.md");

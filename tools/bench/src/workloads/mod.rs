@@ -59,6 +59,7 @@ mod tests {
     }
 
     #[test]
+    #[ignore = "slow"]
     fn the_same_seeds_do_the_same_work_in_a_reused_world() {
         for row in ROWS.iter().filter(|row| !row.name.ends_with("000 nodes")) {
             let mut workload = (row.make)();
