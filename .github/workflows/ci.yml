@@ -29,8 +29,7 @@ jobs:
             ~/.cargo/registry/cache
             ~/.cargo/bin/cargo-nextest
             ~/.cargo/bin/cargo-semver-checks
-          key: ${{ matrix.name }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}-${{ github.sha }}
-          restore-keys: ${{ matrix.name }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml') }}-
+          key: ${{ matrix.name }}-${{ hashFiles('**/Cargo.lock', 'Cargo.toml', '.ci/*') }}
       - run: .ci/run ${{ matrix.arguments }}
   arm:
     runs-on: ubuntu-24.04-arm

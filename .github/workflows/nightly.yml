@@ -24,7 +24,7 @@ jobs:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
       - id: list
-        run: echo "shards=$(cargo xtask shards)" >>"$GITHUB_OUTPUT"
+        run: shards=$(cargo xtask shards) && echo "shards=$shards" >>"$GITHUB_OUTPUT"
   shard:
     needs: list
     runs-on: ubuntu-latest

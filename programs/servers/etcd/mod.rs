@@ -8,6 +8,7 @@ use self::scenario::etcd;
 use crate::support::{assert_no_false_alarm, assert_repeats};
 
 #[test]
+#[ignore = "slow"]
 fn runs_repeat() {
     assert_repeats(&etcd(), 4);
 }

@@ -78,6 +78,7 @@ fn durable() -> impl Scenario {
 }
 
 #[test]
+#[ignore = "slow"]
 fn runs_repeat() {
     assert_repeats(&durable(), 2);
 }

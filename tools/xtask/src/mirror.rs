@@ -90,7 +90,9 @@ impl Mirror {
         let patch = self.root.join(".git/changes.patch");
         output(git(&self.root).args(["diff-files", "--binary", "--output"]).arg(&patch))?;
         let apply = ["apply", "--allow-empty", "--whitespace=nowarn"];
-        output(git(&self.checkout).args(apply).arg(patch)).map(drop)
+        output(git(&self.checkout).args(apply).arg(&patch)).map(drop).map_err(|_| {
+            format!("the changes conflict with your edits; run git apply --reject {patch:?}").into()
+        })
     }
 
     fn git(&self, arguments: &[&str]) -> Result {

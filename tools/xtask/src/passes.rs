@@ -1,8 +1,8 @@
 //! The inputs with which each check has last passed.
 
 use std::collections::BTreeSet;
-use std::fs;
 use std::path::PathBuf;
+use std::{env, fs};
 
 use crate::Result;
 use crate::checks::FILE;
@@ -36,6 +36,10 @@ impl Inputs {
             let date = program.metadata().and_then(|it| it.modified()).ok();
             description += &format!("{date:?} {}\n", program.display());
         }
+        // Variables such as STORMGLASS_SEEDS change the runs of tests.
+        let variables =
+            env::vars_os().filter(|it| it.0.to_string_lossy().starts_with("STORMGLASS_"));
+        description += &format!("{:?}\n", BTreeSet::from_iter(variables));
         let folder = mirror.root().join("target/passes");
         fs::create_dir_all(&folder)?;
         let record = folder.join(name);

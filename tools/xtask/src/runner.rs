@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::thread;
+use std::{env, thread};
 
 use crate::Result;
 use crate::checks::{Check, Checks};
@@ -162,7 +162,9 @@ impl<'a> Runner<'a> {
     fn bash(&self, script: &str) -> Command {
         let mut bash = command("bash", self.mirror.root());
         bash.args(["-euo", "pipefail", "-c", script, "xtask"]);
-        bash.envs(&self.checks.env).stdin(Stdio::null());
+        let is_overridden = |name: &str| name.starts_with("CARGO_") && env::var_os(name).is_some();
+        bash.envs(self.checks.env.iter().filter(|(name, _)| !is_overridden(name)))
+            .stdin(Stdio::null());
         bash
     }
 }

@@ -9,7 +9,7 @@ use project::Project;
 
 #[test]
 fn the_daily_command_runs_only_the_checks_that_a_change_affects() {
-    let project = Project::new();
+    let mut project = Project::new();
     assert_eq!(project.passes("test"), ["base", "lint", "other", "user"]);
     assert_eq!(project.passes("test"), [""; 0]);
     project.write("base/lib.rs", "pub fn answer() -> u8 { 6 * 7 }");
@@ -18,6 +18,8 @@ fn the_daily_command_runs_only_the_checks_that_a_change_affects() {
     assert_eq!(project.passes("test"), ["base"]);
     project.write("manual.md", "a good page");
     assert_eq!(project.passes("test"), ["lint", "other"]);
+    project.seeds = "0..9";
+    assert_eq!(project.passes("test"), ["base", "lint", "other", "user"]);
     assert_eq!(project.passes("test user"), ["user"]);
     assert_eq!(project.passes("gate"), ["base", "guide", "lint", "other", "user"]);
 }

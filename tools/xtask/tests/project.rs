@@ -20,12 +20,13 @@ shards = [{ name = "broken", run = "false; true" }, { name = "long", run = "touc
 pub struct Project {
     folder: TempDir,
     pub checkout: PathBuf,
+    pub seeds: &'static str,
 }
 
 impl Project {
     pub fn new() -> Project {
         let folder = TempDir::new().unwrap();
-        let project = Project { checkout: folder.path().join("checkout"), folder };
+        let project = Project { checkout: folder.path().join("checkout"), folder, seeds: "" };
         project.write("Cargo.toml", WORKSPACE);
         project.write(".ci/checks.toml", CHECKS);
         project.write(".gitignore", "/target\n*.ignored");
@@ -88,7 +89,7 @@ impl Project {
         let mut xtask = Command::new(env!("CARGO_BIN_EXE_xtask"));
         xtask.args(line.split(' ')).current_dir(&self.checkout).env_remove("NEXTEST_PROFILE");
         xtask.env("STORMGLASS_MIRROR", self.mirror()).env("CARGO_TERM_COLOR", "never");
-        let output = xtask.env("RAN", ran).output().unwrap();
+        let output = xtask.env("STORMGLASS_SEEDS", self.seeds).env("RAN", ran).output().unwrap();
         let text = String::from_utf8([output.stderr, output.stdout].concat()).unwrap();
         assert_eq!(output.status.code(), Some(code), "{text}");
         assert!(parts.iter().all(|part| text.contains(part)), "{text}");
