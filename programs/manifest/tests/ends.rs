@@ -3,6 +3,7 @@
 use stormglass_campaign::{Options, campaign};
 
 use crate::Project;
+use crate::written::Event;
 
 /// A project whose server runs the file `main`, which has this source, under one family of faults or none.
 fn server(interpreter: &str, source: &str, fault: &str, keys: &str) -> Project {
@@ -24,6 +25,15 @@ const FULL: &str = "\"full disk\"";
 const FILL: &str = "while echo line >/tmp/$((n=n+1)); do [ $n -lt 30 ] || exec sleep 99; done";
 const THREAD: &str = "import threading, time\nthread = threading.Thread";
 
+/// The events of a run under `FULL`, or under no faults.
+fn events(fault: &str) -> &'static [Event] {
+    if fault == FULL {
+        &[Event::Fault { node: "db-0", name: "the disk fills up", nth: 5 }]
+    } else {
+        &[]
+    }
+}
+
 #[test]
 #[ignore = "needs Python"]
 fn a_verdict_names_the_key_that_allows_it() {
@@ -37,7 +47,7 @@ fn a_verdict_names_the_key_that_allows_it() {
     ] {
         let report = report(&server(interpreter, source, fault, ""));
         assert!(report.contains(&format!("`{key}` in [nodes.db]")), "{report}");
-        server(interpreter, source, fault, key).assert_passes(if fault == FULL { 20 } else { 1 });
+        server(interpreter, source, fault, key).assert_run_passes(events(fault));
     }
 }
 
@@ -68,9 +78,8 @@ fn a_key_makes_a_counted_end_a_failure() {
                 &format!("restart = true\nmust_recover = false\n{key}"),
             )
         };
-        let seeds = if fault == FULL { 20 } else { 1 };
-        with("").assert_passes(seeds);
-        with(key).assert_fails(seeds, "nothing panics", detail);
+        with("").assert_run_passes(events(fault));
+        with(key).assert_run_fails(events(fault), "nothing panics", detail);
     }
 }
 
