@@ -63,9 +63,7 @@ fn run(task: Task) -> Result<bool> {
     let checks = Checks::read(&checkout)?;
     let with_runner = |job: &dyn Fn(&Runner) -> Result| {
         let runner = Runner::new(Mirror::of(&checkout)?, &checks)?;
-        let result = job(&runner);
-        let has_passed = runner.finish();
-        result.map(|()| has_passed)
+        job(&runner).map(|()| runner.finish())
     };
     match task {
         Task::Test { filter } if filter.is_empty() => with_runner(&|runner| runner.daily()),
