@@ -34,6 +34,14 @@ fn report(project: &Project, seeds: u64) -> Report {
     scenario.campaign(&options)
 }
 
+/// Asserts that the run passes, and that no warning says that data are not compared.
+#[track_caller]
+fn assert_passes(project: &Project, events: &[Event]) {
+    project.assert_run_passes(events);
+    let report = report(project, 1);
+    assert!(report.passed && !report.to_string().contains("compared"), "{report}");
+}
+
 /// One replay, in which this call to the supplier is reset.
 fn with_reset(nth: u32) -> [Event; 2] {
     [BUY, Event::Fault { node: "prices-0", name: "GET /: connection reset", nth }]
@@ -61,8 +69,8 @@ fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_
         "steps take effect wholly or not at all [half done: POST /orders]",
         "step 3 of `buy` (POST /orders) is half done",
     );
-    shop("noted", RESETS, "").assert_run_passes(&with_reset(1));
-    shop("half", RESETS, "checks.accept = ['rows: orders']").assert_run_passes(&with_reset(1));
+    assert_passes(&shop("noted", RESETS, ""), &with_reset(1));
+    assert_passes(&shop("half", RESETS, "checks.accept = ['rows: orders']"), &with_reset(1));
 }
 
 #[test]
@@ -70,7 +78,7 @@ fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_
 fn a_lost_write_is_found_unless_the_next_page_reports_it() {
     let shop = |flaw| shop_with(flaw, RESETS, "'POST /wishes/{fresh}', 'GET /pages/{fresh}'", "");
     shop("silent").assert_run_fails(&with_reset(0), "[rows: items]", "in step 1");
-    shop("banner").assert_run_passes(&with_reset(0));
+    assert_passes(&shop("banner"), &with_reset(0));
 }
 
 #[test]
@@ -79,12 +87,12 @@ fn a_commit_that_a_power_failure_undoes_gets_its_remedy() {
     let shop = |flaw| shop_with(flaw, "'power failure'", SIGN_UP, "");
     let events = [BUY, Event::PowerFailure { node: "web-0", at: 200 }];
     shop("none").assert_run_fails(&events, "[rows: users]", "PRAGMA synchronous");
-    shop("durable").assert_run_passes(&events);
+    assert_passes(&shop("durable"), &events);
 }
 
 #[test]
 fn a_failed_step_may_leave_a_row_that_its_repetition_reuses() {
-    shop_with("none", RESETS, "'POST /lists/{fresh}'", "").assert_run_passes(&with_reset(0));
+    assert_passes(&shop_with("none", RESETS, "'POST /lists/{fresh}'", ""), &with_reset(0));
 }
 
 #[test]
@@ -96,7 +104,7 @@ fn a_skipped_id_is_no_finding_in_a_foreign_key() {
         "[half done: POST /posts]",
         "the sum of forum.last_post",
     );
-    forum("\"references items\"").assert_run_passes(&with_reset(0));
+    assert_passes(&forum("\"references items\""), &with_reset(0));
 }
 
 #[test]
@@ -108,7 +116,7 @@ fn a_lost_update_is_found_without_a_fault() {
         "answered steps take effect once [values: stock.amount]",
         "the sum of stock.amount has changed by -",
     );
-    shop("none", "", "").assert_run_passes(&events);
+    assert_passes(&shop("none", "", ""), &events);
 }
 
 #[test]
@@ -125,7 +133,7 @@ fn a_double_click_must_not_do_more_than_a_repetition() {
         "[rows: items]",
         "A double click has sent step 1 twice",
     );
-    shop("none").assert_run_passes(&events);
+    assert_passes(&shop("none"), &events);
 }
 
 #[test]
@@ -134,7 +142,7 @@ fn work_that_a_crash_loses_after_its_answer_is_found() {
     let events = [BUY, Event::Kill { node: "web-0", at: 600 }];
     let signature = "answered steps take effect once [values: orders.state]";
     shop("forgets", "'crash'", "").assert_run_fails(&events, signature, "with state = \"paid\"");
-    shop("none", "'crash'", "").assert_run_passes(&events);
+    assert_passes(&shop("none", "'crash'", ""), &events);
 }
 
 #[test]
@@ -163,7 +171,7 @@ fn a_deploy_that_drops_a_step_fails_although_its_retry_succeeds() {
 fn a_success_without_its_content_is_found() {
     let signature = "a success has its usual form [answer: GET /price]";
     shop("empty", RESETS, "").assert_run_fails(&with_reset(0), signature, "JSON without `price`");
-    shop("none", RESETS, "").assert_run_passes(&with_reset(0));
+    assert_passes(&shop("none", RESETS, ""), &with_reset(0));
 }
 
 #[test]
