@@ -186,8 +186,9 @@ pub mod campaigns {
 /// The `Report` of a campaign, and its comparison with an earlier one.
 pub mod reports {
     pub use stormglass_campaign::{
-        Between, Change, Changes, Coverage, Earlier, EarlierFailure, EarlierReports, Found,
-        Novelty, Recovery, Report, SeedSet, ShrunkSize, Size, Symptoms, Trend, compare,
+        Between, Change, Changes, Compared, Coverage, Earlier, EarlierFailure, EarlierReports,
+        Found, Novelty, Omission, Recovery, Report, Scope, SeedSet, ShrunkSize, Size, SweptShare,
+        Symptoms, Trend, compare,
     };
 }
 

@@ -99,8 +99,9 @@ pub use registry::{
     Run, Runnable, Shrink, UnknownName, serve,
 };
 pub use report::{
-    Between, BugRow, Change, Changes, Earlier, EarlierFailure, EarlierReports, Found, Novelty,
-    Recovery, Report, Trend, compare, explains as chance_explains, rarest_failure, replace_columns,
+    Between, BugRow, Change, Changes, Compared, Earlier, EarlierFailure, EarlierReports, Found,
+    Novelty, Omission, Recovery, Report, Scope, SweptShare, Trend, compare,
+    explains as chance_explains, rarest_failure, replace_columns,
 };
 pub use results::{Coverage, Job, Part, SeedSet, with_chain};
 pub use search::{ResumeError, campaign};

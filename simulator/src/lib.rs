@@ -142,9 +142,12 @@ pub use world::shared;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use crate::checks::counter_kind::{AssertionResult, CounterKind, OutageFigure, UNJUDGED};
+    pub use crate::checks::counter_kind::{
+        AssertionResult, CounterKind, OutageFigure, ScopePart, UNJUDGED,
+    };
     pub use crate::checks::fatal::with_announcements;
     pub use crate::checks::linearizable::{Judged, NO_SUCCESS};
+    pub use crate::checks::property::{NAMELY, covers};
     pub use crate::checks::property::{TransactionCycle, unlisted};
     pub use crate::decisions::anchors::{Anchor, Anchored, Anchors};
     pub use crate::decisions::margin::Margin;

@@ -9,6 +9,7 @@ use stormglass_replay::{
     Verdict, write_whole,
 };
 use stormglass_shrinker::Budget;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::internal::strategy::SeedPlan;
 use stormglass_simulator::{Deviation, STEP_RETURNS, Scenario, Signature};
@@ -83,6 +84,12 @@ pub trait Runnable {
 
     /// Runs one seed.
     fn run(&self, seed: u64, story: bool) -> Run {
+        self.run_with_scope(seed, story).0
+    }
+
+    /// Runs one seed, and also returns the scope of its verdict.
+    #[doc(hidden)]
+    fn run_with_scope(&self, seed: u64, story: bool) -> (Run, crate::Scope) {
         let tested = self.tested();
         let world = &*tested.scenario().world(false);
         let _start = KeptStart::of_seed(tested.scenario(), seed);
@@ -98,7 +105,7 @@ pub trait Runnable {
         }
         let outcome = recorded.outcome;
         let failure = outcome.failure.as_ref();
-        Run {
+        let run = Run {
             scenario: tested.name().to_owned(),
             seed,
             passed: failure.is_none(),
@@ -111,7 +118,9 @@ pub trait Runnable {
             deviations: recorded.deviations.len(),
             story: timeline.as_ref().map(usual_story).unwrap_or_default(),
             timeline,
-        }
+        };
+        let counters = world.totals().counters;
+        (run, crate::Scope::of(counters.iter().map(|(name, _)| CounterKind::of(name))))
     }
 
     /// The property and the cause that a log expects.

@@ -1,8 +1,5 @@
 //! The lines of a report on the test itself: a failure without any fault, and warnings of gaps.
 
-use std::fmt::{self, Formatter};
-
-use stormglass_replay::write_line;
 use stormglass_simulator::Tally;
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::strategy::effort::SEEDS;
@@ -52,9 +49,5 @@ impl Report {
         let is_common = |tally: &Tally| tally.runs >= seeds && failing < seeds;
         self.facts
             .retain(|name, tally| CounterKind::of(name).warning().is_none() || is_common(tally));
-    }
-
-    pub(super) fn write_warnings(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        self.warnings().try_for_each(|warning| write_line!(out, "  WARNING: {warning}"))
     }
 }

@@ -22,6 +22,8 @@ pub struct Case {
     pub message: Option<String>,
     /// The details of that reason.
     pub lines: Vec<String>,
+    /// The scope of its result.
+    pub output: String,
     /// Real time, if it was measured.
     pub seconds: Option<f64>,
 }
@@ -71,11 +73,15 @@ impl Case {
                 format!("<{tag} message=\"{}\">{text}</{tag}>", escaped(message))
             }
         };
-        let result = match self.status {
+        let mut result = match self.status {
             Status::Passed => String::new(),
             Status::Failed => element("failure"),
             Status::Skipped => element("skipped"),
         };
+        if !self.output.is_empty() {
+            let lines = Vec::from_iter(self.output.lines().map(escaped));
+            result += &format!("<system-out>{}</system-out>", lines.join("\n"));
+        }
         let (name, time) = (escaped(&self.name), time(self.seconds));
         format!("<testcase classname=\"{suite}\" name=\"{name}\"{time}>{result}</testcase>\n")
     }

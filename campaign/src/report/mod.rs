@@ -12,6 +12,7 @@ pub mod junit;
 mod last_words;
 mod novelty;
 mod recovery;
+mod scope;
 mod sweep;
 mod text;
 
@@ -22,3 +23,4 @@ pub use compare::{Change, Changes, Earlier, EarlierFailure, EarlierReports, Tren
 pub use data::{Found, Report};
 pub use novelty::Novelty;
 pub use recovery::{Between, Recovery};
+pub use scope::{Compared, Omission, Scope, SweptShare};

@@ -6,6 +6,7 @@ use stormglass_simulator::Tally;
 use stormglass_simulator::internal::CounterKind;
 
 use super::data::{Found, Report};
+use super::scope::SweptShare;
 use crate::results::SweptPart;
 use crate::words::{counted, rounded};
 
@@ -41,6 +42,18 @@ impl Report {
         }
     }
 
+    pub(super) fn swept_share(&self) -> Option<SweptShare> {
+        let [_, unlisted, _, _, runs, left, ..] =
+            SweptPart::FIGURES.map(|name| self.of_sweep(name).total);
+        (runs + left > 0).then_some(SweptShare { runs, left, complete: unlisted + left == 0 })
+    }
+
+    /// The lines of its [scope](Report::scope) with all names, and the line of its sweep.
+    #[doc(hidden)]
+    pub fn whole_scope(&self) -> String {
+        format!("{:#}{}", self.scope(), fmt::from_fn(|out| self.write_sweep(out)))
+    }
+
     pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
         let [requests, unlisted, steps, broken, made, left, idle, millis, earlier] =
             SweptPart::FIGURES.map(|name| self.of_sweep(name).total);
@@ -54,7 +67,8 @@ impl Report {
             if idle > 0 { format!("{runs}, with {}", counted(idle, "idle fault")) } else { runs };
         let time = rounded(millis as f64 / 1e3 / made.max(1) as f64 * left as f64);
         match (made, steps, left) {
-            (0, ..) => Ok(()),
+            (0, ..) if self.scope().compared.is_empty() => Ok(()),
+            (0, ..) => writeln!(out, "  sweep: none, so only random faults have hit the flows"),
             (.., 0) if unlisted > 0 => writeln!(
                 out,
                 "  sweep: {all} of {owner} had all their faults: {runs}; INCOMPLETE, since {} without \

@@ -184,7 +184,7 @@ impl Report {
         if self.fails_without_faults() {
             return writeln!(out, "  no seed was run, since {FAILS_WITHOUT_FAULT}");
         }
-        self.write_warnings(out)?;
+        write!(out, "{}", self.scope())?;
         self.write_sweep(out)?;
         if self.seeds_run == 0 && self.swept_runs() > 0 {
             return Ok(());
@@ -276,8 +276,9 @@ impl Report {
         match (self.passed, self.failures.len(), unseen) {
             (true, ..) => {
                 let mut text = "passed".to_owned();
-                if self.warnings().next().is_some() {
-                    text += &format!(", but {}", listed(self.warnings()));
+                let reservations = self.scope().reservations();
+                if !reservations.is_empty() {
+                    text += &format!(", but {}", listed(reservations.iter().map(String::as_str)));
                 }
                 if let Some(seeds) = self.inconclusive().map(|(_, seeds)| seeds).max() {
                     let names = listed(self.inconclusive().map(|(name, _)| name));

@@ -1,6 +1,6 @@
 //! The results of a sweep.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -20,11 +20,15 @@ pub(crate) struct SweptPart {
     pub(crate) elapsed: Duration,
     /// Number of its runs that earlier nights have made.
     pub(crate) earlier_runs: u64,
+    /// The names of the counters of the [scope](crate::Scope) that its runs have raised.
+    #[serde(default)]
+    pub(crate) scope: BTreeSet<String>,
 }
 
 impl SweptPart {
     pub(crate) fn new(sweep: Sweep) -> SweptPart {
-        SweptPart { sweep, hits: BTreeMap::new(), elapsed: Duration::ZERO, earlier_runs: 0 }
+        let (hits, elapsed, earlier_runs, scope) = Default::default();
+        SweptPart { sweep, hits, elapsed, earlier_runs, scope }
     }
 
     /// The names of the figures in a report.
@@ -63,6 +67,10 @@ impl SweptPart {
             (CounterKind::SweptFailure(&signature.to_string()).to_string(), seeds, hit.count)
         });
         let fact = |(name, runs, total)| (name, Tally { runs, total, most: total });
-        figures.chain(failing).map(fact).collect()
+        figures
+            .chain(failing)
+            .chain(self.scope.iter().map(|it| (it.clone(), 1, 1)))
+            .map(fact)
+            .collect()
     }
 }

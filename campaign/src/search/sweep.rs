@@ -129,12 +129,13 @@ impl Sweeper {
 
     fn add(&self, stage: &Stage<'_>, turn: Turn, mut ended: Ended, took: Duration) {
         let Stage { campaign: &Campaign { scenario, options, .. }, done, .. } = *stage;
-        let swept = ended.swept.take().unwrap_or_default();
+        let mut swept = ended.swept.take().unwrap_or_default();
         let recorded = ended.plan.is_some().then(|| ended.clone());
         let failure = judge(ended, None).map(|(it, hit)| (it, Hit { swept: Some(turn), ..hit }));
         let is_new = failure.as_ref().is_some_and(|(it, hit)| !hit.is_known(it, options));
         let mut part = self.lock();
         let step = part.sweep.step_of(&turn).map(str::to_owned);
+        part.scope.extend(swept.scope.drain(..));
         part.sweep.add(scenario.scenario(), turn, swept, is_new);
         done.note_sweep(part.sweep.completeness(), took);
         let Some((signature, hit)) = failure else { return };

@@ -3,7 +3,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use stormglass_campaign::internal::SeedPlan;
-use stormglass_campaign::{self as campaign, counted};
+use stormglass_campaign::{self as campaign, Scope, counted};
 use stormglass_replay::internal::span_in_words;
 use stormglass_replay::{Step, Timeline, write_line};
 
@@ -18,6 +18,8 @@ use crate::session::{Session, is_many};
 struct Output<'r> {
     #[serde(flatten)]
     run: &'r campaign::Run,
+    #[serde(skip_serializing_if = "Scope::is_empty")]
+    scope: Scope,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     images: &'r [TestedImage],
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -32,7 +34,9 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
     }
     let entry = session.scenario(&arguments.scenario)?;
     let scenario = session.build(entry, arguments.planted.as_deref())?;
-    let mut run = scenario.run(arguments.seed, arguments.story);
+    let (mut run, mut scope) = scenario.run_with_scope(arguments.seed, arguments.story);
+    // One seed meets few findings.
+    scope.unused_accepts.clear();
     entry.name.clone_into(&mut run.scenario);
     if let Some(timeline) = &run.timeline {
         run.story = timeline.story(session.form(arguments.full));
@@ -40,17 +44,20 @@ pub(crate) fn run(session: &mut Session, arguments: &Run) -> Result<Exit, Proble
     let program = session.program.clone();
     let steps = run.timeline.as_ref().filter(|_| session.json).map(Timeline::steps);
     let (plan, images) = (scenario.seed_plan(arguments.seed), &TestedImage::all(session.manifests));
-    let output = Output { run: &run, images, plan, steps };
-    session.print(&output, || text(&run, images, arguments, &program));
+    let output = Output { run: &run, scope, images, plan, steps };
+    session.print(&output, || text(&output, arguments, &program));
     Ok(Exit::of(run.passed || run.known))
 }
 
-fn text(run: &campaign::Run, images: &[TestedImage], arguments: &Run, program: &str) -> String {
+fn text(Output { run, scope, images, .. }: &Output, arguments: &Run, program: &str) -> String {
     let mut text = lines(&run.story);
     let campaign::Run { scenario, seed, events, simulated_s, chain, deviations, .. } = run;
     let mut detail = run.detail.as_deref().unwrap_or_default().lines();
     let verdict = match &run.signature {
-        None => "passed".to_owned(),
+        None => scope
+            .reservations()
+            .first()
+            .map_or("passed".to_owned(), |it| format!("passed, but {it}")),
         Some(signature) => {
             let how = if run.known { "known defect" } else { "VIOLATED" };
             format!("{how}: {signature}: {}", detail.next().unwrap_or_default())
@@ -67,6 +74,7 @@ fn text(run: &campaign::Run, images: &[TestedImage], arguments: &Run, program: &
         counted(*events, "event"),
         span_in_words(Duration::from_nanos((simulated_s * 1e9).round() as u64)),
     );
+    text += &scope.to_string();
     text += &TestedImage::lines(images);
     if run.signature.is_some() && *seed < u64::MAX {
         let scenario = match is_manifest(&arguments.scenario) {

@@ -11,8 +11,8 @@ use serde_json::Value;
 
 use crate::manifests::{project, stormglass};
 
-/// The report on a variant of the shop.
-fn report(variant: &str) -> Value {
+/// A variant of the shop.
+fn shop(variant: &str) -> tempfile::TempDir {
     let folder = project(&format!(
         r#"name = "shop"
         nodes.shop.run = "/usr/bin/python3 -S charges.py {variant}"
@@ -21,9 +21,13 @@ fn report(variant: &str) -> Value {
     ));
     let script = "../programs/manifest/tests/charges.py";
     std::fs::copy(script, folder.path().join("charges.py")).expect("the folder is writable");
+    folder
+}
+
+fn report(variant: &str) -> Value {
     let line =
         "campaign stormglass.toml --seeds 1 --sweep all --fail-fast -j1 --shrink-runs 0 --json";
-    stormglass(folder.path(), line).object()
+    stormglass(shop(variant).path(), line).object()
 }
 
 #[test]
@@ -39,4 +43,25 @@ fn an_idempotency_key_prevents_it() {
     let report = report("key");
     assert_eq!(report["passed"], true, "{report}");
     assert!(report["facts"].as_object().expect("a table").keys().any(|it| it.starts_with("sweep")));
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_incomplete_sweep_is_no_bare_pass_in_any_form() {
+    let folder = shop("key");
+    let report = stormglass(
+        folder.path(),
+        "campaign stormglass.toml --seeds 1 --sweep 3 -j1 --json --junit a.xml",
+    )
+    .object();
+    assert!(
+        report["scope"]["sweep"]["runs"] == 3 && report["scope"]["sweep"]["complete"] == false,
+        "{report}"
+    );
+    assert!(
+        report["text"]["verdict"].to_string().contains("passed, but the sweep has made only 3 of"),
+        "{report}"
+    );
+    let xml = std::fs::read_to_string(folder.path().join("a.xml")).expect("it is written");
+    assert!(xml.contains("<system-out>  sweep: ") && xml.contains("more would take"), "{xml}");
 }

@@ -6,6 +6,7 @@ use serde::de::{Error as _, SeqAccess, Visitor};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use stormglass_machine::internal::{Numbers, without_numbers};
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::covers;
 use stormglass_simulator::internal::unlisted;
 use stormglass_simulator::{Deviation, Failure, NO_PANIC, RequestNumber, RequestOf, Signature};
 
@@ -93,7 +94,7 @@ impl Expected {
         if self.property != *property {
             return false;
         }
-        unlisted(&self.cause) == unlisted(&violation.cause)
+        covers(unlisted(&self.cause), unlisted(&violation.cause))
             || property == NO_PANIC
                 && is_same_panic((&self.cause, &self.detail), (&violation.cause, &violation.detail))
     }

@@ -2,6 +2,8 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 /// The beginning of the names of the counters of [tolerated](stormglass_machine::CaughtPanic::Tolerated) panics.
 pub const TOLERATED_PANICS: &str = "panics and exits";
 
@@ -17,6 +19,7 @@ const WARNING: &str = "warning: ";
 const PLACE_SEEN: &str = "place seen: ";
 const PLACE_TRIED: &str = "place tried: ";
 const OUTAGES: &str = "faults of servers: ";
+const SCOPE: &str = "scope: ";
 const SWEEP: &str = "sweep: ";
 const SWEPT_FAILURE: &str = "sweep: runs that fail: ";
 
@@ -52,6 +55,47 @@ pub enum CounterKind<'n> {
     Sweep(&'n str),
     /// Its total counts the swept runs that fail with this signature, and its runs count such seeds.
     SweptFailure(&'n str),
+    /// An item of the scope of a verdict. A report has it if any seed or swept run raises the counter.
+    Scope { part: ScopePart, name: &'n str, detail: &'n str },
+}
+
+/// The meaning of an item of a [scope](CounterKind::Scope).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum ScopePart {
+    /// Data that are compared. The detail is their store.
+    Compared,
+    /// Data that are not compared. The detail is the reason.
+    LeftOut,
+    /// A recorded request that no client sends. The detail is the reason.
+    Dropped,
+    /// A promise that only some runs check. The detail is the remedy if none does.
+    Promised,
+    /// The run has checked this promise.
+    Checked,
+    /// A line of the test that accepts findings.
+    Accepts,
+    /// This line has hidden a finding of the run.
+    Matched,
+    /// An event of the run that weakens the verdict.
+    Doubt,
+}
+
+impl ScopePart {
+    const NAMES: [(Self, &str); 8] = [
+        (Self::Compared, "compared"),
+        (Self::LeftOut, "left out"),
+        (Self::Dropped, "dropped"),
+        (Self::Promised, "promised"),
+        (Self::Checked, "checked"),
+        (Self::Accepts, "accepts"),
+        (Self::Matched, "matched"),
+        (Self::Doubt, "doubt"),
+    ];
+
+    /// The counter of an item.
+    pub fn of<'n>(self, name: &'n str, detail: &'n str) -> CounterKind<'n> {
+        CounterKind::Scope { part: self, name, detail }
+    }
 }
 
 /// A figure of [outages](CounterKind::Outages).
@@ -112,6 +156,11 @@ impl<'n> CounterKind<'n> {
             [OutageFigure::Long, OutageFigure::Longest, OutageFigure::All]
                 .into_iter()
                 .find_map(with)?
+        } else if let Some(rest) = name.strip_prefix(SCOPE) {
+            let (part, rest) = rest.split_once(": ")?;
+            let (part, _) = ScopePart::NAMES.into_iter().find(|it| it.1 == part)?;
+            let (name, detail) = rest.strip_suffix(']')?.rsplit_once(" [")?;
+            Self::Scope { part, name, detail }
         } else if let Some(signature) = name.strip_prefix(SWEPT_FAILURE) {
             Self::SweptFailure(signature)
         } else if let Some(figure) = name.strip_prefix(SWEEP) {
@@ -153,6 +202,10 @@ impl fmt::Display for CounterKind<'_> {
             Self::Outages { kind, figure } => write!(out, "{OUTAGES}{kind}{}", figure.suffix()),
             Self::Sweep(figure) => write!(out, "{SWEEP}{figure}"),
             Self::SweptFailure(signature) => write!(out, "{SWEPT_FAILURE}{signature}"),
+            Self::Scope { part, name, detail } => {
+                let (_, part) = ScopePart::NAMES[*part as usize];
+                write!(out, "{SCOPE}{part}: {name} [{}]", detail.replace(" [", "["))
+            }
         }
     }
 }

@@ -100,6 +100,14 @@ pub fn unlisted(cause: &str) -> &str {
     cause.split_once(LISTED).map_or(cause, |(own, _)| own.strip_suffix("; ").unwrap_or(own))
 }
 
+/// Precedes the particulars in a cause, such as the tables of a half-done step. Logs contain it, so it is final.
+pub const NAMELY: &str = ", namely ";
+
+/// True if a stored cause names a cause of today, with or without its [particulars](NAMELY).
+pub fn covers(stored: &str, cause: &str) -> bool {
+    cause.strip_prefix(stored).is_some_and(|rest| rest.is_empty() || rest.starts_with(NAMELY))
+}
+
 impl From<String> for Violation {
     fn from(detail: String) -> Self {
         Violation::new(detail)

@@ -7,6 +7,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::{Drawn, Entry, Fault, Fields, Onset, Setting, Size, Words};
+use crate::checks::property::covers;
 use crate::internal::Names;
 use crate::{Counters, Deviation, Signature, bounds_events};
 
@@ -58,7 +59,7 @@ impl KnownFailure {
         }
         plan.iter().position(|deviation| {
             matches!(deviation, Deviation::KnownFailure(KnownFailure(known))
-                if known.property == property && known.cause == cause)
+                if known.property == property && covers(&known.cause, cause))
         })
     }
 

@@ -23,7 +23,7 @@ pub struct Baseline {
     pub warnings: Vec<String>,
     /// Facts that may explain its failure, each with its remedy.
     pub hints: Vec<String>,
-    /// Number of requests with an unknown outcome.
+    /// Number of the requests of the fault phase with an unknown outcome.
     pub unanswered: u64,
 }
 
@@ -89,7 +89,9 @@ impl<S: Scenario> World<'_, S> {
         // Each seed reports a panic in the counters.
         let _ = panic::caught(|| self.scenario.counters(self, &mut counters));
         let warnings = counters.iter().filter_map(|(name, _)| CounterKind::of(name).warning());
-        let calls = self.history().calls().iter();
+        // The last requests have checkers of their own, and a final check may wait for late work.
+        let heal = self.cluster.heal.as_nanos();
+        let calls = self.history().calls().iter().filter(|it| it.invoked.nanoseconds <= heal);
         let unanswered = calls.filter(|call| matches!(call.outcome, CallOutcome::Unknown { .. }));
         let json = || to_json(&self.deviations_of(plan));
         Some(Baseline {

@@ -189,15 +189,20 @@ impl Strategy {
         lasts.max((lasts * 2).saturating_sub(self.slack))
     }
 
-    /// The time by which a run may lengthen its fault phase. It must stay far below the bound of events.
+    /// The time by which a run may lengthen its fault phase.
     pub(crate) fn longest_extension(
         &self,
         settings: &Settings,
         warm_up: Duration,
         profile: &Profile,
     ) -> Duration {
-        let phases = settings.max_events / 16 / profile.events.max(1) * u64::from(self.extends);
-        let phase = settings.storm - warm_up;
-        Duration::from_secs(phase.as_secs().saturating_mul(phases)).min(LONGEST_EXTENSION)
+        affordable_extension(settings, warm_up, profile) * u32::from(self.extends)
     }
+}
+
+/// The longest extension of the fault phase with which a run stays far below its bound of events.
+fn affordable_extension(settings: &Settings, warm_up: Duration, profile: &Profile) -> Duration {
+    let phases = settings.max_events / 16 / profile.events.max(1);
+    let phase = settings.storm - warm_up;
+    Duration::from_secs(phase.as_secs().saturating_mul(phases)).min(LONGEST_EXTENSION)
 }

@@ -33,6 +33,7 @@ use std::ops::Deref;
 
 use stormglass_machine::{Effect, SiteTally, Sites, Time};
 
+use crate::checks::counter_kind::CounterKind;
 use crate::checks::counters::Counters;
 use crate::checks::coverage::Coverage;
 use crate::checks::fatal::announce;
@@ -281,6 +282,22 @@ impl<'s, S: Scenario> World<'s, S> {
     pub(crate) fn advance_to(&mut self, time: Time) {
         self.cluster.now = time;
         self.moment_began = self.events;
+    }
+
+    /// The names of the counters that describe the scope of the last run. Only programs have any.
+    pub(crate) fn scope_of_run(&self) -> Vec<String> {
+        let mut counters = Counters::default();
+        if self.scenario.strategy().is_some() {
+            // Each seed reports a panic in the counters.
+            let _ = panic::caught(|| self.scenario.counters(self, &mut counters));
+        }
+        let is_of_scope = |name: &&str| matches!(CounterKind::of(name), CounterKind::Scope { .. });
+        counters.iter().map(|(name, _)| name).filter(is_of_scope).map(str::to_owned).collect()
+    }
+
+    /// Raises those counters after a recording, which counts nothing else.
+    fn count_scope(&mut self) {
+        self.scope_of_run().iter().for_each(|name| self.counters.add(name, 1));
     }
 
     /// Updates the counters after a search.

@@ -142,6 +142,7 @@ impl<'s, S: Scenario> World<'s, S> {
         let driver = Decider::Other(&mut decisions);
         self.run_plan(seed, self.settings.max_events, driver, watch);
         self.sites = decisions.inner.sites;
+        self.count_scope();
         let mut deviations = self.cluster.plan.clone();
         deviations.append(&mut decisions.recorded);
         deviations

@@ -186,6 +186,7 @@ impl<S: Scenario> World<'_, S> {
     pub fn record_from_warm_up(&mut self, seed: u64) -> Option<Recorded> {
         let start = self.run_shared_start(seed)?;
         let Recorder { inner, recorded, .. } = self.record_from(&start, seed);
+        self.count_scope();
         self.sites = inner.sites;
         let deviations = [&self.cluster.plan[..], &recorded].concat();
         Some(Recorded { outcome: self.outcome(), deviations })

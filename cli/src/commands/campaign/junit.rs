@@ -31,6 +31,7 @@ fn case(report: &Report, program: &str) -> Case {
         status: if report.passed { Status::Passed } else { Status::Failed },
         message: report.failures.first().map(|found| found.signature.clone()),
         lines: text.lines().map(str::to_owned).collect(),
+        output: report.whole_scope(),
         seconds: Some(report.elapsed_s),
     }
 }

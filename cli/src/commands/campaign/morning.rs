@@ -4,10 +4,10 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use stormglass_campaign::Report;
 use stormglass_nightly::{Morning, Night, Overview};
 use stormglass_replay::{write_new, write_whole};
 
+use super::output::Scoped;
 use super::search::Results;
 use crate::arguments::Reporting;
 use crate::exit::Exit;
@@ -23,7 +23,7 @@ struct Json<'j> {
     page: &'j Path,
     #[serde(flatten)]
     morning: &'j Morning,
-    scenarios: &'j [Report],
+    scenarios: Vec<Scoped<'j>>,
 }
 
 pub(super) fn report(
@@ -35,6 +35,18 @@ pub(super) fn report(
     let (mut morning, mut ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
     morning.canary = results.canary;
     morning.warnings.extend(results.warnings);
+    let (mut scopes, mut has_gaps) = (Vec::new(), false);
+    for report in &results.reports {
+        let (name, scope) = (&report.scenario, report.scope());
+        let reservations = scope.reservations();
+        morning.warnings.extend(reservations.iter().map(|it| format!("{name}: {it}")));
+        has_gaps |= !reservations.is_empty();
+        let lines = report.whole_scope();
+        scopes.extend(lines.lines().map(|it| (format!("scope of {name}"), it.trim().to_owned())));
+        if !session.json && !scope.to_string().is_empty() {
+            session.screen.text(format!("{name}\n{scope}"));
+        }
+    }
     let program = &session.program.clone();
     if !session.json {
         session.screen.text(morning.text(program));
@@ -44,7 +56,7 @@ pub(super) fn report(
     let page = &write_new(&page, morning.html_with(program, &overview).as_bytes())?;
     if let Some(path) = &arguments.junit {
         let images = TestedImage::properties(&TestedImage::all(session.manifests));
-        write_whole(path, morning.junit_with(program, &images).as_bytes())?;
+        write_whole(path, morning.junit_with(program, &[images, scopes].concat()).as_bytes())?;
     }
     if arguments.github {
         annotate(&morning, program)?;
@@ -54,10 +66,16 @@ pub(super) fn report(
     if valid {
         ledger.save()?;
     }
-    let (sentence, scenarios) = (morning.sentence(), &results.reports[..]);
+    let (sentence, scenarios) =
+        (morning.sentence(), results.reports.iter().map(Scoped::of).collect());
     let json = Json { sentence, passed, valid, page, morning: &morning, scenarios };
     session.print(&json, || {
-        format!("\n{}: {}", if passed { "passed" } else { "FAILED" }, page.display())
+        let verdict = match (passed, has_gaps) {
+            (false, _) => "FAILED",
+            (true, false) => "passed",
+            (true, true) => "passed, with gaps",
+        };
+        format!("\n{verdict}: {}", page.display())
     });
     Ok(session.exit(passed, morning.failures.iter().any(|failure| failure.status.is_worse())))
 }

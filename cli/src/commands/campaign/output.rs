@@ -1,7 +1,7 @@
 //! The output of `campaign` and `merge`.
 
 use serde::Serialize;
-use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Trend, say};
+use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Scope, Trend, say};
 use stormglass_nightly::{Ledger, Night};
 use stormglass_replay::internal::{shown_line, shown_lines};
 use stormglass_replay::write_whole;
@@ -16,13 +16,28 @@ use crate::replaced::{self, Kind};
 use crate::screen::lines;
 use crate::session::Session;
 
+/// JSON of a report.
+#[derive(Serialize)]
+pub(super) struct Scoped<'r> {
+    #[serde(flatten)]
+    report: &'r Report,
+    #[serde(skip_serializing_if = "Scope::is_empty")]
+    scope: Scope,
+}
+
+impl Scoped<'_> {
+    pub(super) fn of(report: &Report) -> Scoped<'_> {
+        Scoped { report, scope: report.scope() }
+    }
+}
+
 /// JSON of a command with several campaigns.
 #[derive(Serialize)]
 struct Reports<'r> {
     passed: bool,
     /// Number of campaigns that were not begun, because the command was ended early.
     unbegun: usize,
-    scenarios: &'r [Report],
+    scenarios: Vec<Scoped<'r>>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     images: &'r [TestedImage],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -37,7 +52,7 @@ struct Reports<'r> {
 #[derive(Serialize)]
 struct Single<'r> {
     #[serde(flatten)]
-    report: &'r Report,
+    report: Scoped<'r>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     images: &'r [TestedImage],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
@@ -102,7 +117,7 @@ impl<'o> Output<'o> {
         if session.json || self.night.is_some() {
             return;
         }
-        let has_remarks = !report.passed || report.warnings().next().is_some();
+        let has_remarks = !report.passed || !report.scope().is_empty();
         if self.single || has_remarks || self.arguments.coverage {
             session.screen.text(text::figures(report));
             if self.arguments.coverage {
@@ -185,9 +200,15 @@ impl<'o> Output<'o> {
         });
         if let (true, [report]) = (single, &reports[..]) {
             let comparison = comparisons.and_then(|all| all.first());
-            session.screen.json(&Single { report, images, warnings, comparison, text });
+            session.screen.json(&Single {
+                report: Scoped::of(report),
+                images,
+                warnings,
+                comparison,
+                text,
+            });
         } else {
-            let (unbegun, scenarios) = (unbegun.len(), &reports[..]);
+            let (unbegun, scenarios) = (unbegun.len(), reports.iter().map(Scoped::of).collect());
             let all = Reports { passed, unbegun, scenarios, images, warnings, comparisons, text };
             session.screen.json(&all);
         }

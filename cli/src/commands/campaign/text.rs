@@ -41,9 +41,13 @@ pub(super) fn summary(reports: &[Report], unbegun: usize, fail_fast: bool) -> St
             seeds if seeds.is_empty() => String::new(),
             seeds => format!("; the seeds {seeds} are missing"),
         };
+        let reservation = match report.scope().reservations().first() {
+            Some(first) if report.passed => format!(", but {first}"),
+            _ => String::new(),
+        };
         let _ = write_line!(
             text,
-            "{verdict}  {:widest$}  {}, {}{never}{missing}",
+            "{verdict}  {:widest$}  {}, {}{never}{missing}{reservation}",
             title_of(report),
             counted(report.seeds_run, "seed"),
             counted(report.failures.len() as u64, "distinct failure")

@@ -73,6 +73,9 @@ pub struct SweptRun {
     procedure: Option<Procedure>,
     /// The time by which its fault phase is longer.
     extension: Duration,
+    /// The usual end of the fault phase, if the run goes on only to list late work.
+    #[serde(default)]
+    late_from: Option<Duration>,
 }
 
 impl SweptRun {
@@ -186,4 +189,7 @@ pub struct Swept {
     faults: u32,
     /// Its request has ended within the fault phase, and the list has all steps.
     is_whole: bool,
+    /// The names of its counters that describe the [scope](crate::internal::CounterKind::Scope) of the verdict.
+    #[serde(default)]
+    pub scope: Vec<String>,
 }

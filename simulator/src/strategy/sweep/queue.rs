@@ -20,7 +20,7 @@ use crate::Settings;
 use crate::any::AnyScenario;
 use crate::faults::LONGEST_DELAY;
 use crate::strategy::times::{MILLISECOND, whole_millis};
-use crate::strategy::{Profile, Strategy};
+use crate::strategy::{Profile, Strategy, affordable_extension};
 
 /// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
 const DOWN: Duration = Duration::from_millis(100);
@@ -37,6 +37,8 @@ const REPETITIONS: u32 = 20;
 const FEWEST_REPETITIONS: u32 = 5;
 /// The time after a restart in which the steps of the recovery are listed.
 const RECOVERY: Duration = Duration::from_secs(2);
+/// The time after the fault phase in which the steps of flows are still listed. It covers a job that runs once a minute.
+const LATE_WORK: Duration = Duration::from_secs(65);
 
 /// The runs that a sweep has yet to make, and the knowledge from those that it has made.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -121,7 +123,7 @@ impl Sweep {
             idle: 0,
         };
         for request in [None].into_iter().chain(requests) {
-            sweep.push(bounds.run(request, None, Sequel::Nothing), None);
+            sweep.push(bounds.listing(request), None);
         }
         Some(sweep)
     }
@@ -208,7 +210,10 @@ impl Sweep {
         self.plan_procedures(bounds, true);
         let listed = std::mem::take(&mut self.listed);
         let keys = |swept: &Swept| BTreeSet::from_iter(swept.steps.iter().map(|step| step.key));
-        let (background, has_flows) = (keys(&listed[0]), bounds.workload.is_self_contained);
+        let has_flows = bounds.workload.is_self_contained;
+        let is_late = |step: &Step| has_flows && step.at > bounds.settings.storm;
+        let background =
+            BTreeSet::from_iter(listed[0].steps.iter().filter(|it| !is_late(it)).map(|it| it.key));
         let mut runs = Vec::new();
         // The requests come before the idle system.
         for (position, swept) in listed.iter().enumerate().cycle().skip(1).take(listed.len()) {
@@ -216,7 +221,17 @@ impl Sweep {
             let mut silenced = BTreeSet::new();
             for (nth, step) in swept.steps.iter().enumerate() {
                 let is_awaited = swept.request.is_some_and(|(_, end)| step.at <= end);
-                if request.is_some() && !is_awaited && background.contains(&step.key) {
+                let late_passes = |it: &Swept| {
+                    it.steps.iter().filter(|it| it.key == step.key && is_late(it)).count()
+                };
+                let is_housekeeping = match request {
+                    Some(_) if is_late(step) && !is_awaited => {
+                        late_passes(swept) <= late_passes(&listed[0])
+                    }
+                    Some(_) => !is_awaited && background.contains(&step.key),
+                    None => is_late(step),
+                };
+                if is_housekeeping {
                     continue;
                 }
                 let mut own = bounds.first_faults(step, request.filter(|_| is_awaited), &listed);
@@ -294,6 +309,8 @@ struct Bounds<'s> {
     warm_up: Duration,
     /// The latest end of the fault phase.
     latest: Duration,
+    /// The further time for which work is listed. Faults reach that work even after the `latest` end.
+    late_work: Duration,
 }
 
 impl<'s> Bounds<'s> {
@@ -302,7 +319,18 @@ impl<'s> Bounds<'s> {
         let (workload, profile) = (strategy.swept.as_ref()?, scenario.profile()?);
         let warm_up = scenario.warm_up();
         let latest = settings.storm + strategy.longest_extension(&settings, warm_up, profile);
-        Some(Bounds { strategy, profile, workload, settings, warm_up, latest })
+        let late_work = match workload.is_self_contained {
+            true => LATE_WORK.min(affordable_extension(&settings, warm_up, profile)),
+            false => Duration::ZERO,
+        };
+        Some(Bounds { strategy, profile, workload, settings, warm_up, latest, late_work })
+    }
+
+    /// The run that lists the steps of a request, or those of the idle system.
+    fn listing(&self, request: Option<u32>) -> SweptRun {
+        let run = self.run(request, None, Sequel::Nothing);
+        let late_from = Some(self.settings.storm + run.extension);
+        SweptRun { extension: run.extension + self.late_work, late_from, ..run }
     }
 
     /// A run whose fault phase is as long as its requests and faults need.
@@ -326,8 +354,10 @@ impl<'s> Bounds<'s> {
         let earlier = request.filter(|_| !self.workload.is_self_contained).unwrap_or(0);
         let end = end.max(usual + INTERVAL * earlier);
         let seconds = (end - usual).as_millis().div_ceil(1_000) as u64;
-        let extension = Duration::from_secs(seconds).min(self.latest - usual);
-        SweptRun { request, earlier, fault, sequel, procedure: None, extension }
+        let for_late_work =
+            fault.filter(|it| it.at > usual).map_or(Duration::ZERO, |_| self.late_work);
+        let extension = Duration::from_secs(seconds).min(for_late_work.max(self.latest - usual));
+        SweptRun { request, earlier, fault, sequel, procedure: None, extension, late_from: None }
     }
 
     /// The longest delay of a message of a step.

@@ -14,12 +14,17 @@ use crate::{Scenario, World};
 
 /// Of equal steps, so many of the first ones are listed, and the last one. Those between them behave like the second.
 const FIRST_PASSES: u32 = 2;
+/// The same for late changes of files. A batch job may commit its own bookkeeping before and after its work.
+const FIRST_LATE_PASSES: u32 = 8;
 /// Most steps that a run lists. Names with random words would have no end.
 const MOST_STEPS: usize = 2_000;
 /// So many messages follow a change of a file closely: the answer and the next statement, as each is sent and received.
 const CLOSE_MESSAGES: u32 = 4;
 /// A node plans its graceful stop at most so long before the signal.
 pub const NOTICE: Duration = Duration::from_millis(250);
+
+/// The key of a step, and whether the step is late work.
+type StepKind = (u64, bool);
 
 /// The state of a swept run.
 #[derive(Clone, Debug)]
@@ -35,10 +40,10 @@ pub struct Tracker {
     broken: Option<(Pass, Duration)>,
     /// Number of the further messages that follow the latest change of a file closely.
     close_messages: u32,
-    /// Number of passes of each key.
-    passes: BTreeMap<u64, u32>,
-    /// The listed steps, by their keys and the numbers of their passes.
-    steps: BTreeMap<(u64, u32), Step>,
+    /// Number of passes of each kind.
+    passes: BTreeMap<StepKind, u32>,
+    /// The listed steps, by their kinds and the numbers of their passes.
+    steps: BTreeMap<(StepKind, u32), Step>,
     /// Number of the passes of each node's system calls, as far as they are listed.
     calls: BTreeMap<(NodeId, u32), u32>,
 }
@@ -129,10 +134,15 @@ impl Tracker {
         let is_listing = self.run.sequel == Sequel::Nothing
             && self.chosen == u32::from(self.run.fault.is_some())
             && self.steps.len() < MOST_STEPS;
-        let passes = self.passes.entry(pass.key).or_default();
+        let passes = self.passes.entry(self.kind(now, pass)).or_default();
         *passes += 1;
         // A recovery has many steps, so only their first passes count.
         if is_listing && (self.chosen == 0 || *passes == 1) { Visit::List } else { Visit::Skip }
+    }
+
+    /// Late steps count by themselves, so that none takes the place of a request's last pass.
+    fn kind(&self, now: Duration, pass: Pass) -> StepKind {
+        (pass.key, self.run.late_from.is_some_and(|time| now > time))
     }
 
     fn due(&self, now: Duration, pass: Pass) -> Option<Break> {
@@ -170,18 +180,21 @@ impl Aims {
         let Some(tracker) = self.sweep.as_mut().filter(|_| !ways.is_empty()) else { return };
         let (Pass { place, key, .. }, number) = (pass, tracker.passed.saturating_sub(1));
         let name = self.places.get(&place).map(|it| it.name.clone()).unwrap_or_default();
-        let slot = tracker.passes[&key].min(FIRST_PASSES + 1);
+        let kind = tracker.kind(at, pass);
+        let first =
+            if kind.1 && pass.class == Class::File { FIRST_LATE_PASSES } else { FIRST_PASSES };
+        let slot = tracker.passes[&kind].min(first + 1);
         let (is_call, follows_change) = (pass.class == Class::Call, tracker.close_messages > 0);
         let is_change = pass.class == Class::File;
         let step =
             Step { number, place, key, name, at, node, is_call, is_change, follows_change, ways };
-        tracker.steps.insert((key, slot), step);
+        tracker.steps.insert((kind, slot), step);
     }
 
     /// Lists one of the [new passes](Tracker::new_passes) of a system call. Other steps keep their numbers.
     pub fn list_call(&mut self, step: (NodeId, Duration), pass: Pass, call: u32, nth: u32) {
         if let Some(tracker) = self.sweep.as_mut().filter(|it| it.steps.len() < MOST_STEPS) {
-            *tracker.passes.entry(pass.key).or_default() += 1;
+            *tracker.passes.entry(tracker.kind(step.1, pass)).or_default() += 1;
             self.list_step(step, pass, vec![Way::HoldBefore { call, nth }]);
         }
     }
@@ -219,6 +232,6 @@ impl<S: Scenario> World<'_, S> {
         });
         let ends_in_time = request.is_some_and(|(_, end)| Time::ZERO + end <= self.cluster.heal);
         let is_whole = steps.len() < MOST_STEPS && ends_in_time == tracker.run.request.is_some();
-        Some(Swept { steps, request, faults: aims.tries, is_whole })
+        Some(Swept { steps, request, faults: aims.tries, is_whole, scope: self.scope_of_run() })
     }
 }

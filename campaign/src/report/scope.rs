@@ -1,0 +1,149 @@
+//! The scope of a verdict: the data and promises that the runs have checked, and those that they have not.
+
+use std::collections::BTreeMap;
+use std::fmt::{self, Formatter};
+
+use serde::Serialize;
+use stormglass_replay::write_line;
+use stormglass_simulator::internal::{CounterKind, ScopePart};
+
+use super::data::Report;
+
+/// Most names on a line of the short form.
+const MOST_NAMES: usize = 6;
+
+/// The scope of a verdict on executables. `Display` writes a few lines, and `{:#}` all names.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Scope {
+    /// The tables and outside calls that were compared.
+    pub compared: Vec<Compared>,
+    /// The stores, tables and columns that were not compared.
+    pub left_out: Vec<Omission>,
+    /// The recorded requests that no client has sent.
+    pub dropped_requests: Vec<Omission>,
+    /// The promises that no run has checked.
+    pub unchecked: Vec<Omission>,
+    /// The lines of `accept` that have hidden no finding.
+    pub unused_accepts: Vec<String>,
+    /// The other gaps of the test.
+    pub warnings: Vec<String>,
+    /// `None` without a sweep.
+    pub sweep: Option<SweptShare>,
+}
+
+/// A table or a kind of outside call that was compared.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Compared {
+    /// Its name in findings.
+    pub name: String,
+    /// The URL or the file of its database, or `the outside world`.
+    pub store: String,
+}
+
+/// An item outside of a [`Scope`].
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Omission {
+    /// Such as the name of a table.
+    pub name: String,
+    /// The reason, for people.
+    pub reason: String,
+}
+
+/// The share of a sweep that a campaign has made.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct SweptShare {
+    /// Number of the runs that have ended.
+    pub runs: u64,
+    /// Number of the runs that are known to be left. These may lead to further ones.
+    pub left: u64,
+    /// All steps are listed, and each has had all its faults.
+    pub complete: bool,
+}
+
+impl Report {
+    /// The scope of its verdict. That of state machines is empty.
+    pub fn scope(&self) -> Scope {
+        Scope { sweep: self.swept_share(), ..Scope::of(self.kinds().map(|(kind, _)| kind)) }
+    }
+}
+
+impl Scope {
+    pub(crate) fn of<'n>(counters: impl Iterator<Item = CounterKind<'n>>) -> Scope {
+        let (counters, mut scope) = (Vec::from_iter(counters), Scope::default());
+        scope.warnings.extend(counters.iter().filter_map(|it| it.warning()).map(str::to_owned));
+        for counter in &counters {
+            let CounterKind::Scope { part, name, detail } = *counter else { continue };
+            let lacks = |part: ScopePart| !counters.contains(&part.of(name, ""));
+            let (name, reason) = (name.to_owned(), detail.to_owned());
+            match part {
+                ScopePart::Compared => scope.compared.push(Compared { name, store: reason }),
+                ScopePart::LeftOut => scope.left_out.push(Omission { name, reason }),
+                ScopePart::Dropped => scope.dropped_requests.push(Omission { name, reason }),
+                ScopePart::Promised if lacks(ScopePart::Checked) => {
+                    scope.unchecked.push(Omission { name, reason });
+                }
+                ScopePart::Accepts if lacks(ScopePart::Matched) => scope.unused_accepts.push(name),
+                ScopePart::Doubt if !scope.warnings.contains(&name) => scope.warnings.push(name),
+                _ => {}
+            }
+        }
+        scope
+    }
+
+    /// True if it says nothing.
+    pub fn is_empty(&self) -> bool {
+        *self == Scope::default()
+    }
+
+    /// The reasons why a pass says less than it seems to.
+    pub fn reservations(&self) -> Vec<String> {
+        let sweep = self.sweep.filter(|it| !it.complete).map(|it| match it.left {
+            0 => "the sweep is incomplete".to_owned(),
+            left => format!("the sweep has made only {} of {} runs", it.runs, it.runs + left),
+        });
+        let unchecked =
+            self.unchecked.iter().map(|it| format!("no run has checked that {}", it.name));
+        sweep.into_iter().chain(self.warnings.iter().cloned()).chain(unchecked).collect()
+    }
+}
+
+impl fmt::Display for Scope {
+    fn fmt(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        self.warnings.iter().try_for_each(|it| write_line!(out, "  WARNING: {it}"))?;
+        write_groups(out, "compared in", self.compared.iter().map(|it| (&it.store, &it.name)))?;
+        for (heading, all) in [
+            ("not compared, since", &self.left_out),
+            ("not replayed, since", &self.dropped_requests),
+            ("not checked, since", &self.unchecked),
+        ] {
+            write_groups(out, heading, all.iter().map(|it| (&it.reason, &it.name)))?;
+        }
+        (self.unused_accepts.iter()).try_for_each(|it| {
+            write_line!(out, "  this line of `accept` has matched nothing: {it}")
+        })
+    }
+}
+
+/// Writes a line for each group, with the names of its members.
+fn write_groups<'s>(
+    out: &mut Formatter<'_>,
+    heading: &str,
+    members: impl Iterator<Item = (&'s String, &'s String)>,
+) -> fmt::Result {
+    let mut groups = BTreeMap::<&str, Vec<&str>>::new();
+    members.for_each(|(group, name)| groups.entry(group).or_default().push(name));
+    for (group, names) in groups {
+        let (shown, rest) = match names.split_at_checked(MOST_NAMES) {
+            Some((first, others @ [_, _, ..])) if !out.alternate() => {
+                (first, format!(", and {} more", others.len()))
+            }
+            _ => (&names[..], String::new()),
+        };
+        write_line!(out, "  {heading} {group}: {}{rest}", shown.join(", "))?;
+    }
+    Ok(())
+}
