@@ -11,9 +11,11 @@ RUN cargo install --locked --path /source/cli --no-default-features --features r
     && rm -rf /tmp/target /source
 
 FROM debian:bookworm-slim
-# Registries need the certificates.
+# Registries need the certificates, and deploys need git for their old side. The project belongs to a user of the host.
 RUN apt-get update \
-    && apt-get install --yes --no-install-recommends ca-certificates \
+    && apt-get install --yes --no-install-recommends ca-certificates git \
+    && git config --system safe.directory '*' \
+    && mkdir -m 1777 /cache \
     && rm -rf /var/lib/apt/lists/*
 COPY --from=build /usr/local/bin/stormglass /usr/local/bin/stormglass
 ENV STORMGLASS_CACHE=/cache

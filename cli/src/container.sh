@@ -57,8 +57,20 @@ packaged,docker,0 | packaged,docker,false)
     set -- -v /var/run/docker.sock:/var/run/docker.sock -e PATH=/opt/docker:/usr/local/bin:/usr/bin:/usr/sbin "$@"
     ;;
 esac
+case ${GITHUB_STEP_SUMMARY:-} in
+*:*) ;;
+/*) set -- -e GITHUB_STEP_SUMMARY -v "$GITHUB_STEP_SUMMARY:$GITHUB_STEP_SUMMARY" "$@" ;;
+esac
+# With Docker's own daemon on Linux, the replay logs would belong to root. The other engines map root to the user.
+cache=stormglass
+if [ "$engine,$(uname -s)" = docker,Linux ] && [ "$(id -u)" != 0 ] &&
+    ! docker info 2>&1 </dev/null | grep -qi 'rootless\|docker desktop'; then
+    cache=stormglass-$(id -u)
+    for group in $(id -G); do set -- --group-add "$group" "$@"; done
+    set -- --user "$(id -u):$(id -g)" "$@"
+fi
 if [ -t 0 ] && [ -t 1 ]; then set -- -t "$@"; fi
-set -- run --rm --init -i -v "$PWD:$PWD" -w "$PWD" -v stormglass:/cache "$@"
+set -- run --rm --init -i -v "$PWD:$PWD" -w "$PWD" -v "$cache:/cache" "$@"
 
 if [ -z "$engine" ]; then
     build=''

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 use std::env;
-use std::fs::{self, File};
+use std::fs::{self, DirBuilder, File};
 use std::io::{self, Read as _, Write as _};
-use std::os::unix::fs::MetadataExt as _;
+use std::os::unix::fs::{DirBuilderExt as _, MetadataExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
 
 use stormglass_kernel::internal::UNLISTED;
@@ -35,7 +35,8 @@ impl Entry {
 
     fn of_any_build(kind: &str, description: &str) -> Entry {
         let name = format!("{kind}-{}", &blake3::hash(description.as_bytes()).to_hex()[..32]);
-        let folder = folder().filter(|folder| fs::create_dir_all(folder).is_ok());
+        let folder = folder()
+            .filter(|folder| DirBuilder::new().recursive(true).mode(0o700).create(folder).is_ok());
         Entry(folder.map(|folder| folder.join(name)))
     }
 
@@ -56,7 +57,10 @@ impl Entry {
     pub fn write(&self, bytes: &[u8]) {
         let Some(path) = &self.0 else { return };
         let partial = path.with_extension(format!("{}.partial", std::process::id()));
-        let written = File::create(&partial).and_then(|mut file| {
+        // The files of a cached job may have the secrets of its variables.
+        let file =
+            File::options().write(true).create(true).truncate(true).mode(0o600).open(&partial);
+        let written = file.and_then(|mut file| {
             file.write_all(bytes)?;
             file.write_all(&crc32fast::hash(bytes).to_le_bytes())?;
             fs::rename(&partial, path)

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Class, DatedFile, DescribedFileCall, Family, NamedFault};
 use stormglass_kernel::{Kernel, Packet, Segment};
 use stormglass_machine::{Machine, Time};
@@ -108,7 +109,7 @@ impl Inspection {
     /// Notes output of the current step.
     pub(crate) fn add_printed(&mut self, printed: &str) {
         if self.notes_activity.get() {
-            self.activity.get_mut().printed.extend(lines_of(printed));
+            self.activity.get_mut().printed.extend(lines_of(&masked(printed)));
         }
     }
 }

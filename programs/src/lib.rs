@@ -96,11 +96,11 @@ pub mod internal {
     pub use crate::driver::{Driver, Duty, Protocol};
     pub use crate::ends::Rules;
     pub use crate::groups::check_host_name;
-    pub use crate::http::{Exchange, Failure, HttpRequest, Response, ResponseReader, Url};
+    pub use crate::http::{Exchange, Failure, HttpRequest, Url};
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
     pub use crate::outside::{Fires, Service, ServicePlan};
-    pub use crate::preparation::{Laboratory, Study, Unprepared, observe_activities};
+    pub use crate::preparation::{Commits, Laboratory, Study, Unprepared, observe_activities};
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};

@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::rc::Rc;
 
+use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::ReachedEdges;
 use stormglass_machine::internal::{Numbers, without_numbers};
 use stormglass_simulator::internal::quotes::quoted;
@@ -79,7 +80,7 @@ impl Output {
     pub(crate) fn describe(&self) -> String {
         let calls = self.calls.borrow();
         let calls = calls.lines().map(|call| format!("[call: {call}] "));
-        (calls.collect::<String>() + &describe(self.of_step())).trim_end().to_owned()
+        (calls.collect::<String>() + &describe(&masked(self.of_step()))).trim_end().to_owned()
     }
 }
 

@@ -57,11 +57,13 @@ pub(crate) fn record(session: &mut Session, arguments: &Record) -> Result<Exit, 
     // Browsers keep cookies by host name, and accept secure ones from localhost.
     let address =
         format!("http://{}:{port}", if command.is_empty() { "localhost" } else { "127.0.0.1" });
-    let proxy = Arc::new(Proxy::new(application, port, Archive::new(out)));
+    let archive =
+        Archive::open(out).map_err(|it| Problem::file(out, &it, "name another file with --out"))?;
+    let proxy = Arc::new(Proxy::new(application, port, archive));
     let stop = session.interrupt.heed();
     let child = match command.is_empty() {
         true => None,
-        false => Some(start(command, &address, proxy.application.host(), session.json)?),
+        false => Some(start(command, &address, &proxy.application.host, session.json)?),
     };
     proxy.serve(listener);
     if child.is_none() {
@@ -132,12 +134,15 @@ fn wait(mut child: Option<Child>, stop: &AtomicBool) -> Option<String> {
 }
 
 /// Reads the file as a campaign will, and prints its steps.
-fn report(session: &mut Session, out: &Path, notes: Vec<String>) -> Result<(), Problem> {
+fn report(session: &mut Session, out: &Path, mut notes: Vec<String>) -> Result<(), Problem> {
     let file = out.display().to_string();
     let text =
         std::fs::read_to_string(out).map_err(|it| Problem::file(out, &it, "record again"))?;
     let flow = Flow::from_har(&file, &text)
         .map_err(|error| Problem::with_details(format!("{file}: {error}"), &lines(&notes)))?;
+    notes.extend(
+        flow.dropped().iter().map(|it| format!("no step, since {}: {}", it.obstacle, it.label)),
+    );
     let steps = Vec::from_iter(flow.steps().iter().map(|step| step.label()));
     let secrets = Vec::from_iter(flow.secrets().iter().map(ToString::to_string));
     let recorded = Recorded { file, steps, secrets, notes };

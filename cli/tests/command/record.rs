@@ -167,3 +167,41 @@ fn a_wrong_address_is_refused() {
         run(&["record", "--url", url]).assert_refused(&[advice]);
     }
 }
+
+#[test]
+fn compressed_and_streamed_answers_reach_a_private_file_in_a_new_folder() {
+    let listener = TcpListener::bind("127.0.0.1:0").expect("a port is free");
+    let port = listener.local_addr().expect("it is bound").port();
+    let folder = tempfile::tempdir().expect("it is writable");
+    let out = folder.path().join("new/a.har");
+    let (mut child, _output, proxy) = recorder(&format!("127.0.0.1:{port}"), &out);
+    // The recorder tries the address first.
+    let mut servers = listener.incoming().flatten().skip(1);
+    let mut exchange = |rest: &[u8]| {
+        let mut client = connect(&proxy);
+        write!(client.get_mut(), "POST / HTTP/1.1\r\nHost: {proxy}\r\n\r\n").expect("it is open");
+        let mut server = servers.next().expect("it connects");
+        message(&mut BufReader::new(&server));
+        server.write_all(&[b"HTTP/1.1 200 OK\r\n", rest].concat()).expect("it is open");
+        (message(&mut client), client, server)
+    };
+    exchange(b"Content-Encoding: br\r\nContent-Length: 7\r\n\r\n\x0b\x01\x80abc\x03");
+    exchange(b"Content-Type: text/event-stream\r\n\r\n");
+    let (head, ..) =
+        exchange(format!("A: http:\\/\\/localhost:{port}\r\nContent-Length: 0\r\n\r\n").as_bytes());
+    let (_, client, server) = exchange(b"Content-Type: application/x-ndjson\r\n\r\n1\n");
+    let mut lines = client.lines().map_while(Result::ok);
+    let before_end = lines.next();
+    drop(server);
+    assert_eq!(lines.count(), 0);
+    child.kill().and_then(|()| child.wait()).expect("it ends");
+    assert!(head.contains(&format!("\\/{proxy}")) && before_end.is_some(), "{head}");
+    let texts =
+        Value::from_iter(entries(&out).iter().map(|it| it["response"]["content"]["text"].clone()));
+    assert_eq!(texts, serde_json::json!(["abc", "", "", "1\n"]));
+    #[cfg(unix)]
+    assert_eq!(
+        std::os::unix::fs::MetadataExt::mode(&out.metadata().expect("it exists")) & 0o777,
+        0o600
+    );
+}

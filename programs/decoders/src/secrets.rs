@@ -6,8 +6,10 @@ use std::sync::OnceLock;
 use percent_encoding::percent_decode_str;
 
 /// A shorter text would hide unrelated data.
-const SHORTEST: usize = 6;
-/// The same limit for a part of a secret at the edge of a piece of data.
+pub const SHORTEST: usize = 6;
+/// A shorter part of a path is a name or a version.
+const SHORTEST_TOKEN: usize = 12;
+/// The limit for a part of a secret at the edge of a piece of data.
 const SHORTEST_PART: usize = 3;
 
 /// The secrets of this process, since the `Debug` of a packet knows no scenario. The list only grows, so a forked
@@ -40,14 +42,26 @@ fn add(text: &[u8]) {
     }
 }
 
-/// The password of a URL, or the token in place of its user, and the values of its query.
+/// The password of a URL, or the token in place of its user, the tokens in its path, and the values of its query.
 fn credentials(url: &str) -> impl Iterator<Item = &str> {
     let rest = url.split_once("://").map_or("", |it| it.1);
     // Parsers disagree on whether a password may have `@` and `/`, and a query may have `@`, too.
     let users = rest.match_indices('@').take(4).map(|(end, _)| &rest[..end]);
     let passwords = users.map(|user| user.split_once(':').map_or(user, |it| it.1));
     let query = rest.split_once('?').map_or("", |it| it.1);
-    passwords.chain(query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1)))
+    passwords
+        .chain(tokens_in_path(if rest.is_empty() { "" } else { url }))
+        .chain(query.split('&').filter_map(|pair| Some(pair.split_once('=')?.1)))
+}
+
+/// The parts of a path or a URL that look like tokens. A token alone counts as such a path.
+pub fn tokens_in_path(url: &str) -> impl Iterator<Item = &str> {
+    let rest = url.split_once("://").map_or(url, |it| it.1).split('?').next().unwrap_or_default();
+    let is_word =
+        |part: &str| part.bytes().all(|it| it.is_ascii_lowercase() || b"-_.".contains(&it));
+    rest.split('/')
+        .skip(url.contains("://").into())
+        .filter(move |it| it.len() >= SHORTEST_TOKEN && !is_word(it))
 }
 
 fn secrets() -> impl Iterator<Item = &'static [u8]> {
@@ -59,6 +73,12 @@ pub fn without_secrets(text: &[u8]) -> Vec<u8> {
     let mut hidden = text.to_vec();
     secrets().for_each(|secret| hide_beginnings(secret, text, SHORTEST, &mut hidden));
     hidden
+}
+
+/// Like [`without_secrets`], for text. Each `…` may cut a secret.
+pub fn masked(text: &str) -> String {
+    let parts = Vec::from_iter(text.split('…').map(|it| without_secrets(it.as_bytes())));
+    String::from_utf8_lossy(&parts.join("…".as_bytes())).into_owned()
 }
 
 /// Like [`without_secrets`], for a piece of a stream or a file. It may also begin within a secret, or lie inside one.

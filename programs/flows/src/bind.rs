@@ -1,5 +1,6 @@
 //! Decides for each slot of a recording where a replay gets its value.
 
+use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::cookies::Jar;
@@ -58,13 +59,19 @@ pub(crate) struct Plan {
     pub typed: Vec<String>,
 }
 
-struct Binder<'a> {
+struct Binder<'a, 'd> {
     recording: &'a Recording,
-    documents: &'a [Document<'a>],
+    documents: &'a [Document<'d>],
     guess: Guess,
     /// The ids that look like words.
     codes: Vec<String>,
     typed: Vec<Typed>,
+    /// The step of each typed value, by its letters.
+    typed_at: BTreeMap<String, usize>,
+    /// The results of [`Binder::varies`].
+    variable: RefCell<BTreeMap<String, bool>>,
+    /// For each short value, the number of the answers that were searched for it, and their offers with their steps.
+    offered: BTreeMap<String, (usize, Vec<(usize, Offer)>)>,
     plan: Plan,
     /// The recorded cookies before the current step.
     jar: Jar,
@@ -74,16 +81,17 @@ struct Binder<'a> {
     constants: BTreeSet<(String, String)>,
 }
 
-pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
+pub(crate) fn plan(recording: &Recording, documents: &[Document], guess: Guess) -> Plan {
     let exchanges = &recording.exchanges;
-    let documents: Vec<_> =
-        exchanges.iter().map(|e| Document::of(&e.answer_headers, &e.answer)).collect();
-    let typed = typed_values(recording, &documents, guess.freshness, guess.doubts_account);
+    let typed = typed_values(recording, documents, guess.freshness, guess.doubts_account);
     let mut binder = Binder {
         recording,
-        documents: &documents,
+        documents,
+        typed_at: typed.iter().map(|it| (letters(&it.value), it.step)).collect(),
+        variable: RefCell::default(),
+        offered: BTreeMap::new(),
         guess,
-        codes: if guess.takes_words { codes(recording) } else { Vec::new() },
+        codes: if guess.takes_words { codes(recording, documents) } else { Vec::new() },
         plan: Plan { typed: typed.iter().map(|t| t.value.clone()).collect(), ..Plan::default() },
         typed,
         jar: Jar::default(),
@@ -105,7 +113,7 @@ pub(crate) fn plan(recording: &Recording, guess: Guess) -> Plan {
 
 /// The segments of paths that first appear in the answer to a write, or in the page after its redirect. A login also
 /// brings up routes, so its answers do not count, nor do plain words in lower case beside segments of mixed case.
-fn codes(recording: &Recording) -> Vec<String> {
+fn codes(recording: &Recording, documents: &[Document]) -> Vec<String> {
     let exchanges = &recording.exchanges;
     let creates = |step: usize| {
         let is_login = recording.steps[step]
@@ -117,8 +125,9 @@ fn codes(recording: &Recording) -> Vec<String> {
     let is_code = |word: &String| {
         let is_in = |text: &str| occurrences(text, word).next().is_some();
         let sent = recording.steps.iter().position(|step| step.slots().any(|it| is_in(&it.value)));
-        let shown = exchanges[..sent.unwrap_or(0)].iter().position(|it| {
-            is_in(&it.answer) || header(&it.answer_headers, "location").is_some_and(is_in)
+        let shown = documents[..sent.unwrap_or(0)].iter().position(|it| {
+            it.occurrences(word).next().is_some()
+                || header(it.headers, "location").is_some_and(is_in)
         });
         shown.is_some_and(|it| {
             creates(it) || it > 0 && exchanges[it - 1].status / 100 == 3 && creates(it - 1)
@@ -131,7 +140,7 @@ fn codes(recording: &Recording) -> Vec<String> {
     if mixed.is_empty() { plain } else { mixed }
 }
 
-impl Binder<'_> {
+impl Binder<'_, '_> {
     fn pieces(&mut self, slot: &Slot, step: usize) -> Vec<Piece> {
         let value = slot.value.as_str();
         if is_password_key(slot.name()) && slot.place != Place::Path {
@@ -145,11 +154,9 @@ impl Binder<'_> {
         let constant =
             (if is_distinctive(value) { "" } else { &slot.key }.to_owned(), value.to_owned());
         let is_constant = self.constants.contains(&constant);
-        let is_typed = |typed: &Typed| {
-            letters(&typed.value) == letters(value)
-                && !(is_segment && (typed.step > step || is_constant))
-        };
-        if slot.encoding != Encoding::JsonValue && self.typed.iter().any(is_typed) {
+        let typed_at = self.typed_at.get(&letters(value));
+        let is_typed = typed_at.is_some_and(|at| !(is_segment && (*at > step || is_constant)));
+        if slot.encoding != Encoding::JsonValue && is_typed {
             return vec![Piece::Fresh(value.to_owned())];
         }
         if is_constant && let Some(source) = self.form_field(slot, step) {
@@ -203,7 +210,7 @@ impl Binder<'_> {
             .chain(self.tokens.iter().map(|(value, &source)| (value, Piece::Taken(source))))
             .chain([(&self.recording.exchanges[step].origin, Piece::Origin)]);
         let mut places = Vec::new();
-        for (value, piece) in known {
+        for (value, piece) in known.filter(|(value, _)| value.len() <= text.len()) {
             places.extend(occurrences(text, value).map(|at| (at, at + value.len(), piece.clone())));
         }
         places.sort_by_key(|&(start, end, _)| (start, std::cmp::Reverse(end)));
@@ -220,16 +227,19 @@ impl Binder<'_> {
 
     /// Whether a segment of a path may differ between replays.
     fn varies(&self, segment: &str) -> bool {
+        let is_known =
+            || shows(segment, &self.plan.typed) || self.codes.iter().any(|it| it == segment);
         is_id(segment)
-            || shows(segment, &self.plan.typed)
-            || self.codes.iter().any(|it| it == segment)
+            || *self.variable.borrow_mut().entry(segment.to_owned()).or_insert_with(is_known)
     }
 
     fn offers(&self, step: usize, value: &str) -> Vec<Offer> {
         let varies = |segment: &str| self.varies(segment);
-        let segments = url::segments(&self.recording.exchanges[step].target);
-        let subject = segments.iter().rfind(|s| !varies(s)).and_then(|segment| noun(segment));
-        locator::offers(&self.documents[step], value, subject.as_ref(), &varies)
+        let subject = || {
+            let segments = url::segments(&self.recording.exchanges[step].target);
+            segments.iter().rfind(|s| !varies(s)).and_then(|segment| noun(segment))
+        };
+        locator::offers(&self.documents[step], value, &subject, &varies)
     }
 
     /// The first answer that has a distinctive value.
@@ -240,7 +250,7 @@ impl Binder<'_> {
         let (step, locator) = (0..needed_by).find_map(|step| {
             let offered = self.offers(step, value).into_iter().next().map(|offer| offer.locator);
             let in_text =
-                || locator::in_text(&self.documents[step], value).filter(|_| value.len() >= 12);
+                || (value.len() >= 12).then(|| locator::in_text(&self.documents[step], value))?;
             Some((step, offered.or_else(in_text)?))
         })?;
         let source = self.add_source(step, needed_by, locator, value);
@@ -260,7 +270,12 @@ impl Binder<'_> {
         if !is_variable && !is_reference {
             return None;
         }
-        let kind = noun(&slot.key);
+        let (searched, mut offers) = self.offered.remove(value).unwrap_or_default();
+        for step in searched..needed_by {
+            offers.extend(self.offers(step, value).into_iter().map(|offer| (step, offer)));
+        }
+        self.offered.insert(value.to_owned(), (needed_by, offers));
+        let (offers, kind) = (&self.offered[value].1, noun(&slot.key));
         let agrees = |offer: &Offer| {
             let has_kind = kind.as_ref().is_some_and(|kind| offer.nouns.contains(kind));
             let has_name = !is_segment && letters(&offer.key) == letters(slot.name());
@@ -275,9 +290,6 @@ impl Binder<'_> {
                 && is_id_key(&offer.key)
                 && noun(&offer.key).is_none()
         };
-        let offers: Vec<(usize, Offer)> = (0..needed_by)
-            .flat_map(|step| self.offers(step, value).into_iter().map(move |offer| (step, offer)))
-            .collect();
         // A version belongs to the latest answer, and an id to the first.
         let agreeing = match is_reference {
             true => offers.iter().find(|(_, offer)| agrees(offer)),
@@ -310,7 +322,8 @@ impl Binder<'_> {
             return None;
         }
         let step = self.documents[..needed_by].iter().rposition(|page| {
-            page.fields.iter().any(|field| field.name == slot.key && field.value == slot.value)
+            let places = page.places_of(&slot.value);
+            places.is_some_and(|it| it.fields.iter().any(|nth| page.fields[*nth].name == slot.key))
         })?;
         Some(self.add_source(step, needed_by, Locator::Field(slot.key.clone()), &slot.value))
     }

@@ -1,9 +1,12 @@
 //! The values that an answer offers to later requests.
 
+use std::cell::OnceCell;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::json::{self, Leaf};
-use crate::{Headers, header, html};
+use crate::words::occurrences;
+use crate::{Headers, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
 pub(crate) struct Field {
@@ -26,17 +29,64 @@ pub(crate) struct Document<'a> {
     pub leaves: Vec<Leaf>,
     pub fields: Vec<Field>,
     pub links: Vec<Link>,
+    /// Only the reading of a recording builds these two. Each later step asks them for its values.
+    places: OnceCell<BTreeMap<String, Places>>,
+    words: OnceCell<BTreeSet<&'a str>>,
+}
+
+/// The positions of the leaves, the fields and the links that have one value.
+#[derive(Default)]
+pub(crate) struct Places {
+    pub leaves: Vec<usize>,
+    pub fields: Vec<usize>,
+    pub links: Vec<usize>,
+    /// A link has it in its path, and not only in its query.
+    pub is_segment: bool,
 }
 
 impl<'a> Document<'a> {
     pub(crate) fn of(headers: &'a Headers, text: &'a str) -> Self {
-        let (leaves, fields, links) = (Vec::new(), Vec::new(), Vec::new());
-        let mut document = Self { headers, text, leaves, fields, links };
+        let (leaves, fields, links, places, words) = Default::default();
+        let mut document = Self { headers, text, leaves, fields, links, places, words };
         match json::leaves(text) {
             Some(leaves) => document.read_json(leaves),
             None => document.read_page(),
         }
         document
+    }
+
+    pub(crate) fn places_of(&self, value: &str) -> Option<&Places> {
+        self.places.get_or_init(|| self.index()).get(value)
+    }
+
+    fn index(&self) -> BTreeMap<String, Places> {
+        let mut all = BTreeMap::<String, Places>::new();
+        for (nth, leaf) in self.leaves.iter().enumerate() {
+            all.entry(leaf.value.clone()).or_default().leaves.push(nth);
+        }
+        for (nth, field) in self.fields.iter().enumerate() {
+            all.entry(field.value.clone()).or_default().fields.push(nth);
+        }
+        for (nth, Link { url, .. }) in self.links.iter().enumerate() {
+            let segments = url::segments(url).into_iter().map(|it| (it, true));
+            for (value, is_segment) in segments.chain(url::parameters(url).map(|it| (it.1, false)))
+            {
+                let places = all.entry(value).or_default();
+                places.is_segment |= is_segment;
+                if places.links.last() != Some(&nth) {
+                    places.links.push(nth);
+                }
+            }
+        }
+        all
+    }
+
+    /// Like [`occurrences`] in its text, but quick if the text lacks a word of the value.
+    pub(crate) fn occurrences<'s>(&'s self, value: &'s str) -> impl Iterator<Item = usize> + 's {
+        let is_separator = |it: char| !it.is_alphanumeric();
+        let words = self.words.get_or_init(|| self.text.split(is_separator).collect());
+        let may_occur = value.split(is_separator).all(|it| it.is_empty() || words.contains(it));
+        may_occur.then(|| occurrences(self.text, value)).into_iter().flatten()
     }
 
     /// Where the answer sends the client.
@@ -57,18 +107,18 @@ impl<'a> Document<'a> {
     fn read_page(&mut self) {
         let mut select = None;
         for tag in &html::tags(self.text) {
-            if tag.is("select") {
+            if tag.name == "select" {
                 select = tag.get("name");
             }
-            let (at, is_meta) = (tag.at, tag.is("meta"));
-            let name = if tag.is("option") { select } else { tag.get("name") };
+            let (at, is_meta) = (tag.at, tag.name == "meta");
+            let name = if tag.name == "option" { select } else { tag.get("name") };
             if let Some((name, value)) =
                 name.zip(tag.get(if is_meta { "content" } else { "value" }))
             {
                 self.fields.push(Field { name: name.into(), value: value.into(), at, is_meta });
             }
             for (key, url) in &tag.attributes {
-                if is_link(url) || ["href", "action"].contains(key) {
+                if is_link(url) || ["href", "action"].contains(&&**key) {
                     self.links.push(Link { url: url.clone(), at, element: None });
                 }
             }

@@ -3,7 +3,7 @@
 use std::fmt;
 
 use crate::document::Document;
-use crate::har::Exchange;
+use crate::exchange::Exchange;
 use crate::words::{ends_with_any, is_id, letters};
 use crate::{header, json, url};
 

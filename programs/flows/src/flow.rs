@@ -1,12 +1,15 @@
 use std::sync::Arc;
 
+use stormglass_http::har::{self, Entries};
+
+use crate::Error;
 use crate::bind::{self, Guess, Plan};
+use crate::exchange::Exchange;
 use crate::expected::Expected;
-use crate::recording::Recording;
+use crate::recording::{Dropped, Recording};
 use crate::secrets::{self, Secret};
 use crate::template::{Slot, Template};
 use crate::written::{self, WrittenStep};
-use crate::{Error, har};
 
 /// The requests of one user, in their order.
 #[derive(Clone, Debug)]
@@ -33,12 +36,18 @@ pub struct Step {
 }
 
 impl Flow {
-    /// Reads a HAR file. Static files, preflights, streams and other hosts are left out.
+    /// Reads a HAR file without attachments.
     pub fn from_har(name: &str, text: &str) -> Result<Self, Error> {
-        let exchanges = har::read(text)?;
+        Self::recorded(name, har::read(text).map_err(Error)?)
+    }
+
+    /// Makes a flow of a recording. Static files and preflights are left out, and so are the [dropped](Self::dropped) requests.
+    pub fn recorded(name: &str, entries: Entries) -> Result<Self, Error> {
+        let exchanges = entries.into_iter().map(|it| it.map(Exchange::of).map_err(Error));
+        let exchanges = exchanges.collect::<Result<Vec<_>, _>>()?;
         let secrets = secrets::find(&exchanges);
         let recording = Recording::of(exchanges)?;
-        let plan = bind::plan(&recording, Guess::ALL[0]);
+        let plan = bind::plan(&recording, &recording.documents(), Guess::ALL[0]);
         Ok(Self {
             name: name.to_owned(),
             plan,
@@ -80,9 +89,9 @@ impl Flow {
         self.recording.as_ref()?.exchanges.first()?.origin.rsplit('/').next()
     }
 
-    /// The origins whose requests were left out, such as `https://example.org`.
-    pub fn other_origins(&self) -> &[String] {
-        self.recording.as_ref().map_or(&[], |recording| &recording.other_origins)
+    /// The recorded requests that are no steps, apart from those for static files.
+    pub fn dropped(&self) -> &[Dropped] {
+        self.recording.as_ref().map_or(&[], |recording| &recording.dropped)
     }
 
     /// The distinct readings of the recording, the most probable first. That one is the flow as it was read.
@@ -90,9 +99,9 @@ impl Flow {
     /// A recording does not show whether an e-mail address must exist or must be new, so the caller tries them in order.
     pub fn variants(&self) -> Vec<Self> {
         let Some(recording) = &self.recording else { return vec![self.clone()] };
-        let mut variants: Vec<Self> = Vec::new();
+        let (documents, mut variants) = (recording.documents(), Vec::<Self>::new());
         for guess in Guess::ALL {
-            let plan = bind::plan(recording, guess);
+            let plan = bind::plan(recording, &documents, guess);
             if variants.iter().all(|variant| variant.plan != plan) {
                 variants.push(Self { plan, ..self.clone() });
             }
@@ -113,6 +122,24 @@ impl Step {
     /// The method and the route, such as `POST /checks/{id}/pause/`.
     pub fn label(&self) -> &str {
         &self.label
+    }
+
+    /// The name of its operation of GraphQL or JSON-RPC, whose requests all have one route.
+    pub fn operation(&self) -> Option<&str> {
+        let field = |key| {
+            let slot = self.body.slots().find(|it| it.key == key)?;
+            Some(&*slot.value).filter(|it| *it != "null")
+        };
+        let is_in_name = |it: char| it.is_alphanumeric() || "_./-".contains(it);
+        let of_query = || {
+            let (head, fields) = field("query")?.split_once('{')?;
+            let mut words = head.split(['(', '@']).next()?.split_whitespace();
+            words.next().is_none_or(|it| ["query", "mutation"].contains(&it)).then_some(())?;
+            words.next().or(fields.trim_start().split(|it| !is_in_name(it)).next())
+        };
+        let name =
+            field("operationName").or_else(of_query).or(field("jsonrpc").and(field("method")));
+        name.filter(|it| (1..=80).contains(&it.len()) && it.chars().all(is_in_name))
     }
 
     /// Whether the method is `GET` or `HEAD`.

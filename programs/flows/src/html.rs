@@ -1,97 +1,67 @@
-//! The tags of an HTML page with their attributes.
+//! The tags and the texts of an HTML page.
 
-pub(crate) struct Tag<'a> {
-    pub name: &'a str,
+use html5gum::{DefaultEmitter, Token, Tokenizer};
+
+/// An opening tag. Its names are in small letters.
+pub(crate) struct Tag {
+    pub name: String,
     pub at: usize,
-    pub attributes: Vec<(&'a str, String)>,
+    pub attributes: Vec<(String, String)>,
 }
 
-impl Tag<'_> {
-    pub(crate) fn is(&self, name: &str) -> bool {
-        self.name.eq_ignore_ascii_case(name)
-    }
-
+impl Tag {
     pub(crate) fn get(&self, name: &str) -> Option<&str> {
-        let found = self.attributes.iter().find(|(key, _)| key.eq_ignore_ascii_case(name));
-        found.map(|(_, value)| value.as_str())
+        crate::header(&self.attributes, name)
     }
 }
 
-fn split_where(text: &str, ends: impl Fn(char) -> bool) -> (&str, &str) {
-    text.split_at(text.find(ends).unwrap_or(text.len()))
+fn tokens(page: &str, knows_scripts: bool) -> impl Iterator<Item = Token<usize>> {
+    let mut emitter = DefaultEmitter::new_with_span();
+    emitter.naively_switch_states(knows_scripts);
+    Tokenizer::new_with_emitter(page, emitter).flatten()
+}
+
+fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
 }
 
 /// The opening tags, also those in scripts and comments, where templates keep their forms.
-pub(crate) fn tags(page: &str) -> Vec<Tag<'_>> {
+pub(crate) fn tags(page: &str) -> Vec<Tag> {
+    let tag = |token: Token<usize>, offset: usize| {
+        let Token::StartTag(tag) = token else { return None };
+        let mut attributes = Vec::from_iter(&tag.attributes);
+        attributes.sort_by_key(|(_, value)| value.span.start);
+        let attributes = attributes.iter().map(|(key, it)| (text(key), text(&it.value))).collect();
+        let at = page.floor_char_boundary(offset + tag.span.start);
+        Some(Tag { name: text(&tag.name), at, attributes })
+    };
     let mut tags = Vec::new();
-    let mut rest = page;
-    while let Some((_, after)) = rest.split_once('<') {
-        let at = page.len() - after.len();
-        let name;
-        (name, rest) = split_where(after, |c| !c.is_ascii_alphanumeric() && c != '-');
-        if name.is_empty() {
+    for token in tokens(page, true) {
+        let (Token::String(inner) | Token::Comment(inner)) = &token else {
+            tags.extend(tag(token, 0));
             continue;
+        };
+        let start = inner.span.start + usize::from(matches!(token, Token::Comment(_)));
+        if let Some(source) = page.get(start..inner.span.end).filter(|it| it.contains('<')) {
+            tags.extend(tokens(source, false).filter_map(|it| tag(it, start)));
         }
-        let mut attributes = Vec::new();
-        loop {
-            rest = rest.trim_start_matches(|c: char| c.is_whitespace() || c == '/');
-            if rest.is_empty() || rest.starts_with(['>', '<']) {
-                break;
-            }
-            let key;
-            (key, rest) = split_where(rest, |c| c.is_whitespace() || "=<>".contains(c));
-            let Some(after) = rest.trim_start().strip_prefix('=').map(str::trim_start) else {
-                continue;
-            };
-            let value;
-            (value, rest) = match after.chars().next() {
-                Some(quote @ ('"' | '\'')) => after[1..].split_once(quote).unwrap_or(("", "")),
-                _ => split_where(after, |c| c.is_whitespace() || c == '>'),
-            };
-            attributes.push((key, unescape(value)));
-        }
-        tags.push(Tag { name, at, attributes });
     }
     tags
 }
 
 /// The texts between the tags of a page, without scripts and styles.
-pub(crate) fn texts(page: &str) -> impl Iterator<Item = String> {
-    let mut is_code = false;
-    page.split('<').skip(1).filter_map(move |piece| {
-        let name = piece.trim_start_matches('/');
-        if name.starts_with("script") || name.starts_with("style") {
-            is_code = name == piece;
+pub(crate) fn texts(page: &str) -> Vec<String> {
+    let (mut texts, mut is_shown) = (Vec::new(), false);
+    for token in tokens(page, true) {
+        match token {
+            Token::StartTag(tag) => is_shown = !matches!(&tag.name[..], b"script" | b"style"),
+            Token::EndTag(_) => is_shown = true,
+            Token::String(part) if is_shown => {
+                texts.push(Vec::from_iter(text(&part.value).split_whitespace()).join(" "));
+            }
+            _ => {}
         }
-        let words = Vec::from_iter(piece.split_once('>')?.1.split_whitespace());
-        (!is_code && !words.is_empty()).then(|| unescape(&words.join(" ")))
-    })
-}
-
-fn unescape(text: &str) -> String {
-    let mut pieces = text.split('&');
-    let mut plain = pieces.next().unwrap_or_default().to_owned();
-    for piece in pieces {
-        let (c, rest) = piece
-            .split_once(';')
-            .and_then(|(name, rest)| Some((entity(name)?, rest)))
-            .unwrap_or(('&', piece));
-        plain.push(c);
-        plain.push_str(rest);
     }
-    plain
-}
-
-fn entity(name: &str) -> Option<char> {
-    match name {
-        "amp" => Some('&'),
-        "lt" => Some('<'),
-        "gt" => Some('>'),
-        "quot" => Some('"'),
-        "apos" => Some('\''),
-        _ => char::from_u32(match name.strip_prefix("#x") {
-            Some(hex) => u32::from_str_radix(hex, 16).ok()?,
-            None => name.strip_prefix('#')?.parse().ok()?,
-        }),
-    }
+    texts.retain(|it| !it.is_empty());
+    texts
 }

@@ -11,11 +11,11 @@ mod cookies;
 mod csrf;
 mod document;
 mod error;
+mod exchange;
 mod expected;
 mod flow;
 mod form;
 mod fresh;
-mod har;
 mod html;
 mod json;
 mod locator;
@@ -31,22 +31,16 @@ mod url;
 mod words;
 mod written;
 
+use stormglass_http::{Headers, header};
 #[doc(hidden)]
 pub use {
     error::Error,
     expected::Difference,
     flow::{Flow, Step},
     form::Form,
-    har::MAX_HAR_BYTES,
     marks::Marks,
+    recording::{Dropped, Obstacle},
     replay::{Progress, Replay, Request},
-    secrets::Secret,
+    secrets::{Secret, secret_values},
     written::{WrittenBody, WrittenStep},
 };
-
-type Headers = [(String, String)];
-
-/// The first value of a header.
-fn header<'a>(headers: &'a Headers, name: &str) -> Option<&'a str> {
-    headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name)).map(|(_, value)| value.as_str())
-}

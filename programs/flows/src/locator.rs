@@ -1,10 +1,11 @@
 //! Describes the place of a value in an answer, so that another answer yields its counterpart.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
-use crate::document::{Document, header_links};
+use crate::document::{Document, Places, header_links};
 use crate::json::ANY;
-use crate::words::{is_id, is_number, is_uuid, noun, occurrences};
+use crate::words::{is_id, is_number, is_uuid, noun};
 use crate::{header, url};
 
 #[derive(Clone, Debug, PartialEq)]
@@ -178,17 +179,21 @@ fn without_scheme(value: &str) -> &str {
 pub(crate) fn offers(
     document: &Document,
     value: &str,
-    subject: Option<&String>,
+    subject: &dyn Fn() -> Option<String>,
     varies: &dyn Fn(&str) -> bool,
 ) -> Vec<Offer> {
-    let mut offers = link_offers(document, true, value, varies);
-    let mut leaves: Vec<_> = document.leaves.iter().filter(|leaf| leaf.value == value).collect();
+    let nowhere = Places::default();
+    let places = document.places_of(value).unwrap_or(&nowhere);
+    let mut offers = link_offers(links(document, true).iter().map(|it| it.0), true, value, varies);
+    let mut paths = BTreeSet::new();
+    let leaves = places.leaves.iter().map(|nth| &document.leaves[*nth]);
+    let mut leaves = Vec::from_iter(leaves.filter(|leaf| paths.insert(&leaf.path)));
     leaves.sort_by_key(|leaf| (leaf.element.is_some(), leaf.path.len()));
     for leaf in leaves {
         // In `{"data": {"id": 7}}` only the request's path says what the id is of.
         let wrappers = [ANY, "data", "result", "results", "items", "node", "edges", "attributes"];
         let mut keys = leaf.path.iter().rev().filter(|key| !wrappers.contains(&key.as_str()));
-        let owner = keys.find_map(|key| noun(key)).or_else(|| subject.cloned());
+        let owner = keys.find_map(|key| noun(key)).or_else(subject);
         let mut nouns = Vec::from_iter(owner);
         nouns.extend(leaf.path.iter().any(|key| key == "items").then(|| "item".to_owned()));
         offers.push(Offer {
@@ -197,11 +202,16 @@ pub(crate) fn offers(
             nouns,
         });
     }
-    for field in document.fields.iter().filter(|field| field.value == value) {
+    for field in places.fields.iter().map(|nth| &document.fields[*nth]) {
         let (key, nouns) = (field.name.clone(), Vec::from_iter(noun(&field.name)));
         offers.push(Offer { locator: Locator::Field(key.clone()), key, nouns });
     }
-    offers.extend(link_offers(document, false, value, varies));
+    offers.extend(link_offers(
+        places.links.iter().map(|nth| &*document.links[*nth].url),
+        false,
+        value,
+        varies,
+    ));
     for (name, _) in document.headers.iter().filter(|(_, given)| without_scheme(given) == value) {
         offers.push(Offer {
             locator: Locator::Header(name.clone()),
@@ -212,14 +222,14 @@ pub(crate) fn offers(
     offers
 }
 
-fn link_offers(
-    document: &Document,
+fn link_offers<'l>(
+    links: impl Iterator<Item = &'l str>,
     in_location: bool,
     value: &str,
     varies: &dyn Fn(&str) -> bool,
 ) -> Vec<Offer> {
     let mut offers = Vec::new();
-    for (link, _) in links(document, in_location) {
+    for link in links {
         if !link.contains(value) && !link.contains(['%', '+']) {
             continue;
         }
@@ -242,7 +252,7 @@ fn link_offers(
 /// Locates a token by the text before it, as in a script or a plain answer.
 pub(crate) fn in_text(document: &Document, value: &str) -> Option<Locator> {
     let text = document.text;
-    occurrences(text, value).take(8).find_map(|at| {
+    document.occurrences(value).take(8).find_map(|at| {
         // Digits belong to other ids or to times, which differ between replays.
         let stable = text[..at].chars().rev().take(24).take_while(|c| !c.is_ascii_digit());
         let before = &text[at - stable.map(char::len_utf8).sum::<usize>()..at];

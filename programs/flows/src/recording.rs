@@ -1,10 +1,14 @@
 //! Selects the entries of a recording that are steps, and turns each into a request with slots.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 
+use stormglass_http::har::is_token;
+
+use crate::document::Document;
+use crate::exchange::Exchange;
 use crate::expected::Expected;
 use crate::flow::Step;
-use crate::har::{Exchange, is_token};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::words::{is_password_key, mentions};
 use crate::{Error, cookies, header, url};
@@ -17,21 +21,68 @@ pub(crate) struct Recording {
     pub exchanges: Vec<Exchange>,
     /// For each exchange, the request without any replacement.
     pub steps: Vec<Step>,
-    pub other_origins: Vec<String>,
+    pub dropped: Vec<Dropped>,
+}
+
+/// A recorded request that is no step.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Dropped {
+    /// Its method with its route, or with its origin if that is not the application.
+    pub label: String,
+    /// The reason.
+    pub obstacle: Obstacle,
+    /// It may have changed the data of the application.
+    pub is_write: bool,
+}
+
+/// The reason why a request is no step.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Obstacle {
+    /// It belongs to a WebSocket or an event stream.
+    Stream,
+    /// It was cancelled or blocked.
+    NoAnswer,
+    /// It has not gone to the application.
+    OtherOrigin,
+}
+
+impl fmt::Display for Obstacle {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        out.write_str(match self {
+            Obstacle::Stream => "flows have no WebSockets and event streams",
+            Obstacle::NoAnswer => "the recording has no answer",
+            Obstacle::OtherOrigin => "a flow goes to one host and port",
+        })
+    }
 }
 
 impl Recording {
     pub(crate) fn of(mut all: Vec<Exchange>) -> Result<Self, Error> {
-        all.retain(is_step);
-        let origin = application(&all).ok_or_else(|| {
-            Error(
-                "the recording has no answered request other than for static files. \
-                 Start to record before you open the application, and keep the log across pages"
-                    .into(),
-            )
-        })?;
-        let (own, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|e| e.origin == origin);
-        let other_origins = BTreeSet::from_iter(others.into_iter().map(|other| other.origin));
+        all.retain(|it| !is_incidental(it));
+        let usable = Vec::from_iter(all.iter().filter(|it| obstacle(it).is_none()));
+        let Some(origin) = application(&usable) else {
+            return Err(Error(match all.iter().any(|it| obstacle(it) == Some(Obstacle::Stream)) {
+                true => "the recording has only WebSockets and event streams, which flows leave out. \
+                         Test them with a client program",
+                false => "the recording has no answered request other than for static files. \
+                          Start to record before you open the application, and keep the log across pages",
+            }.into()));
+        };
+        let (own, others): (Vec<_>, Vec<_>) =
+            all.into_iter().partition(|it| it.origin == origin && obstacle(it).is_none());
+        let dropped = BTreeSet::from_iter(others.iter().map(|it| match obstacle(it) {
+            Some(obstacle) if it.origin == origin => {
+                Dropped { label: it.label(), obstacle, is_write: !it.is_read() }
+            }
+            _ => {
+                let host = it.origin.rsplit(['/', '@']).next().unwrap_or_default();
+                Dropped {
+                    label: format!("{} {host}", it.method),
+                    obstacle: Obstacle::OtherOrigin,
+                    is_write: false,
+                }
+            }
+        }));
         let (mut exchanges, mut steps) = (Vec::new(), Vec::new());
         let mut own = own.into_iter().peekable();
         let mut set_cookies = BTreeSet::new();
@@ -55,7 +106,12 @@ impl Recording {
             )));
         }
         tell_apart(&mut steps);
-        Ok(Self { exchanges, steps, other_origins: other_origins.into_iter().collect() })
+        Ok(Self { exchanges, steps, dropped: dropped.into_iter().collect() })
+    }
+
+    /// The answer of each step.
+    pub(crate) fn documents(&self) -> Vec<Document<'_>> {
+        self.exchanges.iter().map(|it| Document::of(&it.answer_headers, &it.answer)).collect()
     }
 }
 
@@ -101,9 +157,18 @@ fn cookies_set(exchange: &Exchange) -> Vec<String> {
     jar.all().map(|(name, _)| name.to_owned()).collect()
 }
 
-fn is_step(exchange: &Exchange) -> bool {
-    const RESOURCES: [&str; 8] =
-        ["stylesheet", "style", "script", "image", "font", "media", "manifest", "websocket"];
+fn obstacle(exchange: &Exchange) -> Option<Obstacle> {
+    let is_stream = exchange.status == 101
+        || exchange.resource == "websocket"
+        || exchange.answer_type.contains("event-stream")
+        || url::parameters(&exchange.target).any(|(name, _)| name == "EIO");
+    is_stream.then_some(Obstacle::Stream).or((exchange.status < 200).then_some(Obstacle::NoAnswer))
+}
+
+/// True for a static file, a preflight, and a URL that is not one of HTTP.
+pub(crate) fn is_incidental(exchange: &Exchange) -> bool {
+    const RESOURCES: [&str; 7] =
+        ["stylesheet", "style", "script", "image", "font", "media", "manifest"];
     const TYPES: [&str; 7] =
         ["image/", "font", "audio/", "video/", "text/css", "javascript", "application/wasm"];
     const EXTENSIONS: [&str; 13] = [
@@ -115,17 +180,13 @@ fn is_step(exchange: &Exchange) -> bool {
         || TYPES.iter().any(|kind| exchange.answer_type.contains(kind))
         || path.rsplit_once('.').is_some_and(|(_, end)| EXTENSIONS.contains(&end))
         || path.starts_with("/.well-known/appspecific/");
-    let is_stream = exchange.answer_type.contains("event-stream")
-        || url::parameters(&exchange.target).any(|(name, _)| name == "EIO");
     let is_preflight = header(&exchange.headers, "access-control-request-method").is_some()
         || exchange.resource == "preflight";
-    !exchange.origin.is_empty()
-        && exchange.status >= 200
-        && !(is_stream || is_preflight || is_static && exchange.is_read())
+    exchange.origin.is_empty() || is_preflight || is_static && exchange.is_read()
 }
 
 /// The origin with the most writes on the site of the first request. A page and its API often have different ports.
-fn application(exchanges: &[Exchange]) -> Option<String> {
+fn application(exchanges: &[&Exchange]) -> Option<String> {
     fn site(origin: &str) -> Vec<&str> {
         let authority = origin.rsplit('/').next().unwrap_or(origin);
         match authority.rsplit_once(':').map_or(authority, |(host, _)| host) {
@@ -133,7 +194,7 @@ fn application(exchanges: &[Exchange]) -> Option<String> {
             host => host.rsplit('.').take(2).collect(),
         }
     }
-    let is_local = |exchange: &&Exchange| site(&exchange.origin)[0] == "localhost";
+    let is_local = |exchange: &&&Exchange| site(&exchange.origin)[0] == "localhost";
     let first = site(&exchanges.iter().find(is_local).or(exchanges.first())?.origin);
     let mut counts = BTreeMap::<&str, (usize, usize)>::new();
     for exchange in exchanges.iter().filter(|exchange| site(&exchange.origin) == first) {
@@ -196,7 +257,7 @@ fn step(
     expected: Expected,
     set_cookies: &BTreeSet<String>,
 ) -> Result<Step, Error> {
-    let label = format!("{} {}", exchange.method, url::route(&exchange.target));
+    let label = exchange.label();
     let body = exchange.body.clone().ok_or_else(|| {
         Error(format!(
             "entry {} ({label}): the recording lacks the body of the request. \

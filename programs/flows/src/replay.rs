@@ -159,7 +159,7 @@ impl Replay {
         let expected = &step.expected;
         // The recording saw work in progress that this replay finds finished.
         let is_early = step.is_read() && (status, expected.status) == (200, Some(202));
-        let text = String::from_utf8_lossy(body);
+        let text = stormglass_http::body::text(body);
         let document = Document::of(headers, &text);
         let compared = match is_early {
             true => Ok(()),
@@ -200,7 +200,7 @@ impl Replay {
     pub fn unrecorded_texts(&self, page: &str) -> Vec<String> {
         let exchanges = self.flow.recording.iter().flat_map(|it| &it.exchanges);
         let mut known = BTreeSet::from_iter(exchanges.flat_map(|it| texts(&it.answer)));
-        texts(page).filter(|it| known.insert(it.clone())).collect()
+        texts(page).into_iter().filter(|it| known.insert(it.clone())).collect()
     }
 
     /// Keeps what later steps need from the answer. Changes nothing if a value is missing.

@@ -1,12 +1,20 @@
-//! Finds passwords and tokens in a recording, so that the user can decide whether to commit it.
+//! Finds passwords and tokens in a recording, so that outputs hide them and the user can decide whether to commit it.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+use stormglass_http::har::Entry;
+
 use crate::cookies::{self, Jar};
-use crate::har::Exchange;
-use crate::words::{is_distinctive, is_password_key, mentions};
+use crate::exchange::Exchange;
+use crate::recording::is_incidental;
+use crate::words::{ends_with_any, is_distinctive, is_password_key, mentions};
 use crate::{csrf, json, url};
+
+/// A shorter part of a path or value of a cookie is an id or a setting.
+const SHORTEST_TOKEN: usize = 16;
 
 /// The first place of a password or token. It does not hold the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -22,46 +30,92 @@ impl fmt::Display for Secret {
     }
 }
 
+fn looks_random(value: &str) -> bool {
+    value.len() >= SHORTEST_TOKEN && is_distinctive(value)
+}
+
 fn is_secret(name: &str, value: &str) -> bool {
     let is_token =
         mentions(name, &["token", "secret", "apikey", "authorization", "jwt", "privatekey"]);
-    is_password_key(name) && !["", "true", "false", "null"].contains(&value)
+    let is_key = ends_with_any(name, &["key", "sig", "signature", "code"])
+        && !mentions(name, &["idempotency", "websocket"]);
+    is_key && looks_random(value)
+        || is_password_key(name) && !["", "true", "false", "null"].contains(&value)
         || is_token && value.len() >= 8 && !csrf::is_key(name)
+}
+
+/// Calls `note` with the kind of place, the name and the value of each secret.
+fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
+    for (name, value) in url::parameters(&exchange.target) {
+        if is_secret(&name, &value) {
+            note("the parameter", &name, &value);
+        }
+    }
+    let headers = exchange.headers.iter().chain(&exchange.answer_headers);
+    for (name, value) in headers.filter(|(name, value)| is_secret(name, value)) {
+        note("the header", name, value);
+    }
+    let slots = exchange.body.iter().flat_map(|body| body.slots());
+    for slot in slots.filter(|it| is_secret(it.name(), &it.value)) {
+        note("the field", slot.name(), &slot.value);
+    }
+    let mut jar = Jar::default();
+    jar.update(&exchange.target, &exchange.answer_headers);
+    let cookies = cookies::sent(&exchange.headers).chain(jar.all());
+    for (name, value) in cookies.filter(|(name, value)| looks_random(value) && !csrf::is_key(name))
+    {
+        note("the cookie", name, value);
+    }
+    let leaves = json::leaves(&exchange.answer).into_iter().flatten();
+    for leaf in leaves.filter(|it| is_distinctive(&it.value) && is_secret(it.key(), &it.value)) {
+        note("the answer's", leaf.key(), &leaf.value);
+    }
 }
 
 pub(crate) fn find(exchanges: &[Exchange]) -> Vec<Secret> {
     let (mut secrets, mut seen) = (Vec::new(), BTreeSet::new());
     for exchange in exchanges {
-        let mut note = |kind: &str, name: &str, is_secret: bool| {
+        visit(exchange, &mut |kind, name, _| {
             let place = format!("{kind} `{name}`");
-            if is_secret && seen.insert((&exchange.origin, place.clone())) {
+            if seen.insert((&exchange.origin, place.clone())) {
                 let route = url::route(&exchange.target);
                 let request = format!("{} {}{route}", exchange.method, exchange.origin);
                 secrets.push(Secret { entry: exchange.entry, request, place });
             }
-        };
-        for (name, value) in url::parameters(&exchange.target) {
-            note("the parameter", &name, is_secret(&name, &value));
-        }
-        for (name, value) in exchange.headers.iter().chain(&exchange.answer_headers) {
-            note("the header", name, is_secret(name, value));
-        }
-        for slot in exchange.body.iter().flat_map(|body| body.slots()) {
-            note("the field", slot.name(), is_secret(slot.name(), &slot.value));
-        }
-        let mut jar = Jar::default();
-        jar.update(&exchange.target, &exchange.answer_headers);
-        for (name, value) in cookies::sent(&exchange.headers).chain(jar.all()) {
-            note(
-                "the cookie",
-                name,
-                is_distinctive(value) && value.len() >= 16 && !csrf::is_key(name),
-            );
-        }
-        for leaf in json::leaves(&exchange.answer).into_iter().flatten() {
-            let is_secret = is_secret(leaf.key(), &leaf.value) && is_distinctive(&leaf.value);
-            note("the answer's", leaf.key(), is_secret);
-        }
+        });
     }
     secrets
+}
+
+/// The passwords and tokens of a recording, in the forms in which programs send and print them.
+pub fn secret_values<'e>(entries: impl Iterator<Item = &'e Entry>) -> BTreeSet<String> {
+    let mut all = BTreeSet::new();
+    for exchange in entries.cloned().map(Exchange::of).filter(|it| !is_incidental(it)) {
+        let segments = url::segments(&exchange.target).into_iter();
+        all.extend(segments.filter(|it| looks_random(it)));
+        let slots = Vec::from_iter(exchange.body.iter().flat_map(|body| body.slots()));
+        let raw_query = url::split_query(&exchange.target).1.split(['&', '=']);
+        visit(&exchange, &mut |_, name, value| {
+            let token =
+                value.split_once(' ').filter(|_| mentions(name, &["authorization"])).map(|it| it.1);
+            let login =
+                token.and_then(|it| String::from_utf8(BASE64_STANDARD.decode(it).ok()?).ok());
+            all.extend(login.and_then(|it| Some(it.split_once(':')?.1.to_owned())));
+            let own = slots.iter().filter(|it| it.value == value);
+            all.extend(
+                own.map(|it| String::from_utf8_lossy(&it.recorded).trim_matches('"').to_owned()),
+            );
+            all.extend(
+                raw_query.clone().filter(|it| url::decode_form(it) == value).map(str::to_owned),
+            );
+            all.insert(token.unwrap_or(value).to_owned());
+            // A short password alone would hide unrelated data.
+            if value.len() < 6 {
+                all.extend(
+                    ["=", "\":\"", "\": \""].map(|between| format!("{name}{between}{value}")),
+                );
+            }
+        });
+    }
+    all
 }

@@ -80,7 +80,7 @@ impl Choice {
             return position;
         }
         let mut nearest = None;
-        for &typed in typed {
+        for &typed in typed.iter().filter(|it| document.occurrences(it).next().is_some()) {
             if within(&found, document.text, typed).filter(is_it).is_some() {
                 return Self::Within(typed.into());
             }

@@ -56,7 +56,7 @@ pub(crate) struct Slot {
     pub encoding: Encoding,
     /// What replaces the value. Without pieces, the recorded bytes are sent.
     pub pieces: Vec<Piece>,
-    recorded: Vec<u8>,
+    pub recorded: Vec<u8>,
 }
 
 #[derive(Clone, Debug, PartialEq)]

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 
 use crate::document::Document;
 use crate::flow::Step;
+use crate::fresh::can_vary;
 use crate::recording::Recording;
 use crate::template::{Encoding, Place, Slot};
 use crate::words::{
     ends_with_any, is_email, is_id_key, is_number, is_password_key, is_uuid, letters, mentions,
-    occurrences, words,
+    words,
 };
 use crate::{csrf, url};
 
@@ -53,7 +54,7 @@ pub(crate) fn typed_values(
             let value = of_url.unwrap_or(&slot.value);
             let is_name = last_segment.is_some_and(|last| std::ptr::eq(last, slot));
             if slot.encoding == Encoding::JsonValue
-                || value.bytes().filter(u8::is_ascii_alphanumeric).count() < 3 && !is_email(value)
+                || !can_vary(value) && !is_email(value)
                 || decided.contains(&letters(value))
             {
                 continue;
@@ -111,13 +112,10 @@ fn is_segment(slot: &Slot) -> bool {
 }
 
 fn offers(document: &Document, value: &str) -> bool {
-    document.leaves.iter().any(|leaf| leaf.value == value)
-        || document.fields.iter().any(|field| field.value == value)
-        || document.links.iter().any(|link| url::segments(&link.url).iter().any(|s| s == value))
+    let places = document.places_of(value);
+    places.is_some_and(|it| it.is_segment || it.leaves.len() + it.fields.len() > 0)
         || document.location().is_some_and(|place| place.contains(value))
-        || value.len() >= 16
-            && !value.contains(' ')
-            && occurrences(document.text, value).count() > 0
+        || value.len() >= 16 && !value.contains(' ') && document.occurrences(value).next().is_some()
 }
 
 /// If the slot names an account, tells whether the request seems to create that account.
@@ -166,7 +164,7 @@ fn needs(slot: &Slot) -> Option<Freshness> {
         return Some(if is_own_id { Freshness::Names } else { Freshness::Texts });
     }
     // Numbers, dates, URLs and code have a syntax that a shift would break.
-    let is_text = value.bytes().filter(u8::is_ascii_alphabetic).count() * 2 > letters(value).len()
+    let is_text = value.matches(char::is_alphabetic).count() * 2 > letters(value).chars().count()
         && !value.contains(['/', '{', '<'])
         && !["true", "false", "null", "none"].contains(&letters(value).as_str());
     if is_email(value)

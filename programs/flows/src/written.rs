@@ -1,9 +1,10 @@
 //! Flows that a manifest spells out.
 
+use stormglass_http::har::is_token;
+
 use crate::bind::Plan;
 use crate::expected::Expected;
 use crate::flow::Step;
-use crate::har::is_token;
 use crate::locator::Locator;
 use crate::source::{Choice, Source};
 use crate::template::{Encoding, Piece, Place, Slot, Template};

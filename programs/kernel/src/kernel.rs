@@ -82,6 +82,8 @@ pub struct Kernel {
     pub(crate) lines: Lines,
     /// The zones and certificates that programs have opened, if the simulation wants them.
     pub(crate) dated_files: Option<Vec<DatedFile>>,
+    /// The files at each [commit](Kernel::take_commits), while those are kept.
+    pub(crate) commits: Option<Vec<Files>>,
     /// The calls on files since the simulation has last taken them, if it wants them.
     #[cfg(system_calls)]
     pub(crate) file_calls: Option<Vec<crate::calls::FileCall>>,
@@ -160,6 +162,7 @@ impl Kernel {
             forbidden: Forbidden::default(),
             lines: Lines::default(),
             dated_files: None,
+            commits: None,
             #[cfg(system_calls)]
             file_calls: None,
         }

@@ -118,6 +118,7 @@ fn the_credentials_of_a_url_are_hidden_also_after_their_decoding() {
     for (url, sent) in [
         ("zz://j:JJ%40J%2fJJ%@z/z", "JJ@J/JJ%"),
         ("zz://j:QQQ@Q/Q@z/z?j=j@z", "QQQ@Q/Q"),
+        ("zz://z/j/XXXXXX7XXXXXX?j=j", "XXXXXX7XXXXXX"),
         ("zz://VVV%C3%A9V@z", "VVVéV"),
         ("zz://z?j=j&jj=WW+W%26WW", "WW W&WW"),
     ] {

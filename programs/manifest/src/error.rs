@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 pub struct Error {
     file: PathBuf,
     line: Option<usize>,
-    problem: String,
+    pub(crate) problem: String,
 }
 
 impl Error {

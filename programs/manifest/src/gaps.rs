@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_kernel::Segment;
 use stormglass_machine::{Effect, NodeId};
-use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::{CounterKind, ScopePart};
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event};
 
 use crate::judges::Node;
@@ -15,6 +15,12 @@ use crate::workload::type_of;
 
 /// The methods of HTTP that change nothing, by RFC 9110, section 9.2.1.
 const SAFE_METHODS: [&str; 4] = ["GET", "HEAD", "OPTIONS", "TRACE"];
+
+/// Reports a gap that does not depend on the run, so that swept runs and single seeds show it, too.
+pub(crate) fn warn(counters: &mut Counters, gap: &str) {
+    counters.raise(CounterKind::Warning(gap));
+    counters.raise(ScopePart::Doubt.of(gap, ""));
+}
 
 /// The use that a run has made of its servers.
 #[derive(Default)]
@@ -114,6 +120,10 @@ impl Usage {
 impl Manifest {
     /// False for a read. A request with a safe method is one, unless a checker or `checks.work` expects an effect.
     fn is_change(&self, request: &Request) -> bool {
+        if let Some((flows, body)) = self.flows.as_ref().zip(body(request)) {
+            let own = flows.all().filter(|it| it.name() == type_of(&body));
+            return own.flat_map(|it| it.steps()).any(|it| !it.is_read());
+        }
         let (Request::Listed(_), Some(endpoints), Some(body)) =
             (request, &self.http, body(request))
         else {

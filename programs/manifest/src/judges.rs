@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_machine::{Effect, Input, NodeId, Time};
 use stormglass_process::Program;
 use stormglass_process::internal::Peers as _;
-use stormglass_simulator::internal::{CounterKind, NO_SUCCESS, UNJUDGED};
+use stormglass_simulator::internal::{CounterKind, NO_SUCCESS, ScopePart, UNJUDGED};
 use stormglass_simulator::{
     Checker, ClientEvent, Cluster, Counters, Event, Holds, Property, Scenario, Verdict, Violation,
 };
@@ -79,9 +79,6 @@ pub(crate) struct Judges {
     running: BTreeMap<NodeId, Violation>,
     /// The time by which they must end.
     deadline: Time,
-    /// The data that are not compared with the footprints of flows.
-    gaps: Vec<String>,
-    has_unread_data: bool,
     /// The nodes that may have lost unsynced changes.
     have_lost: BTreeSet<NodeId>,
     /// The checkers of work and of data that run. They end by themselves.
@@ -191,21 +188,19 @@ impl Judges {
     }
 
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
-        self.ended.insert(node);
         cluster.read_notes(node, &mut |notes| {
-            let Some(Notes { finding, gaps, is_unread, with_sqlite }) = notes.downcast_ref() else {
+            let Some(Notes { finding, unread, with_sqlite, .. }) = notes.downcast_ref() else {
                 return;
             };
-            (self.gaps, self.has_unread_data) = (gaps.clone(), *is_unread);
+            self.ended.extend(unread.is_none().then_some(node));
             let may_be_undone = finding.as_ref().is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
             let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
-            if let Some(Finding { property, name, detail, calls }) = finding
+            if let Some(Finding { property, name, companions, detail, calls }) = finding
                 && let Some(violation) =
-                    manifest
-                        .checks
-                        .automatic
-                        .report(&mut self.warnings, name, || format!("{detail}{hint}"))
+                    manifest.checks.automatic.report(&mut self.warnings, (name, companions), || {
+                        format!("{detail}{hint}")
+                    })
             {
                 self.report(property, violation.shown_by(calls.iter().copied()));
             }
@@ -257,6 +252,39 @@ impl Judges {
             || next == Some(&Request::Check) && now < self.quiet
     }
 
+    /// Counts the scope of the automatic checks in this run.
+    pub(crate) fn count_scope(
+        &self,
+        manifest: &Manifest,
+        cluster: &Cluster<Node>,
+        counters: &mut Counters,
+    ) {
+        let mut findings = &self.warnings.accepted | &self.watch.accepted.borrow();
+        findings.extend(self.timers.findings(manifest).map(|(name, _)| name));
+        let mut count = |Notes { extent, accepted, unread, .. }: &Notes| {
+            extent.count(manifest, counters);
+            findings.extend(accepted.clone());
+            if let Some(problem) = unread {
+                counters.add(
+                    "WARNING: the data cannot be read after the faults, and are not compared",
+                    1,
+                );
+                counters.raise(ScopePart::Doubt.of("some runs have not compared their data", ""));
+                counters.raise(ScopePart::LeftOut.of("the data of some runs", problem));
+            }
+        };
+        match manifest.data_checker() {
+            Some(node) => cluster
+                .read_notes(node, &mut |it| it.downcast_ref().into_iter().for_each(&mut count)),
+            None if manifest.flows.is_some() => {
+                counters.raise(ScopePart::LeftOut.of("all data", "`checks.automatic` is false"))
+            }
+            None => {}
+        }
+        manifest.flows.iter().for_each(|flows| flows.count_dropped(counters));
+        manifest.checks.automatic.count(&findings, counters);
+    }
+
     /// Counts the clients, the checks and the listed assertions that have had no result in this run.
     pub(crate) fn count_unjudged(&self, manifest: &Manifest, counters: &mut Counters) {
         // The history also counts the end of a check as a success.
@@ -269,11 +297,6 @@ impl Judges {
             );
             counters.add(&format!("{UNJUDGED}{problem}"), 1);
             counters.add(&problem, 1);
-        }
-        self.gaps.iter().for_each(|gap| counters.raise(CounterKind::Warning(gap)));
-        if self.has_unread_data {
-            counters
-                .add("WARNING: the data cannot be read after the faults, and are not compared", 1);
         }
         let checks = [Role::Anytime, Role::Finally].map(|role| manifest.nodes_of(role)).concat();
         for node in checks.into_iter().filter(|node| !self.ended.contains(node)) {
@@ -309,7 +332,8 @@ impl Judges {
         name: &str,
         detail: impl FnOnce() -> String,
     ) {
-        if let Some(violation) = manifest.checks.automatic.report(&mut self.warnings, name, detail)
+        if let Some(violation) =
+            manifest.checks.automatic.report(&mut self.warnings, (name, &[]), detail)
         {
             self.report(property, violation);
         }

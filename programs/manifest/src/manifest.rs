@@ -193,8 +193,8 @@ pub(crate) struct Checks {
     /// The file in which `finally` commands find the history.
     pub(crate) history: Option<String>,
     pub(crate) automatic: Automatic,
-    /// The servers whose data are compared, in place of those that are found.
-    pub(crate) stores: Vec<stormglass_stores::Address>,
+    /// The servers whose data are compared, in place of those that are found. An empty list says that there are no data.
+    pub(crate) stores: Option<Vec<stormglass_stores::Address>>,
 }
 
 /// The durations of a run.

@@ -422,6 +422,8 @@ impl Driver<Request, Answer, Judges> for Manifest {
         judges.operators.count(self, counters);
         judges.watch.count(self, counters);
         judges.timeline.count(self, counters);
+        judges.count_scope(self, cluster, counters);
+        self.operators.platform.count(&judges.operators.rollout, counters);
         judges.count_unjudged(self, counters);
         judges.usage.count(self, counters);
         judges.warnings.count(counters);

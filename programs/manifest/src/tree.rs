@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::rc::Rc;
 
-use stormglass_decoders::secrets::without_secrets;
+pub(crate) use stormglass_decoders::secrets::masked;
 use toml::de::{DeTable, DeValue};
 
 use crate::Error;
@@ -95,11 +95,6 @@ impl Origin {
 /// A key below another.
 pub(crate) fn joined(key: &str, name: &str) -> String {
     format!("{key}{}{}", if key.is_empty() { "" } else { "." }, excerpt(name, QUOTED))
-}
-
-/// A text with asterisks in place of secrets.
-pub(crate) fn masked(text: &str) -> String {
-    String::from_utf8_lossy(&without_secrets(text.as_bytes())).into_owned()
 }
 
 impl Tree {

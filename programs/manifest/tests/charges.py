@@ -17,7 +17,7 @@ def call(path, body=None, headers=None):
 
 def charge():
     fresh = os.urandom(8).hex()
-    headers = {"Idempotency-Key": fresh} if variant == "key" else {}
+    headers = {"key": {"Idempotency-Key": fresh}, "event": {"Webhook-Id": fresh}}.get(variant)
     body = json.dumps({variant: fresh} if variant.endswith("_id") else {"amount": 5}).encode()
     for _ in range(3):
         try:

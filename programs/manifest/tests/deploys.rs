@@ -70,6 +70,37 @@ fn a_request_in_flight_must_be_finished() {
 }
 
 #[test]
+fn a_deploy_has_the_grace_period_of_the_faults_and_names_it() {
+    let project = rolling("trap '' TERM", "http.slow = 'POST /slow'", "removal_delay = '100ms'");
+    project.assert_passes(1);
+    edited(project, "only = []", "only = [], grace_period = '200ms'").assert_fails(
+        1,
+        DROPS,
+        "`deploy.grace_period`",
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_report_says_if_no_deploy_was_checked_or_had_the_old_files() {
+    let project = rolling("", ECHO, "pre_stop = '2s'");
+    assert!(project.report(1).scope().reservations().is_empty());
+    let project = edited(project, "old.env.OLD = \"1\"", "old.folder = '.'");
+    let project = edited(project, "count = 2,", "count = 2, files.'/app' = '/usr/share/misc',");
+    let warnings = project.report(1).scope().warnings.join("; ");
+    assert!(
+        warnings.contains("is today's code") && warnings.contains("lacks the files for /app"),
+        "{warnings}"
+    );
+    let project = edited(project, "old.folder = '.'", "");
+    let scenario = project.open().expect("it is valid").scenario().expect("it starts");
+    // Half of the seeds have a deploy.
+    let unchecked =
+        Vec::from_iter((0..6).map(|seed| scenario.run_with_scope(seed, false).1.unchecked.len()));
+    assert!(unchecked.contains(&0) && unchecked.contains(&1), "{unchecked:?}");
+}
+
+#[test]
 fn the_next_node_waits_until_the_new_one_is_ready() {
     rolling("[ $OLD ] || sleep 20", ECHO, "pre_stop = '2s'").assert_passes(1);
     let stuck = rolling(

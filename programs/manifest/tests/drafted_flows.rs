@@ -117,3 +117,17 @@ fn a_draft_follows_the_addresses_of_the_recording_and_the_settings() {
         assert!(text.contains(expected), "{text}");
     }
 }
+
+#[test]
+fn a_document_may_refer_to_other_files() {
+    let root = "api/OPENAPI.YAML   openapi: 3.0.0\n  paths: {/pets: {$ref: paths/pets.yaml}, '/pets/{id}': {get: {}}}";
+    let path = "api/paths/pets.yaml post: {requestBody: {content: {application/json: {schema: {$ref: '../pet.json#/Pet'}}}}}";
+    let pet = r##"api/pet.json {"Pet": {"required": ["age"], "properties": {"age": {"$ref": "#/Age"}}},
+        "Age": {"type": "integer", "minimum": "3"}}"##;
+    let text = draft_of(&[WEB, root, path, pet]);
+    assert!(text.contains("json = { age = 3 }"), "{text}");
+    assert!(
+        draft_of(&[WEB, root, path])
+            .contains("`../pet.json#/Pet` of api/paths/pets.yaml names no file")
+    );
+}

@@ -112,3 +112,18 @@ fn a_wrong_failover_names_its_remedy() {
     let of_group = "run = 'true'\nfaults.off = ['failover']";
     assert_refused(&project("", of_group, ""), "belongs in [faults]");
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_password_of_redis_may_have_any_form() {
+    for run in [
+        r#"redis-server --dir /tmp --requirepass "a $b==""#,
+        r#"sh -c 'exec redis-server --requirepass "$WORD" --dir /tmp'"#,
+        "sh -c 'exec redis-server --requirepass $(echo a) --dir /tmp'",
+    ] {
+        let keys = "env.WORD = 'a b'\nready.port = 6379\nfailover = 'redis'";
+        let text = format!("name = 'a'\nfaults.only = []\n[nodes.db]\nrun = {run:?}\n{keys}");
+        let report = Project::new(&text).swept();
+        assert!(report.passed && report.swept_runs() > 1, "{report}");
+    }
+}

@@ -34,12 +34,12 @@ fn report(project: &Project, seeds: u64) -> Report {
     scenario.campaign(&options)
 }
 
-/// Asserts that the run passes, and that no warning says that data are not compared.
+/// Asserts that the run passes, and that it compares data.
 #[track_caller]
 fn assert_passes(project: &Project, events: &[Event]) {
     project.assert_run_passes(events);
     let report = report(project, 1);
-    assert!(report.passed && !report.to_string().contains("compared"), "{report}");
+    assert!(report.passed && !report.scope().compared.is_empty(), "{report}");
 }
 
 /// One replay, in which this call to the supplier is reset.
@@ -51,13 +51,13 @@ fn with_reset(nth: u32) -> [Event; 2] {
 #[ignore = "slow"]
 fn a_correct_shop_passes_with_retries_random_stock_and_heartbeats() {
     let report = report(&shop("none", &format!("{RESETS}, 'crash', 'delay'"), ""), 12);
-    assert!(report.passed && !report.to_string().contains("compared"), "{report}");
+    assert!(report.passed && !report.scope().compared.is_empty(), "{report}");
 }
 
 #[test]
 #[ignore = "slow"]
 fn the_sweep_and_the_seeds_find_flaws_by_themselves() {
-    shop("half", RESETS, "").assert_swept(&["[half done: POST /orders]"]);
+    shop("half", RESETS, "").assert_swept(&["[half done: POST /orders, "]);
     shop("race", "", "").assert_fails(40, "answered steps take effect once", "stock.amount");
 }
 
@@ -66,7 +66,7 @@ fn the_sweep_and_the_seeds_find_flaws_by_themselves() {
 fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_it() {
     shop("half", RESETS, "").assert_run_fails(
         &with_reset(1),
-        "steps take effect wholly or not at all [half done: POST /orders]",
+        "steps take effect wholly or not at all [half done: POST /orders, ",
         "step 3 of `buy` (POST /orders) is half done",
     );
     assert_passes(&shop("noted", RESETS, ""), &with_reset(1));
@@ -77,7 +77,7 @@ fn a_half_done_step_is_found_unless_the_system_notes_it_or_the_manifest_accepts_
 #[ignore = "slow"]
 fn a_lost_write_is_found_unless_the_next_page_reports_it() {
     let shop = |flaw| shop_with(flaw, RESETS, "'POST /wishes/{fresh}', 'GET /pages/{fresh}'", "");
-    shop("silent").assert_run_fails(&with_reset(0), "[rows: items]", "in step 1");
+    shop("silent").assert_run_fails(&with_reset(0), "[rows: items, ", "in step 1");
     assert_passes(&shop("banner"), &with_reset(0));
 }
 
@@ -86,7 +86,7 @@ fn a_lost_write_is_found_unless_the_next_page_reports_it() {
 fn a_commit_that_a_power_failure_undoes_gets_its_remedy() {
     let shop = |flaw| shop_with(flaw, "'power failure'", SIGN_UP, "");
     let events = [BUY, Event::PowerFailure { node: "web-0", at: 200 }];
-    shop("none").assert_run_fails(&events, "[rows: users]", "PRAGMA synchronous");
+    shop("none").assert_run_fails(&events, "[rows: users, ", "PRAGMA synchronous");
     assert_passes(&shop("durable"), &events);
 }
 
@@ -101,7 +101,7 @@ fn a_skipped_id_is_no_finding_in_a_foreign_key() {
     let forum = |column| shop_with(column, RESETS, "'POST /posts'", "");
     forum("integer").assert_run_fails(
         &with_reset(0),
-        "[half done: POST /posts]",
+        "[half done: POST /posts, ",
         "the sum of forum.last_post",
     );
     assert_passes(&forum("\"references items\""), &with_reset(0));
@@ -113,7 +113,7 @@ fn a_lost_update_is_found_without_a_fault() {
     let events = [BUY, Event::Request { client: 1, name: "buy", at: 40 }];
     shop("race", "", "").assert_run_fails(
         &events,
-        "answered steps take effect once [values: stock.amount]",
+        "answered steps take effect once [values: stock.amount, ",
         "the sum of stock.amount has changed by -",
     );
     assert_passes(&shop("none", "", ""), &events);
@@ -130,7 +130,7 @@ fn a_double_click_must_not_do_more_than_a_repetition() {
     ];
     shop("twice").assert_run_fails(
         &events,
-        "[rows: items]",
+        "[rows: items, ",
         "A double click has sent step 1 twice",
     );
     assert_passes(&shop("none"), &events);
@@ -140,7 +140,7 @@ fn a_double_click_must_not_do_more_than_a_repetition() {
 #[ignore = "slow"]
 fn work_that_a_crash_loses_after_its_answer_is_found() {
     let events = [BUY, Event::Kill { node: "web-0", at: 600 }];
-    let signature = "answered steps take effect once [values: orders.state]";
+    let signature = "answered steps take effect once [values: orders.state, ";
     shop("forgets", "'crash'", "").assert_run_fails(&events, signature, "with state = \"paid\"");
     assert_passes(&shop("none", "'crash'", ""), &events);
 }
@@ -189,18 +189,6 @@ fn a_flow_that_does_not_replay_names_its_step_and_the_difference() {
     assert!(anonymous.contains("HTTP 401"), "{anonymous}");
     let once = error(&SIGN_UP.replace("{fresh}", "ann"));
     assert!(once.contains("HTTP 409") && once.contains("The first replay has passed"), "{once}");
-}
-
-#[test]
-#[ignore = "slow"]
-fn flows_that_change_no_data_get_a_warning() {
-    let project = Project::new(
-        "name = 'prices'
-        nodes.web.run = '/usr/bin/python3 -S orders.py prices'
-        clients = { url = 'http://web', flow.look = ['GET /'] }",
-    );
-    let text = report(&project.with("orders.py", include_str!("orders.py")), 1).to_string();
-    assert!(text.contains("no data are compared, since no database was found"), "{text}");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use std::sync::LazyLock;
 
 use flate2::Compression;
 use flate2::write::GzEncoder;
-use stormglass_process::internal::ResponseReader;
+use stormglass_http::ResponseReader;
 use tempfile::TempDir;
 
 use crate::Project;
@@ -177,8 +177,12 @@ fn answers_reach_the_history_as_they_were_sent() {
             .with("expected", format!("\"answer\":{expected},"))
             .assert_passes(1);
     }
-    canned("Content-Encoding: br\r\n", "?", &format!("headers.Accept-Encoding = 'br'\n{keys}"))
-        .assert_fails(1, "clients follow the protocol", "add Accept-Encoding = \"identity\"");
+    canned(
+        "Content-Encoding: compress\r\n",
+        "?",
+        &format!("headers.Accept-Encoding = 'compress'\n{keys}"),
+    )
+    .assert_fails(1, "clients follow the protocol", "add Accept-Encoding = \"identity\"");
 }
 
 #[test]

@@ -47,7 +47,7 @@ fn a_late_answer_shows_a_double_charge_and_a_refusal_does_not() {
 #[test]
 #[ignore = "slow"]
 fn a_repeated_event_only_warns() {
-    let report = shop("event_id", &only("'lost answer'")).report(10);
+    let report = shop("event", &only("'lost answer'")).report(10);
     let is_warning = |name: &String| name.starts_with("WARNING: `POST pay.test/v1/charges`");
     assert!(report.failures.is_empty() && report.facts.keys().any(is_warning), "{report}");
 }
@@ -94,7 +94,7 @@ fn mistakes_are_explained() {
         ("answers.'a.test'.status = 99", "from 200 to 599"),
         ("answers.'a.test'.headers.Content-Length = 1", "remove this header"),
         ("recordings = 'missing.har'", "there is no file `missing.har`"),
-        ("recordings = 'charges.py'", "name a HAR file"),
+        ("recordings = 'charges.py'", "this is not a HAR file"),
         ("acept = []", "did you mean `accept`"),
     ] {
         assert_refused(&shop("key", keys), problem);

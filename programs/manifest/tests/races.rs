@@ -11,7 +11,9 @@ fn items(flaw: &str, checks: &str) -> Project {
         nodes.web.run = './races {flaw}'
         faults.only = ['delay']
         clients = {{ url = 'http://web', flow.add = ['PUT /items/{{fresh}}', 'GET /items/{{fresh}}'] }}
-        checks = {{ {checks} }}"
+        [checks]
+        stores = []
+        {checks}"
     );
     let project = Project::new(&manifest).with("races.c", include_str!("races.c"));
     let built =

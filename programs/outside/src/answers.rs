@@ -2,6 +2,8 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_http::url::Absolute;
+
 use crate::call::{Call, MAIL, Request, path_of, without_ids};
 use crate::har::Recorded;
 use crate::session::{MAIL_PORTS, SECURE_MAIL_PORTS};
@@ -18,15 +20,17 @@ pub struct Config {
     answers: Vec<(Target, Answer)>,
     pub(crate) recorded: Vec<Recorded>,
     accepted: Vec<Target>,
+    /// The parts of paths that no pattern shows.
+    tokens: BTreeSet<String>,
 }
 
 /// A set of calls: those of a host, of one method or all, and of one path or all.
 #[derive(Clone, Debug, Hash)]
 pub struct Target {
     method: Option<String>,
-    pub(crate) host: String,
-    pub(crate) port: Option<u16>,
-    pub(crate) path: Option<String>,
+    host: String,
+    port: Option<u16>,
+    path: Option<String>,
 }
 
 /// An answer of HTTP.
@@ -48,6 +52,16 @@ impl Config {
         self.accepted.push(target);
     }
 
+    /// Keeps a secret part of a path out of the names of calls.
+    pub fn hide(&mut self, token: &str) {
+        self.tokens.insert(token.to_owned());
+    }
+
+    pub(crate) fn route(&self, path: &str) -> String {
+        let parts = path.split('/').map(|it| if self.tokens.contains(it) { "*" } else { it });
+        without_ids(&Vec::from_iter(parts).join("/"))
+    }
+
     /// The usual ports, and those that its answers name.
     pub fn ports(&self) -> BTreeSet<u16> {
         let targets = self.answers.iter().map(|it| &it.0).chain(&self.accepted);
@@ -62,10 +76,10 @@ impl Config {
         })
     }
 
-    /// The answer of the manifest, or else the closest one of a recording, or else the default.
-    pub(crate) fn answer_to(&self, request: &Request, id: &str) -> Answer {
+    /// The answer of the manifest, or else the closest one of a recording.
+    pub(crate) fn answer_to(&self, request: &Request, id: &str) -> Option<Answer> {
         if let Some((_, answer)) = self.answers.iter().find(|(target, _)| target.has(request)) {
-            return answer.with_id(id);
+            return Some(answer.with_id(id));
         }
         let of_host = self
             .recorded
@@ -78,7 +92,7 @@ impl Config {
         closest(str::to_owned)
             .or_else(|| closest(|it| path_of(it).to_owned()))
             .or_else(|| closest(|it| without_ids(path_of(it))))
-            .map_or_else(|| Answer::json(200, "{}"), |it| it.answer.clone())
+            .map(|it| it.answer.clone())
     }
 }
 
@@ -92,29 +106,23 @@ impl Target {
         let (method, url) = text.split_once(' ').map_or((None, text), |it| (Some(it.0), it.1));
         let is_method = |it: &str| !it.is_empty() && it.bytes().all(|it| it.is_ascii_uppercase());
         let is_in_host = |it: char| it.is_ascii_alphanumeric() || "-_.*".contains(it);
-        let target = Target::of_url(url).filter(|it| {
-            method.is_none_or(is_method) && it.host.chars().all(is_in_host) && !url.contains(' ')
+        let target = Absolute::parse(url).filter(|it| {
+            method.is_none_or(is_method)
+                && it.host.chars().all(is_in_host)
+                && !it.has_user
+                && !url.contains(' ')
         });
         match target {
             _ if url.contains('?') => Err("a query does not choose an answer; remove it".to_owned()),
-            Some(target) => Ok(Target { method: method.map(str::to_owned), ..target }),
+            Some(Absolute { host, port, target, .. }) => {
+                let path = (!target.is_empty()).then(|| target.to_owned());
+                Ok(Target { method: method.map(str::to_owned), host, port, path })
+            }
             None => Err(
                 r#"this names no calls; write "api.example.com" or "POST api.example.com/v1/orders/*""#
                     .to_owned(),
             ),
         }
-    }
-
-    /// Splits a URL, whose scheme is optional. The path keeps its query.
-    pub(crate) fn of_url(url: &str) -> Option<Target> {
-        let rest = url.strip_prefix("https://").or(url.strip_prefix("http://")).unwrap_or(url);
-        let (host, path) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
-        let (host, port) = match host.split_once(':') {
-            Some((host, port)) => (host, Some(port.parse().ok().filter(|port| *port > 0)?)),
-            None => (host, None),
-        };
-        let (host, path) = (host.to_ascii_lowercase(), (!path.is_empty()).then(|| path.to_owned()));
-        (!host.is_empty()).then_some(Target { method: None, host, port, path })
     }
 
     fn has(&self, request: &Request) -> bool {
@@ -143,7 +151,7 @@ impl Answer {
         Answer::of_type(status, "text/plain; charset=utf-8", body)
     }
 
-    fn of_type(status: u16, kind: &str, body: &str) -> Answer {
+    pub(crate) fn of_type(status: u16, kind: &str, body: &str) -> Answer {
         let headers = vec![("Content-Type".to_owned(), kind.to_owned())];
         Answer { status, headers, body: body.into() }
     }

@@ -1,7 +1,9 @@
 //! A call of a provider: its names, its content, and the harm of its repetition.
 
 use serde_json::Value;
+use stormglass_http::url;
 
+use crate::aws;
 use crate::tls::hash;
 
 /// The pattern of each mail.
@@ -13,20 +15,13 @@ const SHOWN: usize = 200;
 /// A part of a path with so many characters is an id, even without a digit.
 const LONGEST_WORD: usize = 32;
 
-/// The names under which providers take an idempotency key, in the form of [`plain`]. Headers may have a prefix.
-const KEYS: [&str; 3] = ["idempotencykey", "idempotencytoken", "paypalrequestid"];
+/// The headers in which the standards of webhooks and CloudEvents carry the id by which a receiver drops a repeated
+/// event. These are the ends of their [`plain`] names.
+const EVENT_IDS: [&str; 6] =
+    ["eventid", "messageid", "webhookid", "deliveryid", "delivery", "svixid"];
 
-/// The ends of the names under which a receiver finds the id of an event, by which it can drop a repeated one.
-const EVENT_IDS: [&str; 8] = [
-    "eventid",
-    "messageid",
-    "webhookid",
-    "deliveryid",
-    "delivery",
-    "deduplicationid",
-    "dedupkey",
-    "svixid",
-];
+/// The grants of RFC 6749. Further ones are URIs.
+const GRANTS: [&str; 4] = ["authorization_code", "client_credentials", "password", "refresh_token"];
 
 /// The harm of a call that takes effect twice.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,6 +49,8 @@ pub(crate) struct Request {
     pub(crate) host: String,
     /// The path with its query.
     pub(crate) target: String,
+    /// The path without its ids and tokens.
+    pub(crate) route: String,
     /// The names are in lower case.
     pub(crate) headers: Vec<(String, String)>,
     pub(crate) body: Vec<u8>,
@@ -63,7 +60,7 @@ impl Call {
     /// Its name without ids, which is the same in each run.
     pub(crate) fn pattern(&self) -> String {
         match self {
-            Call::Http(it) => format!("{} {}{}", it.method, it.host, without_ids(it.path())),
+            Call::Http(it) => format!("{} {}{}", it.method, it.host, it.route),
             Call::Mail { .. } => MAIL.to_owned(),
         }
     }
@@ -105,32 +102,24 @@ impl Call {
     /// `None` if it changes nothing.
     pub(crate) fn repetition(&self) -> Option<Repetition> {
         let Call::Http(request) = self else { return Some(Repetition::Tolerated) };
-        let fields = request.fields();
-        let has = |wanted: &str| fields.iter().any(|(name, _)| name == wanted);
-        let mut names = fields.iter().chain(&request.headers).map(|(name, _)| plain(name));
-        let is_event_id = |name: String| {
-            ["id", "ceid"].contains(&&*name) || EVENT_IDS.iter().any(|end| name.ends_with(end))
+        let is_grant = |(name, value): &(String, String)| {
+            name == "grant_type" && (GRANTS.contains(&&**value) || value.contains(':'))
         };
+        let mut names = request.headers.iter().map(|(name, _)| plain(name));
+        let is_event_id =
+            |name: String| name == "ceid" || EVENT_IDS.iter().any(|end| name.ends_with(end));
         Some(match &*request.method {
             // By RFC 9110, section 9.2, and RFC 6749, whose requests only fetch a token.
             "GET" | "HEAD" | "OPTIONS" | "TRACE" | "QUERY" => return None,
-            _ if has("grant_type") => return None,
+            _ if request.fields().iter().any(is_grant) => return None,
             "PUT" | "DELETE" => Repetition::Harmless,
+            // Its POSTs begin and complete an upload, or delete objects.
+            _ if aws::service(request) == Some("s3") => Repetition::Harmless,
             // Most of these set fields, and few add to them.
             "PATCH" => Repetition::Tolerated,
             _ if names.any(is_event_id) => Repetition::Tolerated,
             _ => Repetition::Harmful,
         })
-    }
-
-    /// Its idempotency key, with the endpoint for which that counts.
-    pub(crate) fn key(&self) -> Option<String> {
-        let Call::Http(request) = self else { return None };
-        let fields = request.fields();
-        let (_, key) = request.headers.iter().chain(&fields).find(|(name, value)| {
-            !value.is_empty() && KEYS.iter().any(|key| plain(name).ends_with(key))
-        })?;
-        Some(format!("{} {}{} {key}", request.method, request.host, request.path()))
     }
 }
 
@@ -144,7 +133,7 @@ impl Request {
     }
 
     /// The texts and numbers at the top of a body of JSON, or the fields of a form.
-    fn fields(&self) -> Vec<(String, String)> {
+    pub(crate) fn fields(&self) -> Vec<(String, String)> {
         if let Ok(Value::Object(fields)) = serde_json::from_slice(&self.body) {
             let scalar = |(name, value)| match value {
                 Value::String(text) => Some((name, text)),
@@ -155,13 +144,12 @@ impl Request {
         }
         let is_form = self.header("content-type").is_some_and(|it| it.contains("form-urlencoded"));
         let form = str::from_utf8(&self.body).ok().filter(|_| is_form).unwrap_or_default();
-        let pairs = form.split('&').filter_map(|pair| pair.split_once('='));
-        pairs.map(|(name, value)| (name.to_owned(), value.to_owned())).collect()
+        url::fields(form).collect()
     }
 }
 
 /// A name in small letters, without separators: `Event-Id`, `event_id` and `eventId` are equal.
-fn plain(name: &str) -> String {
+pub(crate) fn plain(name: &str) -> String {
     name.replace(['-', '_'], "").to_ascii_lowercase()
 }
 

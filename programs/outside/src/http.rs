@@ -1,8 +1,10 @@
 //! The server's side of HTTP/1.0 and 1.1.
 
 use httparse::{EMPTY_HEADER, Status};
+use stormglass_http::body::Framing;
+use stormglass_http::url::Absolute;
 
-use crate::answers::{Answer, Target};
+use crate::answers::Answer;
 use crate::call::{Call, Request};
 use crate::session::Next;
 
@@ -16,15 +18,6 @@ pub(crate) struct Http {
     is_head: bool,
     /// The latest request is the last one of its connection.
     is_last: bool,
-}
-
-/// The part of a body that comes next.
-#[derive(Clone, Copy)]
-enum Framing {
-    Length(usize),
-    Chunk,
-    /// The headers after the last chunk.
-    Trailers,
 }
 
 impl Http {
@@ -51,7 +44,7 @@ impl Http {
         }
         let Some((request, framing)) = &mut self.begun else { return Ok(None) };
         let mut rest = &input[..];
-        let is_complete = read_body(&mut rest, framing, &mut request.body)?;
+        let is_complete = framing.read(&mut rest, &mut request.body)?;
         input.drain(..input.len() - rest.len());
         Ok(self.begun.take_if(|_| is_complete).map(|(request, _)| request))
     }
@@ -73,19 +66,21 @@ impl Http {
             (header.name.to_ascii_lowercase(), String::from_utf8_lossy(header.value).into_owned())
         });
         let (method, target, headers) = (method.to_owned(), target.to_owned(), headers.collect());
-        let mut request =
-            Request { method, host: String::new(), target, headers, body: Vec::new() };
-        let host = request.header("host").and_then(Target::of_url).map(|it| it.host);
+        let mut request = Request {
+            method,
+            host: String::new(),
+            route: String::new(),
+            target,
+            headers,
+            body: Vec::new(),
+        };
+        let host = request.header("host").and_then(Absolute::parse).map(|it| it.host);
         request.host = host.unwrap_or_default();
         let has = |name, item: &str| {
             let mut items = request.header(name).unwrap_or_default().split(',');
             items.any(|it| it.trim().eq_ignore_ascii_case(item))
         };
-        let framing = match request.header("content-length") {
-            _ if has("transfer-encoding", "chunked") => Framing::Chunk,
-            Some(length) => Framing::Length(length.parse().map_err(|_| "its length is invalid")?),
-            None => Framing::Length(0),
-        };
+        let framing = Framing::of_request(&request.headers)?;
         if has("upgrade", "websocket") {
             return Err("it asks for a WebSocket");
         }
@@ -116,42 +111,4 @@ impl Http {
         }
         self.is_last
     }
-}
-
-/// Moves the arrived parts of a body out of the input. Returns true at its end.
-fn read_body(
-    input: &mut &[u8],
-    framing: &mut Framing,
-    body: &mut Vec<u8>,
-) -> Result<bool, &'static str> {
-    loop {
-        match *framing {
-            Framing::Length(length) => {
-                return Ok(input.split_off(..length).map(|all| body.extend(all)).is_some());
-            }
-            Framing::Chunk => {
-                let size = httparse::parse_chunk_size(input).map_err(|_| "a chunk is invalid")?;
-                let Status::Complete((start, size)) = size else { return Ok(false) };
-                if size == 0 {
-                    (*input, *framing) = (&input[start..], Framing::Trailers);
-                    continue;
-                }
-                let end = (size as usize).saturating_add(start + 2);
-                let Some(chunk) = input.split_off(..end) else { return Ok(false) };
-                body.extend(&chunk[start..end - 2]);
-            }
-            Framing::Trailers => match take_line(input) {
-                Some([]) => return Ok(true),
-                Some(_) => {}
-                None => return Ok(false),
-            },
-        }
-    }
-}
-
-/// Takes a whole line, and returns it without its end.
-pub(crate) fn take_line<'i>(input: &mut &'i [u8]) -> Option<&'i [u8]> {
-    let end = input.iter().position(|byte| *byte == b'\n')?;
-    let line = &input.split_off(..=end)?[..end];
-    Some(line.strip_suffix(b"\r").unwrap_or(line))
 }

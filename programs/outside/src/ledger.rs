@@ -28,6 +28,8 @@ pub struct Effect {
     pub caller: Caller,
     /// The value of [`Ledger::open_request`] at its time.
     pub open_request: Option<u32>,
+    /// The hash of the parts that a retry keeps.
+    pub content: [u8; 32],
     at: Duration,
     delivery: Delivery,
     /// The number of requests of the most frequent type, up to its time.
@@ -111,7 +113,8 @@ impl Ledger {
         caller: Caller,
         at: Duration,
     ) -> bool {
-        let equal = self.equal.entry(call.content()).or_default();
+        let content = call.content();
+        let equal = self.equal.entry(content).or_default();
         let is_retry = equal.last().map(|position| &self.effects[*position]).is_some_and(|last| {
             // The clock of the provider may run a little slower than the network.
             last.delivery != Delivery::Received && at >= last.at + self.round_trip * 3 / 4
@@ -126,6 +129,7 @@ impl Ledger {
             text: call.text(),
             repetition,
             caller,
+            content,
             at,
             delivery: Delivery::Withheld,
             open_request: self.open_request,

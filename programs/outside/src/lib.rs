@@ -5,7 +5,9 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | `providers` | carries out calls: faults, idempotency keys, answers; begin here |
+//! | `providers` | carries out calls: faults and answers; begin here |
+//! | `keys` | idempotency keys |
+//! | `aws` | the objects of S3, and the other answers in XML |
 //! | `session` | one connection, with or without TLS |
 //! | `http`, `smtp` | turn bytes into calls, and answers into bytes |
 //! | `call` | the name of a call, and the harm of its repetition |
@@ -16,9 +18,11 @@
 
 mod answers;
 mod authority;
+mod aws;
 mod call;
 mod har;
 mod http;
+mod keys;
 mod ledger;
 mod providers;
 mod session;

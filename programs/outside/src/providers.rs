@@ -1,11 +1,13 @@
 //! Carries out the calls of all connections.
 
-use std::collections::BTreeMap;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use crate::answers::{Answer, Config};
-use crate::call::{Call, Repetition};
+use crate::aws::{self, Buckets};
+use crate::call::{Call, Repetition, Request};
+use crate::keys::{Key, Keys, Known};
 use crate::ledger::Ledger;
 use crate::session::Session;
 
@@ -36,8 +38,10 @@ pub struct Served {
 /// The state of all providers in one run.
 pub struct Providers {
     config: Arc<Config>,
-    /// The first answer for each idempotency key.
-    keys: BTreeMap<String, Answer>,
+    keys: Keys,
+    buckets: Buckets,
+    mismatches: BTreeSet<String>,
+    repetitions: BTreeSet<String>,
     /// The effects so far.
     pub ledger: Ledger,
 }
@@ -45,7 +49,18 @@ pub struct Providers {
 impl Providers {
     /// Creates providers that know no idempotency key.
     pub fn new(config: Arc<Config>, ledger: Ledger) -> Providers {
-        Providers { config, keys: BTreeMap::new(), ledger }
+        let (keys, buckets, mismatches, repetitions) = Default::default();
+        Providers { config, keys, buckets, mismatches, repetitions, ledger }
+    }
+
+    /// The patterns of the calls that were refused, since they had a known idempotency key with other parameters.
+    pub fn mismatches(&self) -> impl Iterator<Item = &str> {
+        self.mismatches.iter().map(String::as_str)
+    }
+
+    /// The patterns of the calls that have got the first answer of their idempotency key again.
+    pub fn repetitions(&self) -> impl Iterator<Item = &str> {
+        self.repetitions.iter().map(String::as_str)
     }
 
     /// Carries out the next call of a session, if one has arrived. `fault` gets its pattern.
@@ -55,14 +70,20 @@ impl Providers {
         now: Duration,
         fault: impl FnOnce(&str) -> Option<Fault>,
     ) -> Option<Served> {
-        let call = session.next_call()?;
+        let mut call = session.next_call()?;
+        if let Call::Http(request) = &mut call {
+            request.route = self.config.route(request.path());
+        }
         let pattern = call.pattern();
         let fault = fault(&pattern);
         let (answer, remark) = match fault {
-            Some(Fault::RateLimit) => (refusal(429, "Too many requests"), ", without an effect"),
-            Some(Fault::Unavailable) => {
-                (refusal(503, "Service unavailable"), ", without an effect")
+            Some(Fault::RateLimit) => {
+                (refusal(&call, 429, "Throttling", "Too many requests"), ", without an effect")
             }
+            Some(Fault::Unavailable) => (
+                refusal(&call, 503, "ServiceUnavailable", "Service unavailable"),
+                ", without an effect",
+            ),
             _ => self.carry_out(&call, session, now),
         };
         let outcome = match fault {
@@ -98,15 +119,22 @@ impl Providers {
         now: Duration,
     ) -> (Answer, &'static str) {
         let repetition = call.repetition();
-        let key = repetition.and_then(|_| call.key());
-        if let Some(first) = key.as_ref().and_then(|key| self.keys.get(key)) {
-            return (
-                first.clone(),
-                ", without a second effect, since its idempotency key is known",
-            );
+        let key = repetition.and_then(|_| Key::of(call));
+        match key.as_ref().and_then(|key| self.keys.look_up(key)) {
+            Some(Known::Repetition(first)) => {
+                self.repetitions.insert(call.pattern());
+                return (first, ", without a second effect, since its idempotency key is known");
+            }
+            Some(Known::Mismatch) => {
+                self.mismatches.insert(call.pattern());
+                let message = "This idempotency key was used with other parameters";
+                let answer = refusal(call, 400, "IdempotentParameterMismatch", message);
+                return (answer, ", since its idempotency key was used with other parameters");
+            }
+            None => {}
         }
         let answer = match call {
-            Call::Http(request) => self.config.answer_to(request, &session.fresh_id()),
+            Call::Http(request) => self.answer_to(request, &session.fresh_id()),
             Call::Mail { .. } => Answer::text(200, ""),
         };
         let mut remark = "";
@@ -118,13 +146,29 @@ impl Providers {
                 remark = ", although an equal call has taken effect without an answer";
             }
         }
-        self.keys.extend(key.map(|key| (key, answer.clone())));
+        if let Some(key) = key {
+            self.keys.add(key, answer.clone());
+        }
         (answer, remark)
+    }
+
+    fn answer_to(&mut self, request: &Request, id: &str) -> Answer {
+        match self.config.answer_to(request, id) {
+            Some(answer) => answer,
+            None if aws::service(request) == Some("s3") => self.buckets.answer(request, id),
+            None => aws::answer_to_form(request, id).unwrap_or_else(|| Answer::json(200, "{}")),
+        }
     }
 }
 
-fn refusal(status: u16, message: &str) -> Answer {
-    let mut answer = Answer::json(status, &format!(r#"{{"error":{{"message":"{message}"}}}}"#));
-    answer.headers.push(("Retry-After".to_owned(), "1".to_owned()));
+/// `code` is the name of the error at AWS.
+fn refusal(call: &Call, status: u16, code: &str, message: &str) -> Answer {
+    let in_xml = match call {
+        Call::Http(request) => aws::refusal(request, status, code, message),
+        Call::Mail { .. } => None,
+    };
+    let in_json = || Answer::json(status, &format!(r#"{{"error":{{"message":"{message}"}}}}"#));
+    let mut answer = in_xml.unwrap_or_else(in_json);
+    answer.headers.extend((status != 400).then(|| ("Retry-After".to_owned(), "1".to_owned())));
     answer
 }

@@ -3,8 +3,9 @@
 use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 
+use stormglass_http::body::take_line;
+
 use crate::call::Call;
-use crate::http::take_line;
 use crate::session::Next;
 
 pub(crate) const GREETING: &[u8] = b"220 outside ESMTP\r\n";

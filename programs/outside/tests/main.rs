@@ -1,5 +1,6 @@
 //! Tests of the outside world, without a simulation.
 
+mod aws;
 mod once;
 mod protocols;
 mod tls;

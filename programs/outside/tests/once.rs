@@ -66,10 +66,14 @@ fn the_kind_of_a_call_decides_the_harm() {
         ("DELETE /a", "", "", None),
         ("POST /a", "Idempotency-Key: 1\r\n", "", None),
         ("POST /token", FORM, "grant_type=client_credentials", None),
+        ("POST /a", FORM, "grant_type=research", Some(Harmful)),
+        ("POST /a", "", r#"{"ClientRequestToken":"1"}"#, None),
+        ("POST /a", FORM, "ClientToken=1", Some(Harmful)),
+        ("POST /a", "Authorization: a/ec2/aws4_request\r\n", r#"{"ClientToken":"1"}"#, None),
         ("PATCH /a", "", "", Some(Tolerated)),
         ("POST /hook", "Webhook-Id: 1\r\n", "", Some(Tolerated)),
-        ("POST /hook", "", r#"{"id":7}"#, Some(Tolerated)),
-        ("POST /hook", "", r#"{"eventId":"7"}"#, Some(Tolerated)),
+        ("POST /hook", "", r#"{"id":7}"#, Some(Harmful)),
+        ("POST /hook", "", r#"{"eventId":"7"}"#, Some(Harmful)),
         ("POST /a", "X-Request-Id: 1\r\n", r#"{"order_id":7,"card":{"id":1}}"#, Some(Harmful)),
         ("POST /a", "Idempotency-Key:\r\n", "", Some(Harmful)),
     ] {
@@ -112,4 +116,22 @@ fn accepted_calls_may_repeat() {
         config.accept(Target::parse(target).expect("it is valid"));
         assert_eq!(verdicts(config, &request("POST /a", "", ""), "rla").len(), count, "{target}");
     }
+}
+
+#[test]
+fn a_known_key_with_other_parameters_is_refused() {
+    let mut world = World::new(Config::default());
+    for (host, line, body, status) in [
+        ("pay.test", "POST /a", r#"{"a":1,"b":2}"#, "200"),
+        ("pay.test", "POST /a", r#"{"b": 2, "a": 1}"#, "200"),
+        ("pay.test", "POST /a", r#"{"a":9,"b":2}"#, "400"),
+        ("pay.test", "POST /b", "", "200"),
+        ("api.stripe.com", "POST /a", "", "200"),
+        ("api.stripe.com", "POST /b", "", "400"),
+    ] {
+        let call = request(line, "Idempotency-Key: 1\r\n", body).replace("pay.test", host);
+        assert_eq!(&world.call(&call, None)[9..12], status, "{call}");
+    }
+    assert_eq!(world.patterns().len(), 3);
+    assert!(world.providers.mismatches().eq(["POST api.stripe.com/b", "POST pay.test/a"]));
 }

@@ -57,8 +57,8 @@ fn bad_requests_are_refused_with_their_reason() {
     for (text, reason) in [
         ("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", "it speaks another protocol than HTTP/1"),
         ("GET / HTTP/1.1\r\nUpgrade: WebSocket\r\n\r\n", "it asks for a WebSocket"),
-        ("POST / HTTP/1.1\r\nContent-Length: -1\r\n\r\n", "its length is invalid"),
-        ("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n", "a chunk is invalid"),
+        ("POST / HTTP/1.1\r\nContent-Length: -1\r\n\r\n", "invalid Content-Length"),
+        ("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n", "a chunk has no size"),
     ] {
         let mut world = World::new(Config::default());
         let session = &mut world.connect(80);

@@ -8,6 +8,7 @@ mod sanitizers;
 
 use std::collections::VecDeque;
 
+use stormglass_decoders::secrets::masked;
 use stormglass_kernel::Kernel;
 use stormglass_kernel::internal::endings::Ending;
 use stormglass_machine::{CaughtPanic, Time};
@@ -61,13 +62,13 @@ impl Ends {
     /// Fails the run at the end of the step.
     pub(crate) fn fail(&mut self, place: String, message: String) {
         self.has_failed = true;
-        self.caught.push_back(CaughtPanic::Fatal { place, message });
+        self.caught.push_back(CaughtPanic::Fatal { place, message: masked(&message) });
     }
 
     /// The same, with the last output, and with a hint at the switch that changes the verdict.
     fn fail_with(&mut self, place: String, message: &str, output: &str, hint: String) {
         let lines = LAST_LINES[usize::from(self.executable.is_some())];
-        let message = with_output(message, output, lines);
+        let message = with_output(message, &masked(output), lines);
         self.has_failed = true;
         self.caught.push_back(CaughtPanic::Avoidable { place, message, hint });
     }

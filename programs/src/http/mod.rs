@@ -2,17 +2,16 @@
 //!
 //! Each request has a connection of its own and is never repeated, so its outcome depends on no earlier one.
 
-mod response;
 mod url;
 
 use std::fmt;
 use std::net::SocketAddr;
 
+use stormglass_http::{Response, ResponseReader};
 use stormglass_kernel::internal::Dialed;
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::Time;
 
-pub use self::response::{Response, ResponseReader};
 pub use self::url::Url;
 use crate::installed::reason;
 

@@ -3,6 +3,7 @@
 use std::fmt;
 
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use stormglass_http::url::Absolute;
 
 /// The characters that no request line may have.
 const FORBIDDEN: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>');
@@ -26,23 +27,18 @@ impl Url {
     /// The problem, with its remedy.
     pub fn parse(text: &str) -> Result<Url, &'static str> {
         const FORM: &str = "this is no URL; write one such as http://web:8000/path";
-        if text.starts_with("https://") {
+        let url = Absolute::parse(text).filter(|it| !it.scheme.is_empty()).ok_or(FORM)?;
+        if url.scheme == "https" {
             return Err("these requests cannot use TLS; write http://, and a port without TLS");
         }
-        let rest = text.strip_prefix("http://").and_then(|it| it.split('#').next()).ok_or(FORM)?;
-        let (authority, target) = rest.split_at(rest.find(['/', '?']).unwrap_or(rest.len()));
-        if authority.contains('@') {
+        if url.has_user {
             return Err("a URL cannot have a user; send the header Authorization");
         }
-        let (host, port) = authority.split_once(':').unwrap_or((authority, "80"));
-        let is_name = host.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it));
-        let port = port.parse().ok().filter(|port| *port > 0 && is_name && !host.is_empty());
-        let target = utf8_percent_encode(target.strip_prefix('/').unwrap_or(target), FORBIDDEN);
-        Ok(Url {
-            host: host.to_ascii_lowercase(),
-            port: port.ok_or(FORM)?,
-            target: format!("/{target}"),
-        })
+        if !url.host.chars().all(|it| it.is_ascii_alphanumeric() || "-_.".contains(it)) {
+            return Err(FORM);
+        }
+        let target = utf8_percent_encode(&url.rooted_target(), FORBIDDEN).to_string();
+        Ok(Url { host: url.host, port: url.port.unwrap_or(80), target })
     }
 
     /// The value of the header `Host`.

@@ -23,6 +23,7 @@ use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use stormglass_decoders::secrets::masked;
 use stormglass_host::{Scans, reuse_scans};
 use stormglass_kernel::files::{FileOrder, Layout};
 use stormglass_machine::{Rng, Time};
@@ -39,7 +40,7 @@ use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
 pub(crate) use self::remembered::Remembered;
 pub(crate) use self::sources::{Moment, Sources};
-pub use self::study::{Laboratory, Study};
+pub use self::study::{Commits, Laboratory, Study};
 use crate::boot::{Boot, Common};
 use crate::cache::hash_of_build;
 use crate::ends::missing_features;
@@ -408,7 +409,7 @@ impl Base {
 /// The last output of a node and the state of its threads, on further lines of an error.
 fn state_of(actor: &mut Actor) -> String {
     let indented = |line: &str| format!("\n    {line}");
-    let output = without_colours(actor.output.latest());
+    let output = masked(&without_colours(actor.output.latest()));
     let mut text =
         match last_lines(&output, LAST_LINES).into_iter().map(indented).collect::<String>() {
             nothing if nothing.is_empty() => "\nIt has printed nothing.".to_owned(),

@@ -32,6 +32,11 @@ pub(super) type Actor = Program<NoRequest, ()>;
 /// Processor time after which a rehearsal counts as endless.
 const LIMIT: Duration = Duration::from_secs(600);
 
+/// Most events at one time. More show a node that wakes itself without end.
+const MOST_AT_ONCE: u32 = 1_000_000;
+
+type Queue = BTreeMap<(Time, u64), (NodeId, Input<Actor>)>;
+
 /// Nodes, and the events that they wait for.
 pub(super) struct Rehearsal {
     nodes: BTreeMap<NodeId, Actor>,
@@ -45,10 +50,14 @@ pub(super) struct Rehearsal {
     latency: Duration,
     rng: Rng,
     /// By time, and by the order in which they were added.
-    queue: BTreeMap<(Time, u64), (NodeId, Input<Actor>)>,
+    queue: Queue,
     added: u64,
     /// The places of timers in the queue.
     timers: BTreeMap<NodeId, (Time, u64)>,
+    /// Number of the events since the time has last advanced.
+    at_once: u32,
+    /// The only node whose packets travel, and the [held](Rehearsal::hold_packets) packets of the others.
+    held: Option<(NodeId, Queue)>,
 }
 
 impl Rehearsal {
@@ -76,6 +85,8 @@ impl Rehearsal {
             queue,
             added,
             timers: BTreeMap::new(),
+            at_once: 0,
+            held: None,
         }
     }
 
@@ -130,10 +141,21 @@ impl Rehearsal {
     /// The node and the message, if the step would fail a run.
     pub(super) fn step(&mut self, until: Duration) -> Result<Option<NodeId>, (NodeId, String)> {
         let next = self.queue.first_entry().filter(|next| next.key().0 <= Time::ZERO + until);
-        let Some(((now, _), (node, input))) = next.map(|next| next.remove_entry()) else {
+        let Some((place @ (now, _), (node, input))) = next.map(|next| next.remove_entry()) else {
             return Ok(None);
         };
+        self.at_once = if now == self.now { self.at_once + 1 } else { 0 };
         self.now = now;
+        if self.at_once > MOST_AT_ONCE {
+            return Err((node, format!("no time has passed in {MOST_AT_ONCE} steps")));
+        }
+        if let (Some((free, held)), Input::Message { from, .. }) = (&mut self.held, &input)
+            && *from != node
+            && ![*from, node].contains(free)
+        {
+            held.insert(place, (node, input));
+            return Ok(Some(node));
+        }
         self.nodes[&node].startup().release(|other| self.nodes.get(&other).map(Actor::startup));
         let (wall, mut effects) = (self.date + now.since(Time::ZERO), Vec::new());
         let actor = self.nodes.get_mut(&node).expect("only nodes have events");
@@ -155,14 +177,38 @@ impl Rehearsal {
         Ok(Some(node))
     }
 
-    /// Lets a node carry out the actions of its kernel, and runs all nodes until its next input or a time.
-    pub(super) fn wake(&mut self, node: NodeId, latest: Time) -> Result<(), (NodeId, String)> {
+    /// Holds all packets between nodes, except for those of one node.
+    pub(super) fn hold_packets(&mut self, free: NodeId) {
+        self.held = Some((free, Queue::new()));
+    }
+
+    /// Delivers the held packets, before those that were sent later. Returns false if there are none.
+    pub(super) fn release_packets(&mut self) -> bool {
+        let held = self.held.take().map(|(_, held)| held).unwrap_or_default();
+        let has_any = !held.is_empty();
+        self.queue.extend(held.into_iter().map(|((_, nth), event)| ((self.now, nth), event)));
+        has_any
+    }
+
+    /// Lets a node carry out the actions of its kernel, and runs all nodes until its next input or a time. It also
+    /// ends once `is_enough` says so after the step of a node.
+    pub(super) fn wake(
+        &mut self,
+        node: NodeId,
+        latest: Time,
+        is_enough: &mut dyn FnMut(&mut Rehearsal, NodeId) -> bool,
+    ) -> Result<(), (NodeId, String)> {
         let first = self.add(Duration::ZERO, node, Input::Timer(Wake));
-        let last = self.add(latest.since(self.now), node, Input::Timer(Wake));
+        let mut last = self.add(latest.since(self.now), node, Input::Timer(Wake));
         while let Some((&place, &(next, _))) = self.queue.first_key_value() {
             self.step(place.0.since(Time::ZERO))?;
             if next == node && place != first {
                 break;
+            }
+            // The clock of the node is that of its last step.
+            if is_enough(self, next) && last.0 > self.now {
+                self.queue.remove(&last);
+                last = self.add(Duration::ZERO, node, Input::Timer(Wake));
             }
         }
         self.queue.remove(&first);

@@ -114,7 +114,9 @@ impl Prepared {
             error.problem += "\nThis fails without any fault. Only the jobs with `cache` and their `depends_on` run at this point.";
             rehearsal.trace.add_to(error)
         })?;
-        rehearsal.stop(cast, GRACE).map_err(|(node, message)| {
+        // A spare node has no process that could stop.
+        let running = cast.iter().copied().filter(|node| !all[node.index()].1[0].is_spare);
+        rehearsal.stop(&running.collect(), GRACE).map_err(|(node, message)| {
             let problem = format!("has failed while it stopped after the set-up: {message}");
             Unprepared::of(all[node.index()].0.name(), problem)
         })?;

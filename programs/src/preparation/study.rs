@@ -7,6 +7,7 @@ use std::cell::RefCell;
 use std::time::Duration;
 
 use stormglass_kernel::Kernel;
+use stormglass_kernel::files::Files;
 use stormglass_machine::{NodeId, RequestId, Time};
 
 use super::rehearsal::Rehearsal;
@@ -32,6 +33,15 @@ pub trait Study {
     ///
     /// The reason why no run can be made.
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String>;
+}
+
+/// The signs of transactions that have ended during a wait.
+#[derive(Default)]
+pub struct Commits {
+    /// A node has synced a file, as a database server does for each commit.
+    pub has_sync: bool,
+    /// The files of a node after each transaction of an embedded database.
+    pub embedded: Vec<(NodeId, Files)>,
 }
 
 /// The running nodes of a [`Study`].
@@ -75,7 +85,50 @@ impl Laboratory<'_> {
     ///
     /// If a node fails.
     pub fn wait(&mut self, latest: Time) -> Result<(), String> {
-        self.rehearsal.wake(self.node, latest).map_err(|(node, message)| {
+        self.wake(latest, &mut |_, _| false)
+    }
+
+    /// Like [`wait`](Self::wait), but also ends when a node may have committed a transaction.
+    ///
+    /// # Errors
+    ///
+    /// If a node fails.
+    pub fn wait_for_commit(&mut self, latest: Time) -> Result<Commits, String> {
+        let (flushes, mut commits) = (self.rehearsal.flushes, Commits::default());
+        self.wake(latest, &mut |rehearsal, node| {
+            let running = rehearsal.actor(node).running.as_mut();
+            let files = running.map(|it| it.kernel().take_commits(true)).unwrap_or_default();
+            commits.embedded.extend(files.into_iter().map(|it| (node, it)));
+            commits.has_sync = rehearsal.flushes > flushes;
+            commits.has_sync || !commits.embedded.is_empty()
+        })?;
+        Ok(commits)
+    }
+
+    /// Lets these nodes keep the commits of their embedded databases from now on, or no longer.
+    pub fn keep_commits(&mut self, nodes: &[NodeId], keeps: bool) {
+        for node in nodes {
+            let running = self.rehearsal.actor(*node).running.as_mut();
+            running.map(|it| it.kernel().take_commits(keeps));
+        }
+    }
+
+    /// Lets the other nodes get no packets from each other, so that their databases stay as they are.
+    pub fn hold_packets(&mut self) {
+        self.rehearsal.hold_packets(self.node);
+    }
+
+    /// Ends that. Returns true if packets were held.
+    pub fn release_packets(&mut self) -> bool {
+        self.rehearsal.release_packets()
+    }
+
+    fn wake(
+        &mut self,
+        latest: Time,
+        is_enough: &mut dyn FnMut(&mut Rehearsal, NodeId) -> bool,
+    ) -> Result<(), String> {
+        self.rehearsal.wake(self.node, latest, is_enough).map_err(|(node, message)| {
             let name = self.all[node.index()].0.name();
             format!("{name} has failed without any fault: {message}{}", self.state_of(node))
         })

@@ -9,7 +9,7 @@ use crate::Error;
 use crate::bytes::hex;
 
 /// Maximum number of rows in all tables together.
-pub const MAX_ROWS: usize = 200_000;
+pub const MAX_ROWS: usize = 250_000;
 /// Maximum size of the data. Each cell counts as its value and four more bytes.
 pub const MAX_BYTES: usize = 64 << 20;
 
@@ -19,11 +19,18 @@ const LONG: usize = 4096;
 const PREFIX: usize = 100;
 const MILLION: u128 = 1_000_000;
 
+/// Names of the tables whose rows are only counted.
+pub type Counted = BTreeSet<String>;
+
 /// All data of a database.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Contents {
     /// The tables by name. A name includes its schema unless that is the default one.
     pub tables: BTreeMap<String, Table>,
+    /// The numbers of rows of the tables that were only counted. They are not in `tables`.
+    pub counts: BTreeMap<String, u64>,
+    /// The databases that the names of tables include, as those of MySQL do if the address names none.
+    pub databases: BTreeSet<String>,
     /// Names of the tables that exist but could not be read. They are not in `tables`.
     pub unread: BTreeSet<String>,
     /// Names of the `tables` that hold Redis keys with an expiry, such as caches and sessions.
@@ -122,6 +129,16 @@ impl Contents {
         if schema.is_empty() { quoted(table) } else { quoted(schema) + "." + &quoted(table) }
     }
 
+    /// Adds the result of a query: all rows of a table, or their number.
+    pub(crate) fn add(&mut self, name: String, table: Table, counted: &Counted) {
+        match table.rows.first().and_then(|row| row.first()) {
+            Some(Cell::Number(count)) if counted.contains(&name) => {
+                self.counts.insert(name, (count.unsigned_abs() / MILLION) as u64);
+            }
+            _ => drop(self.tables.insert(name, table)),
+        }
+    }
+
     /// Sorts the rows, since their stored order depends on the history of the database.
     pub(crate) fn sorted(mut self) -> Self {
         self.tables.values_mut().for_each(|table| table.rows.sort_unstable());
@@ -134,9 +151,33 @@ impl Contents {
 pub(crate) struct Budget {
     rows: usize,
     bytes: usize,
+    /// The table that is being read, with the rows and bytes before it.
+    current: Option<(String, usize, usize)>,
+    /// The earlier table with the largest share of a limit.
+    largest: Option<(usize, String)>,
 }
 
 impl Budget {
+    /// Counts the further rows for this table.
+    pub fn begin(&mut self, table: &str) {
+        self.largest = self.largest();
+        self.current = Some((table.to_owned(), self.rows, self.bytes));
+    }
+
+    fn largest(&self) -> Option<(usize, String)> {
+        let current = self.current.as_ref().map(|(name, rows, bytes)| {
+            let share = (self.rows - rows).max((self.bytes - bytes) / (MAX_BYTES / MAX_ROWS));
+            (share, name.clone())
+        });
+        current.max(self.largest.clone())
+    }
+
+    /// Lets [`Error::TooMuch`] name the largest table so far.
+    pub fn blame(&self, error: Error) -> Error {
+        let largest = self.largest().filter(|_| error == Error::TooMuch);
+        largest.map_or(error, |(_, name)| Error::LargeTable(name))
+    }
+
     /// Counts a row of `cells` values with `bytes` in all.
     pub fn add_row(&mut self, cells: usize, bytes: usize) -> Result<(), Error> {
         self.rows += 1;

@@ -15,6 +15,9 @@ pub enum Error {
     /// The data exceeds [`MAX_ROWS`] or [`MAX_BYTES`].
     #[error("the database has more than {MAX_ROWS} rows or {} MiB", MAX_BYTES >> 20)]
     TooMuch,
+    /// The same, and this table has the largest share. A reader that only counts its rows may succeed.
+    #[error("the table {0} is too large")]
+    LargeTable(String),
     /// The server accepted the login, and then answered a query with an error.
     #[error("a query failed: {0}")]
     Failed(String),

@@ -6,7 +6,8 @@
 //!
 //! # Limits
 //!
-//! A database may have 200,000 rows and 64 MiB. Numbers are rounded to millionths. A value of more than 4,096 bytes
+//! A database may have 250,000 rows and 64 MiB, apart from the tables that are only counted.
+//! Numbers are rounded to millionths. A value of more than 4,096 bytes
 //! becomes a prefix and a digest. Views, materialized views and sequences are not read.
 //!
 //! There is no TLS, the nonces of logins are fixed, and the server is not authenticated. So the crate is for servers
@@ -33,7 +34,8 @@
 //! twice, and then omits the newest keys. Types of modules are named as unread. Consumer groups, the expiry of single
 //! fields and Redis Cluster are not supported. Before Redis 7.2, reading a key counts as a use for eviction.
 //!
-//! **SQLite.** Virtual tables are named as unread, and the tables that store their data are read as ordinary ones.
+//! **SQLite.** The rows of a full-text index or an R-tree are counted, and its shadow tables are left out. Other
+//! virtual tables are named as unread.
 //! Virtual generated columns and hidden rowids are left out. UTF-16, encryption, and the journal of a transaction
 //! across several databases give an error. Pages have no checksums, so damage inside a value goes unnoticed.
 #![forbid(unsafe_code)]
@@ -53,7 +55,7 @@ mod sqlite;
 #[doc(hidden)]
 pub use crate::{
     address::{Address, Kind},
-    contents::{Cell, Contents, MAX_BYTES, MAX_ROWS, Table},
+    contents::{Cell, Contents, Counted, MAX_BYTES, MAX_ROWS, Table},
     error::Error,
     reader::{Read, Reader},
     sqlite::{is_sqlite, read_sqlite},

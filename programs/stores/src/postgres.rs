@@ -8,10 +8,10 @@ use md5::{Digest as _, Md5};
 use crate::bytes::{Bytes, hex, lossy};
 use crate::contents::{Budget, MAX_BYTES};
 use crate::reader::Step;
-use crate::{Address, Cell, Contents, Error, Read, Table, scram};
+use crate::{Address, Cell, Contents, Counted, Error, Read, Table, scram};
 
 const DATABASES: &str = "SELECT datname FROM pg_catalog.pg_database \
-    WHERE datallowconn AND NOT datistemplate AND pg_catalog.has_database_privilege(oid, 'CONNECT')";
+    WHERE datallowconn AND NOT datistemplate";
 
 /// Returns for each table its name, and its query if the user may read all rows. Then returns the foreign keys.
 ///
@@ -54,11 +54,12 @@ pub struct Postgres {
     /// The table whose rows are arriving, and the identifiers of its types.
     table: Option<(Table, Vec<usize>)>,
     contents: Contents,
-    budget: Budget,
+    counted: Counted,
+    pub budget: Budget,
 }
 
 impl Postgres {
-    pub fn new(address: &Address, output: &mut Vec<u8>) -> Self {
+    pub fn new(address: &Address, counted: &Counted, output: &mut Vec<u8>) -> Self {
         let Address { user, database, .. } = address;
         let database = if database.is_empty() { "postgres" } else { database };
         let startup = format!(
@@ -72,6 +73,7 @@ impl Postgres {
             foreign_keys: BTreeSet::new(),
             table: None,
             contents: Contents::default(),
+            counted: counted.clone(),
             budget: Budget::default(),
         }
     }
@@ -106,7 +108,13 @@ impl Postgres {
                     let name = Contents::table_name(&lossy(schema), &lossy(name));
                     match query {
                         Some(query) => {
-                            queries.extend(query);
+                            match query
+                                .strip_prefix(b"SELECT *")
+                                .filter(|_| self.counted.contains(&name))
+                            {
+                                Some(rest) => queries.extend([b"SELECT count(*)", rest].concat()),
+                                None => queries.extend(query),
+                            }
                             self.awaited.push_back(name);
                         }
                         None => _ = self.contents.unread.insert(name),
@@ -120,11 +128,18 @@ impl Postgres {
                 }
                 _ => return Err(UNEXPECTED),
             },
-            (b'T', Stage::Rows) => self.table = Some(description(body, &self.foreign_keys)?),
+            (b'T', Stage::Rows) => {
+                self.budget.begin(self.awaited.front().ok_or(UNEXPECTED)?);
+                self.table = Some(description(body, &self.foreign_keys)?);
+            }
             (b'D', Stage::Rows) => self.add_row(body)?,
             (b'C', Stage::Rows) => {
                 if let Some((table, _)) = self.table.take() {
-                    self.contents.tables.insert(self.awaited.pop_front().ok_or(UNEXPECTED)?, table);
+                    self.contents.add(
+                        self.awaited.pop_front().ok_or(UNEXPECTED)?,
+                        table,
+                        &self.counted,
+                    );
                 }
             }
             _ => {}

@@ -4,7 +4,7 @@ use crate::contents::MAX_BYTES;
 use crate::mysql::Mysql;
 use crate::postgres::Postgres;
 use crate::redis::Redis;
-use crate::{Address, Contents, Error, Kind};
+use crate::{Address, Contents, Counted, Error, Kind};
 
 /// The result of one connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -48,11 +48,11 @@ pub struct Reader {
 
 impl Reader {
     /// Starts the login on a new connection.
-    pub fn new(address: &Address) -> Self {
+    pub fn new(address: &Address, counted: &Counted) -> Self {
         let mut output = Vec::new();
         let protocol = match address.kind {
-            Kind::Postgres => Protocol::Postgres(Postgres::new(address, &mut output)),
-            Kind::Mysql => Protocol::Mysql(Mysql::new(address)),
+            Kind::Postgres => Protocol::Postgres(Postgres::new(address, counted, &mut output)),
+            Kind::Mysql => Protocol::Mysql(Mysql::new(address, counted)),
             Kind::Redis => Protocol::Redis(Redis::new(address, &mut output)),
         };
         Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
@@ -75,7 +75,12 @@ impl Reader {
     ///
     /// After a result or an error, each further call returns an error.
     pub fn receive(&mut self, bytes: &[u8]) -> Result<Option<Read>, Error> {
-        let result = self.handle(bytes);
+        let result = self.handle(bytes).map_err(|error| match &self.protocol {
+            Protocol::Postgres(Postgres { budget, .. }) | Protocol::Mysql(Mysql { budget, .. }) => {
+                budget.blame(error)
+            }
+            _ => error,
+        });
         self.protocol = Protocol::Ended(match &result {
             Ok(None) => return result,
             Ok(Some(_)) => Error::Broken("the server sent more after its last answer"),

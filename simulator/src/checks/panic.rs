@@ -9,7 +9,7 @@ use std::sync::Once;
 use crate::checks::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
-const OWN_CRATES: [(&str, &str); 13] = [
+const OWN_CRATES: [(&str, &str); 14] = [
     ("simulator/history", "stormglass-history"),
     ("simulator/checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
@@ -18,6 +18,7 @@ const OWN_CRATES: [(&str, &str); 13] = [
     ("programs/decoders", "stormglass-decoders"),
     ("programs/flows", "stormglass-flows"),
     ("programs/host", "stormglass-host"),
+    ("programs/http", "stormglass-http"),
     ("programs/kernel", "stormglass-kernel"),
     ("programs/manifest", "stormglass-manifest"),
     ("programs/outside", "stormglass-outside"),

@@ -1,6 +1,6 @@
 //! Writes a HAR file that is complete after each entry, so that even a killed recorder loses nothing.
 
-use std::fs::File;
+use std::fs::{self, File};
 use std::io::{self, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
@@ -15,27 +15,46 @@ const END: &str = "\n]}}\n";
 
 pub(super) struct Archive {
     path: PathBuf,
-    /// The first entry creates it, so that an attempt without requests keeps an earlier recording.
-    file: Option<File>,
+    file: File,
+    /// The first entry empties the file, so that an attempt without requests keeps an earlier recording.
+    has_entries: bool,
+}
+
+impl Drop for Archive {
+    fn drop(&mut self) {
+        if self.file.metadata().is_ok_and(|it| it.is_file() && it.len() == 0) {
+            // An empty file that stays does no harm.
+            let _ = fs::remove_file(&self.path);
+        }
+    }
 }
 
 impl Archive {
-    pub(super) fn new(path: &Path) -> Archive {
-        Archive { path: path.to_owned(), file: None }
+    /// Opens the file, so that no recording is made in vain. Only its owner may read it, since it gets passwords.
+    pub(super) fn open(path: &Path) -> io::Result<Archive> {
+        path.parent().map_or(Ok(()), fs::create_dir_all)?;
+        let file = File::options().write(true).create(true).truncate(false).open(path)?;
+        #[cfg(unix)]
+        if file.metadata()?.is_file() {
+            // Some file systems have no modes.
+            let _ = file.set_permissions(std::os::unix::fs::PermissionsExt::from_mode(0o600));
+        }
+        Ok(Archive { path: path.to_owned(), file, has_entries: false })
     }
 
     pub(super) fn has_entries(&self) -> bool {
-        self.file.is_some()
+        self.has_entries
     }
 
     pub(super) fn add(&mut self, entry: &Value) -> io::Result<()> {
-        let Some(file) = &mut self.file else {
+        let file = &mut self.file;
+        if !std::mem::replace(&mut self.has_entries, true) {
             let creator = json!({ "name": "stormglass", "version": env!("CARGO_PKG_VERSION") });
             let start =
                 format!(r#"{{"log": {{"version": "1.2", "creator": {creator}, "entries": ["#);
-            let file = self.file.insert(File::create(&self.path)?);
+            file.set_len(0)?;
             return file.write_all(format!("{start}\n{entry}{END}").as_bytes());
-        };
+        }
         let end = file.seek(SeekFrom::End(-(END.len() as i64)))?;
         file.write_all(format!(",\n{entry}{END}").as_bytes()).or_else(|error| {
             file.seek(SeekFrom::Start(end))?;
@@ -90,8 +109,14 @@ pub(super) fn entry(
     // Scripts and styles are most of the bytes, and no replay reads them.
     let is_static = request.method == "GET"
         && ["javascript", "text/css", "image/"].iter().any(|it| received.has("content-type", it));
-    if let Some(text) = received.text().filter(|_| !is_static) {
-        entry["response"]["content"]["text"] = text.into();
+    let content = &mut entry["response"]["content"];
+    match received.text() {
+        _ if is_static || !received.is_text() => {}
+        Some(text) => content["text"] = text.into(),
+        None => {
+            content["text"] = BASE64_STANDARD.encode(&received.body).into();
+            content["encoding"] = "base64".into();
+        }
     }
     entry
 }

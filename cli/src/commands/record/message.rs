@@ -2,9 +2,11 @@
 
 use std::io::{self, BufRead, Read, Write};
 
+use stormglass_http::body::{self, Framing};
+
 const LONGEST_HEAD: u64 = 256 << 10;
 const MOST_HEADERS: usize = 256;
-const LARGEST_BODY: u64 = 64 << 20;
+const LARGEST_BODY: usize = 64 << 20;
 
 /// The headers and the body of a request or an answer.
 #[derive(Clone, Default)]
@@ -68,6 +70,11 @@ impl Request {
         }))
     }
 
+    /// Its method and its path.
+    pub(super) fn name(&self) -> String {
+        format!("{} {}", self.method, stormglass_http::url::split_query(&self.target).0)
+    }
+
     pub(super) fn write(&self, to: &mut impl Write) -> io::Result<()> {
         self.message.write(&format!("{} {} HTTP/1.1", self.method, self.target), to)
     }
@@ -110,7 +117,7 @@ impl Message {
     }
 
     pub(super) fn get(&self, name: &str) -> Option<&str> {
-        self.headers.iter().find(|it| it.0.eq_ignore_ascii_case(name)).map(|it| it.1.as_str())
+        stormglass_http::header(&self.headers, name)
     }
 
     /// True if the value of a header contains a word, which is given in lower case.
@@ -133,62 +140,72 @@ impl Message {
         self.body = body;
     }
 
-    /// The body, if it is text of a kind that can have links and ids.
-    pub(super) fn text(&self) -> Option<&str> {
+    /// True if its body is of a kind that can have links and ids.
+    pub(super) fn is_text(&self) -> bool {
         let kinds = ["text/", "json", "xml", "javascript", "x-www-form-urlencoded"];
-        let is_text = kinds.iter().any(|kind| self.has("content-type", kind))
-            || self.get("content-type").is_none();
-        str::from_utf8(&self.body).ok().filter(|_| is_text)
+        kinds.iter().any(|kind| self.has("content-type", kind))
+            || self.get("content-type").is_none()
     }
 
-    /// Reads the body, and gives it a length. An answer without a length lasts until the connection ends.
-    pub(super) fn read_body(&mut self, from: &mut impl BufRead, is_answer: bool) -> io::Result<()> {
-        let mut body = Vec::new();
-        if self.has("transfer-encoding", "chunked") {
-            loop {
-                let size = line(from)?;
-                let size = size.split(';').next().unwrap_or_default().trim();
-                match u64::from_str_radix(size, 16).map_err(|_| invalid("a chunk has no size"))? {
-                    0 => break,
-                    size => read_exactly(from, size, &mut body)?,
-                }
-                line(from)?;
-            }
-            while !line(from)?.trim().is_empty() {}
-        } else if let Some(size) = self.get("content-length") {
-            let size = size.trim().parse().map_err(|_| invalid("Content-Length is no number"))?;
-            read_exactly(from, size, &mut body)?;
-        } else if !is_answer {
+    /// Such a body, if it is UTF-8.
+    pub(super) fn text(&self) -> Option<&str> {
+        str::from_utf8(&self.body).ok().filter(|_| self.is_text())
+    }
+
+    /// Reads the body, and gives it a length. `copy` gets the bytes as they arrive.
+    pub(super) fn read_body(
+        &mut self,
+        framing: Result<Framing, &str>,
+        from: &mut impl BufRead,
+        copy: &mut impl Write,
+    ) -> io::Result<()> {
+        let (mut framing, mut body, mut pending) =
+            (framing.map_err(invalid)?, Vec::new(), Vec::new());
+        if framing == Framing::Length(0) {
             return Ok(());
-        } else if from.take(LARGEST_BODY + 1).read_to_end(&mut body)? as u64 > LARGEST_BODY {
-            return Err(too_large());
+        }
+        loop {
+            let announced = if let Framing::Length(left) = framing { left } else { pending.len() };
+            if body.len().saturating_add(announced) > LARGEST_BODY {
+                return Err(invalid(format!("the body is over {} MiB", LARGEST_BODY >> 20)));
+            }
+            let arrived = from.fill_buf()?;
+            match (arrived, framing) {
+                ([], Framing::Close | Framing::Trailers) => break,
+                ([], _) => return Err(invalid("the connection ended within a body")),
+                _ => pending.extend_from_slice(arrived),
+            }
+            let mut rest = &pending[..];
+            let is_whole = framing.read(&mut rest, &mut body).map_err(invalid)?;
+            let own = arrived.len() - if is_whole { rest.len() } else { 0 };
+            copy.write_all(&arrived[..own])?;
+            from.consume(own);
+            pending.drain(..pending.len() - rest.len());
+            if is_whole {
+                break;
+            }
         }
         self.set_body(body);
         Ok(())
+    }
+
+    /// Undoes the compression of the body. Returns false if that fails.
+    pub(super) fn decompress(&mut self) -> bool {
+        let codings = body::codings(&self.headers);
+        if codings.is_empty() || self.body.is_empty() {
+            return true;
+        }
+        let Some(plain) = body::decompressed(&self.body, &codings, LARGEST_BODY) else {
+            return false;
+        };
+        self.remove(&["content-encoding"]);
+        self.set_body(plain);
+        true
     }
 
     fn write(&self, first_line: &str, to: &mut impl Write) -> io::Result<()> {
         let mut head = format!("{first_line}\r\n");
         head.extend(self.headers.iter().map(|(name, value)| format!("{name}: {value}\r\n")));
         to.write_all(&[head.as_bytes(), b"\r\n", &self.body].concat())
-    }
-}
-
-fn too_large() -> io::Error {
-    invalid(format!("the body is over {} MiB", LARGEST_BODY >> 20))
-}
-
-fn line(from: &mut impl BufRead) -> io::Result<String> {
-    let mut line = String::new();
-    from.take(LONGEST_HEAD).read_line(&mut line).map(|_| line)
-}
-
-fn read_exactly(from: &mut impl Read, size: u64, body: &mut Vec<u8>) -> io::Result<()> {
-    if size > LARGEST_BODY - body.len() as u64 {
-        return Err(too_large());
-    }
-    match from.take(size).read_to_end(body)? as u64 == size {
-        true => Ok(()),
-        false => Err(invalid("the connection ended within a body")),
     }
 }

@@ -1,11 +1,15 @@
 //! Forwards the requests of clients to one application, and records them as the application sees them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::io::{self, BufReader, Write};
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream, ToSocketAddrs};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::{Duration, SystemTime};
+
+use serde_json::Value;
+use stormglass_http::body::Framing;
+use stormglass_http::url::{self, Absolute};
 
 use super::archive::{self, Archive};
 use super::message::{Answer, Message, Request};
@@ -20,15 +24,15 @@ const MOST_NOTES: usize = 10;
 pub(super) struct Application {
     /// The host, with the port if the user has given one.
     authority: String,
+    pub(super) host: String,
     address: SocketAddr,
 }
 
-/// Splits an authority into its host and its port.
-fn split_port(authority: &str) -> (&str, Option<u16>) {
-    match authority.rsplit_once(':').filter(|_| !authority.ends_with(']')) {
-        Some((host, port)) => (host, port.parse().ok()),
-        None => (authority, Some(80)),
-    }
+/// True if an authority has this port, and one of these hosts.
+fn is_at(authority: &str, hosts: &[&str], port: u16) -> bool {
+    Absolute::parse(authority).is_some_and(|it| {
+        !it.has_user && hosts.contains(&&*it.host) && it.port.unwrap_or(80) == port
+    })
 }
 
 impl Application {
@@ -40,28 +44,28 @@ impl Application {
                 "the recorder speaks only plain HTTP; give the application's own port, or save a HAR file in the browser",
             ));
         }
-        let authority = url.strip_prefix("http://").unwrap_or(url).trim_end_matches('/');
-        let (host, port) = split_port(authority);
-        let Some(port) = port.filter(|_| !host.is_empty() && !host.contains(['/', '@', '?']))
-        else {
+        let is_bare = |it: &Absolute| !it.has_user && it.target.trim_matches('/').is_empty();
+        let Some(Absolute { host, port, .. }) = Absolute::parse(url).filter(is_bare) else {
             return Err(refused("write only a host and a port, such as http://localhost:8000"));
         };
-        let addresses = (host.trim_matches(['[', ']']), port).to_socket_addrs();
+        let addresses = (host.trim_matches(['[', ']']), port.unwrap_or(80)).to_socket_addrs();
         let mut addresses = addresses.map_err(|it| refused(&format!("{it}; correct the host")))?;
         let address = addresses
             .find(|address| TcpStream::connect_timeout(address, CONNECT_TIMEOUT).is_ok())
             .ok_or_else(|| refused("nothing listens there; start the application first"))?;
-        Ok(Application { authority: authority.to_owned(), address })
+        let authority = port.map_or(host.clone(), |port| format!("{host}:{port}"));
+        Ok(Application { authority, host, address })
     }
 
-    pub(super) fn host(&self) -> &str {
-        split_port(&self.authority).0
+    /// Its host, and the other names of that host.
+    fn hosts(&self) -> Vec<&str> {
+        let aliases =
+            LOOPBACK.into_iter().filter(|it| self.address.ip().is_loopback() && *it != self.host);
+        aliases.chain([&*self.host]).collect()
     }
 
     fn is_called(&self, authority: &str) -> bool {
-        let (host, port) = split_port(authority);
-        let is_alias = LOOPBACK.contains(&host) && self.address.ip().is_loopback();
-        port == Some(self.address.port()) && (is_alias || host.eq_ignore_ascii_case(self.host()))
+        is_at(authority, &self.hosts(), self.address.port())
     }
 }
 
@@ -77,13 +81,29 @@ struct State {
     /// The error that has ended the recording.
     error: Option<io::Error>,
     notes: BTreeSet<String>,
+    /// The entries of the requests whose streamed answers have not ended, by their times. They have the status 0.
+    unanswered: BTreeMap<SystemTime, Value>,
 }
 
 type Connection = BufReader<TcpStream>;
 
+/// The answer of the application.
+enum Forwarded {
+    Whole(Answer),
+    /// The client has got it line by line, and its connection must end.
+    Sent,
+    /// The head of a WebSocket or an event stream, and the connection with the rest.
+    Stream(Answer, Connection),
+}
+
 impl Proxy {
     pub(super) fn new(application: Application, port: u16, archive: Archive) -> Proxy {
-        let state = State { archive: Some(archive), error: None, notes: BTreeSet::new() };
+        let state = State {
+            archive: Some(archive),
+            error: None,
+            notes: BTreeSet::new(),
+            unanswered: BTreeMap::new(),
+        };
         Proxy { application, port, state: Mutex::new(state) }
     }
 
@@ -101,6 +121,8 @@ impl Proxy {
 
     /// Ends the recording. Returns whether it has entries, and notes on the requests that it lacks.
     pub(super) fn finish(&self) -> io::Result<(bool, Vec<String>)> {
+        let unanswered = std::mem::take(&mut self.state().unanswered);
+        unanswered.values().for_each(|entry| self.record(entry));
         let mut state = self.state();
         let has_entries = state.archive.take().is_some_and(|archive| archive.has_entries());
         state.error.take().map_or(Ok((has_entries, state.notes.iter().cloned().collect())), Err)
@@ -111,19 +133,22 @@ impl Proxy {
     }
 
     fn is_called(&self, authority: &str) -> bool {
-        matches!(split_port(authority), (host, port) if LOOPBACK.contains(&host) && port == Some(self.port))
+        is_at(authority, &LOOPBACK, self.port)
     }
 
     /// Tells the client and the user why a request is not recorded. The connection must end then.
     fn refuse(&self, client: &mut Connection, status: u16, problem: String) -> io::Result<()> {
         let mut answer = Answer::own(status, &problem);
         answer.message.set("Connection", "close");
+        self.note(&problem);
+        answer.write(client.get_mut())
+    }
+
+    fn note(&self, problem: &str) {
         let mut state = self.state();
         if state.notes.len() < MOST_NOTES {
             state.notes.insert(format!("not recorded: {problem}"));
         }
-        drop(state);
-        answer.write(client.get_mut())
     }
 
     fn converse(&self, mut client: Connection) -> io::Result<()> {
@@ -150,19 +175,20 @@ impl Proxy {
             if request.message.has("expect", "100-continue") {
                 client.get_mut().write_all(b"HTTP/1.1 100 Continue\r\n\r\n")?;
             }
-            let path = request.target.split('?').next().unwrap_or_default();
-            let (name, is_last) = (format!("{} {path}", request.method), request.is_last);
-            if let Err(error) = request.message.read_body(&mut client, false) {
+            let (name, is_last) = (request.name(), request.is_last);
+            let framing = Framing::of_request(&request.message.headers);
+            if let Err(error) = request.message.read_body(framing, &mut client, &mut io::sink()) {
                 return self.refuse(&mut client, 400, format!("{name}: {error}"));
             }
-            let (mut answer, stream) = match self.forward(request) {
-                Ok(forwarded) => forwarded,
+            let mut answer = match self.forward(request, client.get_mut()) {
+                Ok(Forwarded::Whole(answer)) => answer,
+                Ok(Forwarded::Sent) => return Ok(()),
+                Ok(Forwarded::Stream(head, server)) => {
+                    head.write(client.get_mut())?;
+                    return join(client, server);
+                }
                 Err(error) => return self.refuse(&mut client, 502, format!("{name}: {error}")),
             };
-            if let Some(server) = stream {
-                answer.write(client.get_mut())?;
-                return join(client, server);
-            }
             answer.message.remove(&["keep-alive"]);
             answer.message.set("Connection", if is_last { "close" } else { "keep-alive" });
             answer.write(client.get_mut())?;
@@ -186,9 +212,8 @@ impl Proxy {
         None
     }
 
-    /// Returns the answer, with the connection to the application if a stream follows it.
     #[expect(clippy::disallowed_methods, reason = "a recording has real times")]
-    fn forward(&self, mut request: Request) -> io::Result<(Answer, Option<Connection>)> {
+    fn forward(&self, mut request: Request, client: &mut TcpStream) -> io::Result<Forwarded> {
         let (started, authority) = (SystemTime::now(), &self.application.authority);
         let origin = format!("http://{authority}");
         let sent = &mut request.message;
@@ -200,7 +225,7 @@ impl Proxy {
         if let Some(own) = &own {
             move_links(sent, own, &origin);
             // Forms and queries send the links of a page back in this encoding.
-            let [own, origin] = [own, &origin].map(|it| it.replace(':', "%3A").replace('/', "%2F"));
+            let [own, origin] = [own, &origin].map(|it| url::encode(it));
             move_links(sent, &own, &origin);
             request.target = request.target.replace(&own, &origin);
         }
@@ -221,23 +246,65 @@ impl Proxy {
         let written = request.write(server.get_mut());
         let mut answer =
             Answer::read_head(&mut server).map_err(|it| written.err().unwrap_or(it))?;
-        if answer.status == 101 || answer.message.has("content-type", "event-stream") {
-            return Ok((answer, Some(server)));
+        let record =
+            |answer: &Answer| self.record(&archive::entry(started, &origin, &request, answer));
+        let received = &answer.message;
+        if answer.status == 101 || received.has("content-type", "event-stream") {
+            // With its head in the recording, each report can name the request as dropped.
+            record(&answer);
+            return Ok(Forwarded::Stream(answer, server));
         }
-        if request.method != "HEAD" && ![204, 304].contains(&answer.status) {
-            answer.message.read_body(&mut server, true)?;
+        let framing =
+            Framing::of_response(request.method == "HEAD", answer.status, &received.headers);
+        let has_lines = ["ndjson", "jsonl", "json-seq", "stream+json"]
+            .iter()
+            .any(|it| received.has("content-type", it));
+        if has_lines {
+            answer.message.set("Connection", "close");
+            free_cookies(&mut answer.message);
+            let entry = archive::entry(
+                started,
+                &origin,
+                &request,
+                &Answer::own(0, "the answer has not ended"),
+            );
+            self.state().unanswered.insert(started, entry);
+            if answer
+                .write(client)
+                .and_then(|()| answer.message.read_body(framing, &mut server, client))
+                .is_err()
+            {
+                return Ok(Forwarded::Sent);
+            }
+            self.state().unanswered.remove(&started);
+        } else {
+            answer.message.read_body(framing, &mut server, &mut io::sink())?;
         }
-        let entry = archive::entry(started, &origin, &request, &answer);
-        let mut state = self.state();
-        if let Some(Err(error)) = state.archive.as_mut().map(|archive| archive.add(&entry)) {
-            (state.archive, state.error) = (None, Some(error));
+        if !answer.message.decompress() {
+            self.note(&format!("the answer to {} cannot be decompressed", request.name()));
         }
-        drop(state);
+        record(&answer);
         if let Some(own) = &own {
-            move_links(&mut answer.message, &origin, own);
+            for host in self.application.hosts() {
+                let origin = format!("http://{host}{}", &authority[self.application.host.len()..]);
+                move_links(&mut answer.message, &origin, own);
+                // PHP escapes each slash in JSON.
+                move_links(
+                    &mut answer.message,
+                    &origin.replace('/', "\\/"),
+                    &own.replace('/', "\\/"),
+                );
+            }
             free_cookies(&mut answer.message);
         }
-        Ok((answer, None))
+        Ok(if has_lines { Forwarded::Sent } else { Forwarded::Whole(answer) })
+    }
+
+    fn record(&self, entry: &Value) {
+        let mut state = self.state();
+        if let Some(Err(error)) = state.archive.as_mut().map(|archive| archive.add(entry)) {
+            (state.archive, state.error) = (None, Some(error));
+        }
     }
 }
 

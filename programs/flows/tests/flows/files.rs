@@ -14,7 +14,7 @@ fn only_requests_to_the_application_are_steps() {
         ("GET /app.js", "200"),
         ("GET /logo | Sec-Fetch-Dest: image", "404"),
         ("OPTIONS /checks | Access-Control-Request-Method: POST", "204"),
-        ("GET ws://localhost:3000/live", "101"),
+        ("GET wss://localhost:3000/live", "101"),
         ("GET /events", "200 | Content-Type: text/event-stream"),
         ("GET /cancelled", "-1"),
         ("POST https://stats.example/a?api_key=abcdefgh", "200"),
@@ -29,7 +29,11 @@ fn only_requests_to_the_application_are_steps() {
         Vec::from_iter(flow.steps().iter().map(|step| step.label())),
         ["POST /checks/{id}/pause/"]
     );
-    assert_eq!(flow.other_origins(), ["http://localhost:5173", "https://stats.example"]);
+    let dropped =
+        Vec::from_iter(flow.dropped().iter().map(|it| format!("{} {:?}", it.label, it.obstacle)));
+    let others = ["GET localhost:5173 OtherOrigin", "POST stats.example OtherOrigin"];
+    assert_eq!(dropped[..3], ["GET /cancelled NoAnswer", "GET /events Stream", "GET /live Stream"]);
+    assert_eq!(dropped[3..], others);
     let request = "POST /checks/12/pause/ | Host: web:8000 | Authorization: Bearer hunter22 | Content-Length: 0 || ";
     assert_eq!(User::of(&flow).request(), request);
     assert_eq!(
@@ -112,5 +116,39 @@ fn no_damaged_message_panics() {
             user.gets(cut_answer);
             user.request();
         }
+    }
+}
+
+#[test]
+fn a_step_knows_its_operation() {
+    for (body, name) in [
+        (r#"{"operationName":"Pay","query":"mutation A { a }"}"#, Some("Pay")),
+        (r#"{"operationName":null,"query":"mutation Pay($a: Int) { a }"}"#, Some("Pay")),
+        (r#"{"query":"mutation { pay(id: 1) }"}"#, Some("pay")),
+        (r#"{"jsonrpc":"2.0","method":"cart.add"}"#, Some("cart.add")),
+        (r#"{"query":"green {tea}","method":"card"}"#, None),
+    ] {
+        assert_eq!(
+            recorded(&[(&format!("POST /a || {body}"), "200")]).steps()[0].operation(),
+            name
+        );
+    }
+}
+
+#[test]
+fn titles_in_other_scripts_are_fresh() {
+    for title in ["Зелёный чай", "おいしい緑茶", "绿茶", "녹차", "شاي أخضر", "Τσάι βουνού"]
+    {
+        let flow = std::sync::Arc::new(recorded(&[(
+            &format!(r#"POST /a || {{"title":"{title}"}}"#),
+            "201",
+        )]));
+        let all = (0..200)
+            .flat_map(|number| stormglass_flows::Replay::new(flow.clone(), number).fresh_values());
+        let all = std::collections::BTreeSet::from_iter(all);
+        assert!(
+            all.len() == 200 && all.iter().all(|it| it != title && it.len() == title.len()),
+            "{all:?}"
+        );
     }
 }

@@ -1,6 +1,7 @@
 //! Locks on files.
 
 use super::{Call, Done};
+use crate::Kernel;
 use crate::files::{FileId, Files, LockKind, LockOwner, SEEK_SET};
 use crate::internal::Reason;
 use crate::{Errno, Result};
@@ -49,6 +50,9 @@ pub(super) fn control(call: &mut Call<'_>, descriptor: i32, command: i32, addres
         _ => return Err(Errno::EINVAL.into()),
     };
     if !matches!(command, libc::F_GETLK | libc::F_OFD_GETLK) {
+        if kind.is_none() {
+            call.kernel.note_commit();
+        }
         let waits = matches!(command, libc::F_SETLKW | libc::F_OFD_SETLKW);
         return lock(call, descriptor, waits, |files, file| {
             files.lock_range(file, owner, range, kind)
@@ -64,4 +68,24 @@ pub(super) fn control(call: &mut Call<'_>, descriptor: i32, command: i32, addres
     let length = i64::try_from(found.range.end).map_or(0, |end| end - start);
     let found: Flock = (kind as i16, SEEK_SET as i16, 0, start, length, pid.unwrap_or(-1), 0);
     Ok(call.memory.put(address, found)?)
+}
+
+impl Kernel {
+    /// Most commits that are kept between two calls of `take_commits`.
+    const MOST_COMMITS: usize = 256;
+
+    /// Takes the files as they were each time that a program has released a record lock after a write. An embedded
+    /// database ends each transaction in that way. `goes_on` says whether to keep further ones.
+    #[doc(hidden)]
+    pub fn take_commits(&mut self, goes_on: bool) -> Vec<Files> {
+        std::mem::replace(&mut self.commits, goes_on.then(Vec::new)).unwrap_or_default()
+    }
+
+    fn note_commit(&mut self) {
+        if let Some(commits) = self.commits.as_mut().filter(|it| it.len() < Self::MOST_COMMITS)
+            && std::mem::take(&mut self.files.is_written)
+        {
+            commits.push(self.files.with_stores());
+        }
+    }
 }

@@ -126,6 +126,7 @@ impl Files {
 
     /// Returns the place and the number of the written bytes.
     fn write_at(&mut self, file: FileId, data: &[u8], at: u64) -> Result<(u64, usize)> {
+        self.is_written = true;
         let open = self.writable(file)?;
         let (inode, appends) = (open.handle.inode(), open.flags & O_APPEND != 0);
         let content = self.tree.content(inode)?;

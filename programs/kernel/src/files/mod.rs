@@ -143,6 +143,8 @@ pub struct Files {
     /// Number of pages that fit on the disk.
     capacity: u64,
     has_shortage: bool,
+    /// A file was written since the last [commit](crate::Kernel::take_commits).
+    pub(crate) is_written: bool,
     /// The next append to this file needs a new block.
     pub(crate) at_end_of_block: Option<FileId>,
     /// A call has exceeded `RLIMIT_FSIZE`, and its signal is not raised yet.
@@ -189,6 +191,7 @@ impl Files {
             now: Time::ZERO,
             capacity: (16 << 30) / PAGE,
             has_shortage: false,
+            is_written: false,
             at_end_of_block: None,
             has_exceeded_size: false,
             budget: Some(u64::MAX),

@@ -11,6 +11,8 @@ pub(crate) mod watch;
 
 use std::collections::BTreeSet;
 
+use stormglass_decoders::secrets::masked;
+use stormglass_simulator::internal::{NAMELY, ScopePart};
 use stormglass_simulator::{Counters, Violation};
 
 /// The effect of a finding.
@@ -33,34 +35,36 @@ pub(crate) struct Automatic {
 
 impl Automatic {
     pub(crate) fn accepts(&self, name: &str) -> bool {
-        self.accepted.iter().any(|pattern| matches(pattern, name))
+        self.accepted.iter().any(|line| hides(line, name))
     }
 
     /// Reports a finding, and returns its violation if it fails the run.
     ///
     /// `name` is short and equal in all runs, such as `leak: connections of api to db`. It is the cause in the signature.
+    /// The `companions` are the names of further findings with the same cause.
     pub(crate) fn report(
         &self,
         warnings: &mut Warnings,
-        name: &str,
+        (name, companions): (&str, &[String]),
         detail: impl FnOnce() -> String,
     ) -> Option<Violation> {
         match self.mode {
-            _ if self.accepts(name) => None,
-            Mode::Off => None,
-            Mode::Warn => {
-                warnings.0.insert(name.to_owned());
-                None
-            }
-            Mode::Fail => self.violation(name, &detail()),
+            _ if self.accepts(name) => _ = warnings.accepted.insert(name.to_owned()),
+            Mode::Off => {}
+            Mode::Warn => _ = warnings.open.insert(name.to_owned()),
+            Mode::Fail => return Some(violation(name, companions, &detail())),
         }
+        None
     }
 
-    /// The violation for a finding, unless it is accepted.
-    fn violation(&self, name: &str, detail: &str) -> Option<Violation> {
-        let quoted = serde_json::Value::from(name);
-        let remedy = format!("If this is intended, add to [checks]: accept = [{quoted}]");
-        (!self.accepts(name)).then(|| Violation::new(format!("{detail}\n{remedy}")).because(name))
+    /// Adds its lines to the scope of a run, and marks those that accept any of these findings.
+    pub(crate) fn count(&self, findings: &BTreeSet<String>, counters: &mut Counters) {
+        for line in &self.accepted {
+            counters.raise(ScopePart::Accepts.of(line, ""));
+            if findings.iter().any(|name| hides(line, name)) {
+                counters.raise(ScopePart::Matched.of(line, ""));
+            }
+        }
     }
 
     /// True if findings fail their runs.
@@ -69,13 +73,33 @@ impl Automatic {
     }
 }
 
-/// The names of the findings of a run that only warn.
+fn violation(name: &str, companions: &[String], detail: &str) -> Violation {
+    let names = [name].into_iter().chain(companions.iter().map(String::as_str));
+    let quoted = Vec::from_iter(names.map(|it| serde_json::Value::from(it).to_string())).join(", ");
+    let remedy = format!("If this is intended, add to [checks]: accept = [{quoted}]");
+    Violation::new(format!("{}\n{remedy}", masked(detail))).because(name)
+}
+
+/// The name of a finding without its particulars.
+fn broad(name: &str) -> &str {
+    name.split(NAMELY).next().unwrap_or(name)
+}
+
+/// True if a line of `accept` names a finding, with or without its particulars.
+fn hides(line: &str, name: &str) -> bool {
+    matches(line, broad(name)) || line.contains(NAMELY) && matches(line, name)
+}
+
+/// The names of the findings of a run that do not fail it.
 #[derive(Default)]
-pub(crate) struct Warnings(BTreeSet<String>);
+pub(crate) struct Warnings {
+    open: BTreeSet<String>,
+    pub(crate) accepted: BTreeSet<String>,
+}
 
 impl Warnings {
     pub(crate) fn count(&self, counters: &mut Counters) {
-        for name in &self.0 {
+        for name in &self.open {
             counters.add(&format!("WARNING: an automatic check finds `{name}`"), 1);
         }
     }

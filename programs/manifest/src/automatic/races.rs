@@ -98,13 +98,18 @@ impl Races {
                 // The later steps of that user may rightly fail, as after a second login.
                 Some(doubled) if *doubled != step || !is_unusual_if_repeated => return None,
                 Some(_) => "its user sends it twice at the same time, as by a double click",
+                // The second user may only have come at the same time.
+                None if matches!(stall, Stall::One { .. }) => {
+                    "a message or a thread is late, while another user is active. The cause is a race with that user, or a \
+                     read from a replica or a worker that lags behind"
+                }
                 None => "another user's requests overlap with those of this user",
             };
             let detail = format!(
-                "{} gets status {status} if {other}. It does not if the requests take turns",
+                "{} gets status {status} if {other}. It does not if the requests take turns without a delay",
                 flows.describe(step)
             );
-            Some((format!("race: {} gets {status}", flows.label(step)), detail))
+            Some((flows.finding(format!("race: {} gets {status}", flows.label(step)), "", step), detail))
         })
     }
 }

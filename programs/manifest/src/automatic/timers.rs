@@ -71,9 +71,10 @@ impl Timers {
         }
     }
 
-    fn verdict(&self, manifest: &Manifest) -> Verdict {
-        let mut stopped = self.rhythms.iter().filter(|(_, it)| it.has_stopped(self.age));
-        let violation = stopped.find_map(|(&node, &Rhythm { last, longest_pause })| {
+    /// The name and the detail of each finding.
+    pub(crate) fn findings(&self, manifest: &Manifest) -> impl Iterator<Item = (String, String)> {
+        let stopped = self.rhythms.iter().filter(|(_, it)| it.has_stopped(self.age));
+        stopped.map(|(&node, &Rhythm { last, longest_pause })| {
             let [pause, last, silence] = [longest_pause, last, self.age - last]
                 .map(|it| humantime::format_duration(Duration::from_secs(it.as_secs().max(1))));
             let name = format!("stopped timers: {}", manifest.group_of(node).name);
@@ -81,9 +82,14 @@ impl Timers {
                 "a timer has woken {} at least every {pause} up to its age of {last}, and then none for {silence}",
                 manifest.host(node)
             );
-            manifest.checks.automatic.violation(&name, &detail)
-        });
-        violation.map_or(Ok(()), Err)
+            (name, detail)
+        })
+    }
+
+    fn verdict(&self, manifest: &Manifest) -> Verdict {
+        let finding =
+            self.findings(manifest).find(|(name, _)| !manifest.checks.automatic.accepts(name));
+        finding.map_or(Ok(()), |(name, detail)| Err(super::violation(&name, &[], &detail)))
     }
 }
 

@@ -3,6 +3,7 @@
 //! They read packets and count the resources of kernels, so they work for all clients that speak plain HTTP. A finding
 //! counts only if the fault-free run does not show the same [`Subject`]. Seeds and logs list those subjects as bounds.
 
+use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use std::time::Duration;
@@ -93,6 +94,8 @@ struct Suspicion {
 pub(crate) struct Watch {
     /// The nodes of clients. All nodes before them are servers.
     clients: Option<Range<u32>>,
+    /// The names of the accepted findings that it has met.
+    pub(crate) accepted: RefCell<BTreeSet<String>>,
     faults: Faults,
     traffic: Traffic,
     errors: Errors,
@@ -138,7 +141,7 @@ impl Watch {
                     {
                         return Some(finding);
                     }
-                    if !manifest.checks.automatic.accepts(&finding.0) {
+                    if !self.accepts(manifest, &finding.0) {
                         self.postponed.get_or_insert(finding);
                     }
                     return None;
@@ -287,7 +290,7 @@ impl Watch {
         let mut all = Vec::new();
         let mut add = |property, subject: Subject, circumstance: &str, since, detail| {
             let name = subject.name(manifest) + circumstance;
-            if !self.is_usual(manifest, subject) && !manifest.checks.automatic.accepts(&name) {
+            if !self.is_usual(manifest, subject) && !self.accepts(manifest, &name) {
                 all.push(Suspicion { property, name, detail, since });
             }
         };
@@ -356,12 +359,18 @@ impl Watch {
         })
     }
 
+    fn accepts(&self, manifest: &Manifest, name: &str) -> bool {
+        let is_accepted = manifest.checks.automatic.accepts(name);
+        self.accepted.borrow_mut().extend(is_accepted.then(|| name.to_owned()));
+        is_accepted
+    }
+
     /// Counts the leaks of a run that only warns, and so has not waited for them.
     pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
         let (automatic, mut warnings) = (&manifest.checks.automatic, Warnings::default());
         for it in self.suspicions(manifest) {
             if it.property == NO_LEAK && self.now >= it.since + manifest.phases.recovery {
-                automatic.report(&mut warnings, &it.name, String::new);
+                automatic.report(&mut warnings, (&it.name, &[]), String::new);
             }
         }
         warnings.count(counters);
@@ -398,10 +407,11 @@ impl Manifest {
             programs = programs.finally(property, move |world| {
                 let mut all = world.ghost().watch.suspicions(&manifest).into_iter();
                 let violation = all.find(|it| it.property == property).and_then(|it| {
-                    manifest
-                        .checks
-                        .automatic
-                        .report(&mut Warnings::default(), &it.name, || it.detail)
+                    manifest.checks.automatic.report(
+                        &mut Warnings::default(),
+                        (&it.name, &[]),
+                        || it.detail,
+                    )
                 });
                 violation.map_or(Ok(()), Err)
             });

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::json;
-use stormglass_flows::{Flow, MAX_HAR_BYTES};
+use stormglass_flows::Flow;
 
 use super::repository::Repository;
 use super::{Draft, commented, openapi};
+use crate::read::recording;
 
 const MOST_RECORDINGS: usize = 20;
 
@@ -52,10 +53,15 @@ pub(super) fn port(folder: &Path) -> Option<u16> {
     recorded_host(&Repository::with_tests(folder))?.rsplit(':').next()?.parse().ok()
 }
 
+fn open(repository: &Repository, file: &str) -> Result<Flow, String> {
+    let recording = recording::open(&repository.folder.join(file)).map_err(|it| it.problem)?;
+    Flow::recorded(file, recording.entries).map_err(|it| it.to_string())
+}
+
 /// The header `Host` of the first recording, which the application has accepted.
 fn recorded_host(repository: &Repository) -> Option<String> {
     let file = repository.files.iter().find(|it| it.ends_with(".har"))?;
-    let flow = Flow::from_har(file, &repository.read_start(file, MAX_HAR_BYTES + 1)).ok()?;
+    let flow = open(repository, file).ok()?;
     let is_plain =
         |host: &&str| host.chars().all(|it| it.is_ascii_alphanumeric() || ".:-[]".contains(it));
     flow.recorded_host().filter(is_plain).map(str::to_owned)
@@ -65,13 +71,17 @@ fn recorded_host(repository: &Repository) -> Option<String> {
 fn recordings<'r>(repository: &'r Repository, notes: &mut Vec<String>) -> Vec<&'r str> {
     let (mut usable, mut names) = (Vec::new(), BTreeSet::new());
     for file in repository.files.iter().filter(|it| it.ends_with(".har")).take(MOST_RECORDINGS) {
-        match Flow::from_har(file, &repository.read_start(file, MAX_HAR_BYTES + 1)) {
+        match open(repository, file) {
             Err(error) => notes.push(format!("left out {file}: {error}")),
             Ok(_) if !names.insert(Path::new(file).file_stem()) => {
                 notes.push(format!("left out {file}, since another recording has its name"));
             }
             Ok(flow) => {
                 notes.push(format!("found a flow in {file}, up to step {}", flow.steps().len()));
+                let writes = flow.dropped().iter().filter(|it| it.is_write);
+                notes.extend(
+                    writes.map(|it| format!("left out {}, since {}", it.label, it.obstacle)),
+                );
                 notes.extend(flow.secrets().first().map(|secret| {
                     format!(
                         "commit {file} only if its passwords and tokens are for tests; see {secret}"

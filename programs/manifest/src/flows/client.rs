@@ -7,15 +7,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_flows::{Form, Marks, Progress, Replay};
+use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
-use stormglass_process::internal::{Agent, Exchange, Failure, Peers, Response};
+use stormglass_process::internal::{Agent, Exchange, Failure, Peers};
 
 use super::double::DoubleClick;
 use super::study::Studied;
 use super::{Attempt, Flows, Ledger, Mishap, StepId};
 use crate::Manifest;
-use crate::http::{Meaning, content};
+use crate::http::Meaning;
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
@@ -122,7 +123,7 @@ impl Client {
                 self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
             }
             let sequel = match ended {
-                Ok(response) => self.read(open, step, &content::decompressed(response), sent),
+                Ok(response) => self.read(open, step, &response, sent),
                 Err(Failure::TimedOut) => return Some(None),
                 Err(Failure::Broken(reason)) => Sequel::Error(reason),
                 Err(Failure::NotSent(reason)) => {
@@ -213,17 +214,18 @@ impl Client {
             let attempt = Attempt { step, replay: open.number, replay_began: open.began, sent };
             self.ledger.refusals.extend(self.studied.refusal(attempt, *status));
         }
+        let shown = || self.flows.without_secrets(response);
         match (progress, meaning) {
             (Progress::Next, _) => Sequel::NextStep,
             (Progress::Again(pause), _) => Sequel::Poll(pause),
             (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => {
-                Sequel::Error(response.to_string())
+                Sequel::Error(shown().to_string())
             }
             (Progress::Differs(_), Meaning::Declined) if !is_retry => {
-                Sequel::End(Answer::Declined(self.at(step, response)))
+                Sequel::End(Answer::Declined(self.at(step, &shown())))
             }
             (Progress::Differs(difference), _) => {
-                Sequel::End(Answer::Unknown(self.at(step, &format!("{difference}: {response}"))))
+                Sequel::End(Answer::Unknown(self.at(step, &format!("{difference}: {}", shown()))))
             }
         }
     }

@@ -5,12 +5,17 @@ mod double;
 mod ledger;
 pub(crate) mod study;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use stormglass_flows::{Flow, Replay};
+use stormglass_decoders::secrets::SHORTEST as SHORTEST_SECRET;
+use stormglass_flows::{Dropped, Flow, Replay};
+use stormglass_http::Response;
 use stormglass_machine::NodeId;
 use stormglass_process::internal::HttpRequest;
+use stormglass_simulator::Counters;
+use stormglass_simulator::internal::{NAMELY, ScopePart};
 
 pub(crate) use self::double::double_click;
 pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId};
@@ -29,6 +34,8 @@ pub(crate) struct Flows {
     pub(crate) variants: Vec<Vec<Arc<Flow>>>,
     /// The recordings, each with its checksum.
     pub(crate) files: Vec<(PathBuf, u32)>,
+    /// Their passwords and tokens.
+    pub(crate) secrets: Vec<String>,
 }
 
 impl Flows {
@@ -43,7 +50,46 @@ impl Flows {
 
     pub(crate) fn describe(&self, id: StepId) -> String {
         let name = self.variants[id.flow][0].name();
-        format!("step {} of `{name}` ({})", id.step + 1, self.label(id))
+        format!("step {} of `{name}` ({})", id.step + 1, self.operation(id))
+    }
+
+    fn operation_name(&self, StepId { flow, step }: StepId) -> Option<&str> {
+        self.variants[flow][0].steps()[step].operation()
+    }
+
+    /// Its label, with the name of its operation if many share its route.
+    pub(crate) fn operation(&self, id: StepId) -> String {
+        Vec::from_iter([self.label(id)].into_iter().chain(self.operation_name(id))).join(" ")
+    }
+
+    /// The name of a finding at a step, with the particulars and the operation that it has.
+    pub(crate) fn finding(&self, name: String, particulars: &str, step: StepId) -> String {
+        match (particulars, self.operation_name(step)) {
+            ("", None) => name,
+            ("", Some(operation)) => format!("{name}{NAMELY}in {operation}"),
+            (_, None) => format!("{name}{NAMELY}{particulars}"),
+            (_, Some(operation)) => format!("{name}{NAMELY}{particulars} in {operation}"),
+        }
+    }
+
+    /// Adds the recorded requests that are no steps to the scope of a run.
+    pub(crate) fn count_dropped(&self, counters: &mut Counters) {
+        for Dropped { label, obstacle, is_write } in
+            BTreeSet::from_iter(self.all().flat_map(Flow::dropped))
+        {
+            counters.raise(ScopePart::Dropped.of(label, &obstacle.to_string()));
+            if *is_write {
+                crate::gaps::warn(counters, &format!("the recorded write {label} is not replayed"));
+            }
+        }
+    }
+
+    /// An answer for a message, which is part of the run. So it must not depend on the secrets of other manifests.
+    fn without_secrets(&self, response: &Response) -> Response {
+        let text = String::from_utf8_lossy(&response.body).into_owned();
+        let secrets = self.secrets.iter().filter(|it| it.len() >= SHORTEST_SECRET);
+        let body = secrets.fold(text, |text, it| text.replace(it, &"*".repeat(it.len()))).into();
+        Response { body, ..response.clone() }
     }
 
     /// The request of a client for the current step of a replay.

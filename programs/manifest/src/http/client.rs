@@ -6,11 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
-use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Response};
+use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest};
 
-use super::{Endpoint, Meaning, content};
+use super::{Endpoint, Meaning};
 use crate::error::excerpt;
 use crate::json::{at, make_integers, parse, plain, write};
 use crate::protocol::{answer, body};
@@ -94,9 +95,7 @@ impl Agent<Request, Answer> for Client {
                 Some(Err(Failure::TimedOut)) => return false,
                 Some(Err(Failure::NotSent(reason))) => Ok(Answer::Failed(open.describe(&reason))),
                 Some(Err(Failure::Broken(reason))) => Ok(Answer::Unknown(open.describe(&reason))),
-                Some(Ok(response)) => {
-                    open.answer(&self.endpoints[&open.kind], &content::decompressed(response))
-                }
+                Some(Ok(response)) => open.answer(&self.endpoints[&open.kind], &response),
             };
             let is_unknown = matches!(answer, Ok(Answer::Unknown(_)));
             open.is_in_doubt |= is_unknown;
@@ -165,7 +164,7 @@ impl Open {
     }
 
     fn success(&self, path: &str, response: &Response) -> Result<Answer, String> {
-        let text = match content::text(response) {
+        let text = match response.text() {
             Err(_) if response.may_be_cut => return Ok(self.without_result()),
             text => text?,
         };

@@ -1,7 +1,6 @@
 //! Requests over HTTP, as a manifest describes them.
 
 pub(crate) mod client;
-pub(crate) mod content;
 pub(crate) mod placeholders;
 
 use std::collections::BTreeMap;

@@ -8,13 +8,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_decoders::secrets::tokens_in_path;
 use stormglass_history::{CallId, Outcome};
 use stormglass_machine::internal::hash_of;
 use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
 use stormglass_process::Executable;
 use stormglass_process::internal::{Peers, Rules, Service, ServicePlan};
-use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::{CounterKind, ScopePart};
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Violation};
 
 use self::node::Server;
@@ -57,7 +58,9 @@ impl ServicePlan for Outside {
 
 impl Manifest {
     /// Adds the node of the outside world. It comes last, so that all others keep their numbers.
-    pub(crate) fn turn_outside_on(&mut self, config: Config, recordings: Vec<PathBuf>) {
+    pub(crate) fn turn_outside_on(&mut self, mut config: Config, recordings: Vec<PathBuf>) {
+        let secrets = self.nodes().flat_map(|(_, node)| &node.secrets.0);
+        secrets.flat_map(|(_, value)| tokens_in_path(value)).for_each(|it| config.hide(it));
         let mut servers = self.hosts();
         let is_taken = self.groups.iter().any(|it| it.name.eq_ignore_ascii_case(NAMES[0]))
             || servers.contains(&format!("{}-0", NAMES[0]));
@@ -131,15 +134,33 @@ fn server(cluster: &Cluster<Node>) -> Option<&Server> {
     cluster.get(NodeId(cluster.count() - 1))?.service()
 }
 
+fn ask<T>(peers: &dyn Peers, outside: NodeId, list: impl Fn(&Server) -> Vec<T>) -> Vec<T> {
+    let mut all = Vec::new();
+    peers.read_notes(outside, &mut |it| all.extend(it.downcast_ref().into_iter().flat_map(&list)));
+    all
+}
+
 /// The effects that the servers have had on the outside world so far, the oldest first.
 pub(crate) fn effects(peers: &dyn Peers, outside: NodeId) -> Vec<Effect> {
-    let mut all = Vec::new();
-    peers.read_notes(outside, &mut |notes| {
-        let Some(server) = notes.downcast_ref::<Server>() else { return };
-        all = server.ledger().effects().to_vec();
-        all.retain(|it| server.host_of(it.caller).is_some());
-    });
-    all
+    ask(peers, outside, |server| {
+        server
+            .ledger()
+            .effects()
+            .iter()
+            .filter(|it| server.host_of(it.caller).is_some())
+            .cloned()
+            .collect()
+    })
+}
+
+/// The reasons for which providers have refused connections or calls so far, apart from faults.
+pub(crate) fn problems(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
+    ask(peers, outside, |it| it.mismatches().into_iter().chain(it.problems.clone()).collect())
+}
+
+/// The patterns of the calls that have had a known idempotency key so far.
+pub(crate) fn repeated(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
+    ask(peers, outside, |it| it.providers.borrow().repetitions().map(str::to_owned).collect())
 }
 
 fn verdict(cluster: &Cluster<Node>) -> Verdict {
@@ -172,5 +193,6 @@ pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
         }
     }
     counts.iter().for_each(|(name, count)| counters.add(name, *count));
+    server.mismatches().iter().for_each(|it| counters.raise(ScopePart::Doubt.of(it, "")));
     server.problems.iter().for_each(|problem| counters.raise(CounterKind::Warning(problem)));
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_decoders::secrets::without_secrets;
+use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Dialed, Family, Listening};
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::Time;
@@ -19,7 +19,7 @@ pub(super) struct Server {
     config: Arc<Config>,
     /// The host names of the servers.
     servers: Vec<String>,
-    providers: RefCell<Providers>,
+    pub(super) providers: RefCell<Providers>,
     /// Empty until its first step.
     listeners: Vec<(u16, Listening)>,
     connections: Vec<Connection>,
@@ -47,6 +47,16 @@ impl Server {
 
     pub(super) fn ledger(&self) -> RefMut<'_, Ledger> {
         RefMut::map(self.providers.borrow_mut(), |it| &mut it.ledger)
+    }
+
+    /// Describes the calls that have reused an idempotency key.
+    pub(super) fn mismatches(&self) -> Vec<String> {
+        let describe = |it| {
+            format!(
+                "the provider has refused `{it}`, since it had a known idempotency key with other parameters"
+            )
+        };
+        self.providers.borrow().mismatches().map(describe).collect()
     }
 
     /// The name of a caller, if it is a server.
@@ -80,8 +90,7 @@ impl Server {
         while let Some(Served { call, outcome, .. }) = providers
             .serve(session, now, |pattern| host.and_then(|_| fault(pattern, kernel, fires)))
         {
-            let call = without_secrets(call.as_bytes());
-            kernel.print_line(&format!("{} → {outcome}", String::from_utf8_lossy(&call)));
+            kernel.print_line(&format!("{} → {outcome}", masked(&call)));
         }
         if let Some(problem) = session.take_problem() {
             let host = host.map_or("a node of the test", String::as_str);

@@ -17,11 +17,12 @@ pub(crate) mod recipes;
 mod rollout;
 mod traffic;
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
-use stormglass_simulator::Asked;
-use stormglass_simulator::internal::Names;
+use stormglass_simulator::internal::{Names, ScopePart};
+use stormglass_simulator::{Asked, Counters};
 
 pub(crate) use self::promise::NO_DROPS;
 pub(crate) use self::rollout::Rollout;
@@ -42,6 +43,8 @@ pub(crate) struct Platform {
     pub(crate) failovers: Vec<Failover>,
     /// The search begins no failover. The groups keep their primaries and standbys.
     pub(crate) spares_primaries: bool,
+    /// The reasons why no deploy tests the old code, although the user expects that.
+    pub(crate) gaps: BTreeSet<String>,
 }
 
 #[derive(Clone, Debug)]
@@ -130,6 +133,19 @@ impl Step {
 impl Platform {
     pub(crate) fn is_empty(&self) -> bool {
         self.deploy.is_none() && self.failovers.is_empty()
+    }
+
+    /// Adds its gaps and its promise to the scope of a run.
+    pub(crate) fn count(&self, rollout: &Rollout, counters: &mut Counters) {
+        self.gaps.iter().for_each(|gap| crate::gaps::warn(counters, gap));
+        if self.deploy.as_ref().is_some_and(|it| it.drops_nothing) {
+            let reason =
+                "no deploy has ended without another fault (the sweep of 10 seeds makes one)";
+            counters.raise(ScopePart::Promised.of(NO_DROPS, reason));
+            if rollout.has_undisturbed_deploy || rollout.promise.verdict().is_err() {
+                counters.raise(ScopePart::Checked.of(NO_DROPS, ""));
+            }
+        }
     }
 
     /// The failovers that the search begins.

@@ -55,8 +55,17 @@ impl OldFiles {
         }
     }
 
+    /// True if it is today's folder, or a commit from which the checkout does not differ.
+    pub(crate) fn is_today(&self, commit: Option<&str>) -> bool {
+        let Some(commit) = commit else { return self.old == self.today };
+        let new_files = ["ls-files", "--others", "--exclude-standard", "--exclude=stormglass-logs"];
+        [&["--no-optional-locks", "diff", "--name-only", commit, "--"][..], &new_files]
+            .iter()
+            .all(|words| git(&self.today, None, words).is_ok_and(|it| it.is_empty()))
+    }
+
     /// The old file for one of today, if the old release has it.
-    fn counterpart(&self, real: &Path) -> Option<PathBuf> {
+    pub(crate) fn counterpart(&self, real: &Path) -> Option<PathBuf> {
         let real = fs::canonicalize(real).ok()?;
         Some(self.old.join(real.strip_prefix(&self.today).ok()?)).filter(|it| it.exists())
     }

@@ -65,21 +65,23 @@ impl Promise {
                 if manifest.flows.is_some() =>
             {
                 self.open.entry(client).and_modify(|it| it.error = Some(retried.clone()));
-                self.note_error(manifest, moment, client);
+                self.note_error(manifest, cluster.now(), moment, client);
             }
-            ClientEvent::Failed | ClientEvent::GaveUp => self.note_error(manifest, moment, client),
+            ClientEvent::Failed | ClientEvent::GaveUp => {
+                self.note_error(manifest, cluster.now(), moment, client)
+            }
             _ => {}
         }
     }
 
-    fn note_error(&mut self, manifest: &Manifest, moment: Option<Moment>, client: u32) {
+    fn note_error(&mut self, manifest: &Manifest, now: Time, moment: Option<Moment>, client: u32) {
         let Some(sent) = self.open.remove(&client) else { return };
         let Some(kind) = sent.dropped_type(manifest) else { return };
         match sent.during.or(moment) {
             None => _ = self.unreliable.insert(kind),
             Some(_) if self.unreliable.contains(&kind) => {}
             Some(moment) => {
-                let violation = Violation::new(sent.describe(manifest, moment));
+                let violation = Violation::new(sent.describe(manifest, now, moment));
                 self.violation = Some(violation.because(kind).shown_by([sent.call]));
             }
         }
@@ -104,7 +106,7 @@ impl Sent {
         }
     }
 
-    fn describe(&self, manifest: &Manifest, (step, schedule): Moment) -> String {
+    fn describe(&self, manifest: &Manifest, now: Time, (step, schedule): Moment) -> String {
         let end = match &self.error {
             Some(Answer::Failed(Text(error)) | Answer::Unknown(Text(error))) => {
                 format!("fails: {error}")
@@ -116,6 +118,11 @@ impl Sent {
         let late =
             schedule.filter(|it| it.signal < it.removal && (it.cue..it.removal).contains(&self.at));
         let remedy = match late {
+            _ if let Some(it) = schedule.filter(|it| self.at < it.removal.min(it.kill) && it.kill <= now) => format!(
+                "\nThe request was still open when the node's grace period ended, {} after its stop signal. Let the \
+                 server finish sooner, or raise `deploy.grace_period`.",
+                span_in_words(it.kill.since(it.signal))
+            ),
             Some(it) => format!(
                 "\nThe balancer sends to a node for {} after its stop signal. Let the server accept requests for so \
                  long, or set `deploy.pre_stop` if your platform delays the signal.",

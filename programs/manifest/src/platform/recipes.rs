@@ -54,18 +54,44 @@ pub(crate) enum Recipe {
 pub(crate) const RECIPES: [(&str, Recipe); 3] =
     [("postgres", Recipe::Postgres), ("mysql", Recipe::Mysql), ("redis", Recipe::Redis)];
 
-/// The value of an option in the command of a server, which may be a script. Empty if it has none.
+/// The value of an option in the command of a server, as a word of a shell. If that command is a script, the word keeps
+/// its variables and substitutions.
 fn option(node: &Node, name: &str) -> String {
-    let parts =
-        node.run.words.iter().flat_map(|it| it.split(|it: char| it == '=' || it.is_whitespace()));
-    let value = parts.skip_while(|it| *it != name).nth(1).unwrap_or_default();
-    value.trim_matches(['"', '\'', ';']).to_owned()
+    let words = &node.run.words;
+    let own = words.iter().enumerate().find_map(|(nth, word)| match word.strip_prefix(name)? {
+        "" => words.get(nth + 1).map(String::as_str),
+        rest => rest.strip_prefix('='),
+    });
+    let in_script = words.iter().find_map(|script| {
+        let (before, rest) = script.split_once(name)?;
+        before
+            .ends_with(char::is_whitespace)
+            .then_some(first_word(rest.strip_prefix(['=', ' '])?.trim_start()))
+    });
+    in_script
+        .filter(|it| own.is_none() && !it.is_empty())
+        .map_or_else(|| quoted(own.unwrap_or_default()), str::to_owned)
 }
 
-/// Adds a script to the inner commands of a node, and returns its position.
+fn quoted(text: &str) -> String {
+    shlex::try_quote(text).unwrap_or_default().into_owned()
+}
+
+/// The text up to the first separator outside of quotes and parentheses.
+fn first_word(script: &str) -> &str {
+    let words = script.match_indices([' ', '\t', '\n', ';', '&']).map(|(end, _)| &script[..end]);
+    let is_whole = |it: &&str| {
+        shlex::split(it).is_some() && it.matches("$(").count() <= it.matches(')').count()
+    };
+    { words }.find(is_whole).unwrap_or(script)
+}
+
+/// Adds a script to the inner commands of a node, and returns its position. Its arguments are words of a shell.
 fn add(node: &mut Node, script: &str, arguments: &[&str]) -> Option<usize> {
-    let words = ["sh", "-ec", script, "failover"].into_iter().chain(arguments.iter().copied());
-    let words = words.map(str::to_owned).collect();
+    // An assignment keeps a word whole, even if it is empty or has spaces.
+    let lines = arguments.iter().map(|word| format!("word={word}; set -- \"$@\" \"$word\"\n"));
+    let script = String::from_iter(lines) + script;
+    let words = ["sh", "-ec", &script, "failover"].map(str::to_owned).into();
     node.inner.push(Command { words, is_verbatim: true, ..node.run.clone() });
     Some(node.inner.len() - 1)
 }
@@ -81,9 +107,9 @@ impl Recipe {
         let next = NodeId(node.0 + 1);
         Ok(match self {
             Recipe::Postgres => {
-                let data =
-                    Some(option(primary, "-D")).filter(|it| !it.contains('$')).unwrap_or_default();
-                if data.is_empty()
+                let data = Some(option(primary, "-D")).filter(|it| !it.contains('$'));
+                let data = data.unwrap_or_else(|| quoted(""));
+                if data == quoted("")
                     && !primary.env.iter().chain(&primary.secrets.0).any(|it| it.0 == "PGDATA")
                 {
                     return Err(
@@ -118,6 +144,15 @@ impl Recipe {
             }
             Recipe::Redis => {
                 let [port, password] = ["--port", "--requirepass"].map(|it| option(primary, it));
+                let variables = [&port, &password].into_iter().flat_map(|it| it.split('$').skip(1));
+                let mut names = variables.map(|it| it.trim_matches(['{', '}', '"']));
+                if let Some(name) =
+                    names.find(|it| primary.run.words.join(" ").contains(&format!(" {it}=")))
+                {
+                    return Err(format!(
+                        "the failover cannot see the variable {name} of the script; set it in `env` or `env_file`"
+                    ));
+                }
                 vec![
                     Step::HandOver {
                         node,

@@ -52,6 +52,8 @@ pub(crate) struct Rollout {
     pub(super) promise: Promise,
     /// A fault other than the deploy has occurred.
     is_disturbed: bool,
+    /// The deploy has ended before any such fault.
+    pub(super) has_undisturbed_deploy: bool,
     warm_up: Duration,
     /// The time at which the system has recovered from a procedure that has outlasted the faults.
     pub(crate) quiet: Time,
@@ -78,7 +80,7 @@ pub(super) struct Schedule {
     pub(super) cue: Time,
     pub(super) signal: Time,
     pub(super) removal: Time,
-    kill: Time,
+    pub(super) kill: Time,
 }
 
 impl Active {
@@ -289,6 +291,7 @@ impl Rollout {
         match active.steps.front().copied() {
             None => {
                 self.finished.insert(active.procedure);
+                self.has_undisturbed_deploy |= !self.is_disturbed;
                 self.end(manifest, cluster);
                 return self.sequel(manifest, cluster, is_operated);
             }

@@ -10,7 +10,7 @@ use super::values::{Table, Value};
 use crate::change::Change;
 use crate::compose::lay_over;
 use crate::images::Images;
-use crate::manifest::Node;
+use crate::manifest::{Content, Node};
 use crate::platform::old_side::OldFiles;
 use crate::platform::{Deploy, Step, WITHIN};
 use crate::tree::Tree;
@@ -78,8 +78,11 @@ pub(super) fn complete(
             table.read(key, |it| it.duration(Duration::ZERO..=*TIMES.end()))?.unwrap_or(usual),
         )
     };
-    let (pre_stop, grace_period) =
-        (time("pre_stop", Duration::ZERO)?, time("grace_period", GRACE_PERIOD)?);
+    let pre_stop = time("pre_stop", Duration::ZERO)?;
+    let faults = top.read("faults", Value::entries)?.unwrap_or_default();
+    let of_faults = faults.iter().find(|it| it.0 == "grace_period").map(|it| it.1.duration(TIMES));
+    let grace_period =
+        time("grace_period", of_faults.transpose()?.map_or(GRACE_PERIOD, |it| pre_stop + it))?;
     if let Some(key) = table.get("pre_stop").filter(|_| pre_stop > grace_period) {
         return Err(key
             .error("the grace period includes this time, as in Kubernetes; raise `grace_period`"));
@@ -125,11 +128,14 @@ pub(super) fn add_old_side(
     read: impl Fn(&Tree) -> Result<Manifest, Error>,
 ) -> Result<(), Error> {
     let entries = Value::root(tables).entries()?;
-    let Some((_, deploy)) = entries.iter().find(|it| it.0 == "deploy") else { return Ok(()) };
+    let deploy = entries.iter().find(|it| it.0 == "deploy");
     // If the deploy is switched off, all nodes run today's release.
-    if manifest.operators.platform.deploy.is_none() {
+    let Some((_, deploy)) = deploy.filter(|_| manifest.operators.platform.deploy.is_some()) else {
+        let is_expected = env::var(VARIABLE).is_ok_and(|it| !it.is_empty());
+        let gap = format!("no old code runs: {VARIABLE} is set, and the manifest has no [deploy]");
+        manifest.operators.platform.gaps.extend(is_expected.then_some(gap));
         return Ok(());
-    }
+    };
     let deploy = deploy.table(KEYS)?;
     let old =
         deploy.read("old", |it| it.table(&["revision", "folder", "image", "env", "nodes"]))?;
@@ -181,6 +187,7 @@ pub(super) fn add_old_side(
                     )));
                 }
                 Some((files, _)) => {
+                    manifest.operators.platform.gaps.extend(gaps_of_mounts(&old, files));
                     super::failover::change(&mut old, Change::new(files.clone(), OldFiles::apply))
                 }
                 None => {}
@@ -190,6 +197,15 @@ pub(super) fn add_old_side(
             node.old = Some(old.into());
         }
     }
+    let has_keys =
+        old.is_some_and(|old| ["image", "env", "nodes"].iter().any(|key| old.get(key).is_some()));
+    if !has_keys && files.as_ref().is_some_and(|(it, commit)| it.is_today(commit.as_deref())) {
+        manifest
+            .operators
+            .platform
+            .gaps
+            .insert("the deploy's old release is today's code".to_owned());
+    }
     // Only the deploy changes versions.
     manifest.faults.upgrade = false;
     if let Some(deploy) = &mut manifest.operators.platform.deploy {
@@ -197,6 +213,18 @@ pub(super) fn add_old_side(
     }
     manifest.named_files = manifest.checksums();
     Ok(())
+}
+
+/// Describes the `files` of a node that the old side lacks, such as a build that git ignores.
+fn gaps_of_mounts(node: &Node, old: &OldFiles) -> impl Iterator<Item = String> {
+    let is_lacking =
+        |it: &Content| matches!(it, Content::Path(real) if old.counterpart(real).is_none());
+    node.files.iter().filter(move |(_, it)| is_lacking(it)).map(|(path, _)| {
+        format!(
+            "the old release lacks the files for {path}, so the deploy begins with today's \
+             (build them in `deploy.old.folder`)"
+        )
+    })
 }
 
 /// The files of the old side with their commit. The variable overrides a log, and a log overrides the manifest.

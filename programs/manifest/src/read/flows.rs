@@ -3,11 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use stormglass_flows::{Flow, MAX_HAR_BYTES, WrittenBody, WrittenStep};
+use stormglass_flows::{Flow, WrittenBody, WrittenStep};
 use stormglass_stores::Address;
 
-use super::env_file::text_of;
 use super::http;
+use super::recording::{self, Recording};
 use super::values::{Table, Value};
 use crate::Error;
 use crate::error::excerpt;
@@ -18,9 +18,6 @@ const STEP_KEYS: &[&str] = &["request", "headers", "json", "form", "body", "stat
 
 /// The keys of other workloads. The checkers could not tell their changes of the data from those of the flows.
 const OTHER_WORKLOADS: [&str; 5] = ["run", "http", "requests", "checker", "load"];
-
-const TOO_LARGE: &str =
-    "the recording is too large; record a shorter flow, or save it without images";
 
 /// The first of the keys of flows, if `[clients]` has one.
 pub(super) fn key<'t, 'm>(clients: &'t Table<'m>) -> Option<&'t Value<'m>> {
@@ -64,6 +61,7 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
     }
     let (mut variants, mut files, recorded) =
         (Vec::new(), Vec::new(), clients.items("flows").len());
+    let mut secrets = Vec::new();
     for (position, (name, value)) in named(clients)?.into_iter().enumerate() {
         let flow = if position < recorded {
             let file = folder.join(value.string()?);
@@ -72,9 +70,10 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
                 return Err(value
                     .error(format!("there is no file `{path}`; `stormglass record` writes one")));
             }
-            let text = text_of(&file, MAX_HAR_BYTES, TOO_LARGE)?;
-            files.push((file.clone(), crc32fast::hash(text.as_bytes())));
-            Flow::from_har(&name, &text).map_err(|it| Error::new(&file, None, it.to_string()))?
+            let Recording { entries, checksum, secrets: own } = recording::open(&file)?;
+            secrets.extend(own);
+            files.push((file.clone(), checksum));
+            Flow::recorded(&name, entries).map_err(|it| Error::new(&file, None, it.to_string()))?
         } else {
             let steps = value.items().iter().map(step).collect::<Result<_, _>>()?;
             Flow::written(&name, steps).map_err(|error| value.error(error.to_string()))?
@@ -82,7 +81,7 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
         let readings = flow.variants().into_iter().flat_map(|it| [it.with_digits(), Some(it)]);
         variants.push(readings.flatten().map(Arc::new).collect());
     }
-    Ok(Some(Flows { site, variants, files }.into()))
+    Ok(Some(Flows { site, variants, files, secrets }.into()))
 }
 
 /// Reads `"METHOD /path"`, or a table.
@@ -111,11 +110,11 @@ fn step(value: &Value) -> Result<WrittenStep, Error> {
     })
 }
 
-pub(super) fn stores(checks: &Table) -> Result<Vec<Address>, Error> {
+pub(super) fn stores(checks: &Table) -> Result<Option<Vec<Address>>, Error> {
     let store = |url: &Value| {
         let problem = "this is no URL of PostgreSQL, MySQL or Redis; write one such as";
         Address::parse(url.string()?)
             .ok_or_else(|| url.error_with(problem, "\"postgres://user:password@db/shop\""))
     };
-    checks.items("stores").iter().map(store).collect()
+    checks.read("stores", |all| all.items().iter().map(store).collect())
 }

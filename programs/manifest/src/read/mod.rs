@@ -23,6 +23,7 @@ mod operators;
 mod options;
 mod outside;
 mod placeholders;
+pub(crate) mod recording;
 mod rules;
 mod settings;
 mod values;

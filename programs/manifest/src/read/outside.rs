@@ -2,16 +2,13 @@
 
 use stormglass_outside::{Answer, Config, Target};
 
-use super::env_file::text_of;
+use super::recording;
 use super::values::{Table, Value};
 use crate::error::excerpt;
 use crate::{Error, Manifest};
 
 const KEYS: &[&str] = &["answers", "recordings", "accept"];
 const ANSWER_KEYS: &[&str] = &["status", "json", "text", "headers"];
-
-const LARGEST_RECORDING: usize = 128 << 20;
-const TOO_LARGE: &str = "a recording has at most 128 MiB; record fewer requests";
 
 /// Adds the outside world to a manifest that has all other nodes. `is_usual` counts if the key `outside` is missing.
 pub(super) fn complete(manifest: &mut Manifest, top: &Table, is_usual: bool) -> Result<(), Error> {
@@ -39,8 +36,7 @@ pub(super) fn complete(manifest: &mut Manifest, top: &Table, is_usual: bool) -> 
             let remedy = "write its path from the folder of the manifest";
             return Err(value.error(format!("there is no file `{name}`; {remedy}")));
         }
-        let added = config.add_recording(&text_of(&file, LARGEST_RECORDING, TOO_LARGE)?);
-        added.map_err(|problem| value.error(format!("`{name}` cannot be read: {problem}")))?;
+        config.add_entries(recording::open(&file)?.entries);
         recordings.push(file);
     }
     manifest.turn_outside_on(config, recordings);

@@ -13,7 +13,7 @@ use super::jobs::{Effects, Jobs};
 use super::singles::Singles;
 use super::{Finding, READABLE, STATUSES, Source, Work};
 use crate::error::excerpt;
-use crate::http::{Endpoint, Meaning, content};
+use crate::http::{Endpoint, Meaning};
 use crate::requests::{Answer, Request};
 
 /// The pause between two rounds is as long as the check has lasted, but at least this.
@@ -141,12 +141,11 @@ impl Round {
                 (State::Asks(exchange), Source::List(endpoint) | Source::Each(endpoint)) => {
                     let Some(result) = exchange.advance(kernel, now) else { return Ok(false) };
                     let response = result.map_err(|failure| format!("{exchange}: {failure}"))?;
-                    let response = content::decompressed(response);
                     let shown = format!("{exchange}: {response}");
                     let located = |problem| format!("{shown}: {problem}");
                     let Some(id) = self.ids.pop() else {
                         let text = match endpoint.meaning(response.status) {
-                            Meaning::Ok => content::text(&response),
+                            Meaning::Ok => response.text(),
                             _ => Err(format!("this status is no success; {STATUSES}")),
                         };
                         self.add(text.and_then(|text| work.listed(&text)).map_err(located)?);

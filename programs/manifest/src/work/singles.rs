@@ -4,11 +4,11 @@
 //! only if its form or the manifest says so.
 
 use serde_json::Value;
-use stormglass_process::internal::Response;
+use stormglass_http::Response;
 
 use super::Work;
 use super::jobs::Effects;
-use crate::http::{Endpoint, Meaning, content};
+use crate::http::{Endpoint, Meaning};
 use crate::json::{parse, plain};
 
 const UNCLEAR: &str = "this does not say whether the work is done. In `checks.work.done`, add the fields of done \
@@ -58,7 +58,7 @@ impl Singles {
             }
             Meaning::Ok if endpoint.method == "HEAD" => (vec![Sign::Done], false),
             Meaning::Ok => {
-                let text = content::text(response)?;
+                let text = response.text()?;
                 if matches!(&*text, "" | "{}") {
                     return Ok(());
                 }

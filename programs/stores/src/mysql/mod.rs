@@ -8,7 +8,7 @@ use std::mem::{replace, take};
 use crate::bytes::{Bytes, lossy};
 use crate::contents::Budget;
 use crate::reader::Step;
-use crate::{Address, Cell, Contents, Error, Read, Table};
+use crate::{Address, Cell, Contents, Counted, Error, Read, Table};
 
 const TABLES: &str = "SET NAMES utf8mb4, SESSION lock_wait_timeout = 2, time_zone = '+00:00', \
     sql_select_limit = 18446744073709551615; \
@@ -65,11 +65,12 @@ pub struct Mysql {
     table: Table,
     types: Vec<Type>,
     contents: Contents,
-    budget: Budget,
+    counted: Counted,
+    pub budget: Budget,
 }
 
 impl Mysql {
-    pub fn new(address: &Address) -> Self {
+    pub fn new(address: &Address, counted: &Counted) -> Self {
         Self {
             address: address.clone(),
             stage: Stage::Greeting,
@@ -80,6 +81,7 @@ impl Mysql {
             table: Table::default(),
             types: Vec::new(),
             contents: Contents::default(),
+            counted: counted.clone(),
             budget: Budget::default(),
         }
     }
@@ -133,7 +135,10 @@ impl Mysql {
                 }
                 return Ok(is_last);
             }
-            (Stage::Result, _) => self.stage = Stage::Columns,
+            (Stage::Result, _) => {
+                self.awaited.front().inspect(|(name, _)| self.budget.begin(name));
+                self.stage = Stage::Columns;
+            }
             (Stage::Columns, _) if is_end => self.stage = Stage::Rows,
             (Stage::Columns, _) => self.add_column(Bytes(packet))?,
             (Stage::Rows, _) if is_end => self.end_table(output)?,
@@ -195,8 +200,10 @@ impl Mysql {
             self.foreign_keys.insert((name, lossy(column)));
             return Ok(());
         }
+        self.contents.databases.extend((!shown.is_empty()).then(|| schema.clone()));
         let query = format!(
-            "SELECT * FROM `{}`.`{}`;",
+            "SELECT {} FROM `{}`.`{}`;",
+            if self.counted.contains(&name) { "count(*)" } else { "*" },
             schema.replace('`', "``"),
             table.replace('`', "``")
         );
@@ -209,7 +216,7 @@ impl Mysql {
         self.types.clear();
         self.stage = Stage::Result;
         if replace(&mut self.is_listed, true) {
-            self.contents.tables.insert(self.awaited.pop_front().ok_or(UNEXPECTED)?.0, table);
+            self.contents.add(self.awaited.pop_front().ok_or(UNEXPECTED)?.0, table, &self.counted);
         } else {
             self.awaited.make_contiguous().sort();
             self.query_awaited(output);

@@ -10,7 +10,13 @@ use self::schema::Schema;
 use self::tree::{Trees, Value, values};
 use crate::bytes::lossy;
 use crate::contents::Budget;
-use crate::{Cell, Contents, Error, Table};
+use crate::{Cell, Contents, Counted, Error, Table};
+
+/// The endings of the tables in which SQLite's modules keep a virtual table. The first three have a row for each of its rows.
+const SHADOWS: [&str; 11] = [
+    "docsize", "content", "rowid", "config", "data", "idx", "node", "parent", "segdir", "segments",
+    "stat",
+];
 
 /// True if a file that begins with these bytes is an SQLite database. It needs 16 bytes.
 pub fn is_sqlite(first_bytes: &[u8]) -> bool {
@@ -22,6 +28,7 @@ pub fn read_sqlite(
     database: &[u8],
     wal: Option<&[u8]>,
     journal: Option<&[u8]>,
+    counted: &Counted,
 ) -> Result<Contents, Error> {
     let pages = Pages::new(database, wal.unwrap_or_default(), journal.unwrap_or_default())?;
     let mut contents = Contents::default();
@@ -29,10 +36,26 @@ pub fn read_sqlite(
         return Ok(contents);
     }
     let (mut trees, mut budget) = (Trees::new(pages), Budget::default());
-    for (name, root, sql) in tables(&mut trees)? {
-        // A virtual table has no tree.
-        let table = match Schema::parse(&sql).filter(|_| root != 0) {
-            Some(schema) => table(&mut trees, root, &schema, &mut budget)?,
+    let mut all = tables(&mut trees)?;
+    // A virtual table has no tree.
+    for (name, ..) in Vec::from_iter(all.extract_if(.., |it| it.1 == 0)) {
+        let shadows =
+            SHADOWS.map(|end| all.extract_if(.., |it| it.0 == format!("{name}_{end}")).next());
+        match shadows[..3].iter().flatten().next() {
+            Some((_, root, _)) => _ = contents.counts.insert(name, count(&mut trees, *root, true)?),
+            None => _ = contents.unread.insert(name),
+        }
+    }
+    for (name, root, sql) in all {
+        let table = match Schema::parse(&sql) {
+            Some(schema) if counted.contains(&name) => {
+                contents.counts.insert(name, count(&mut trees, root, schema.has_rowids)?);
+                continue;
+            }
+            Some(schema) => {
+                budget.begin(&name);
+                table(&mut trees, root, &schema, &mut budget).map_err(|it| budget.blame(it))?
+            }
             None => None,
         };
         match table {
@@ -41,6 +64,15 @@ pub fn read_sqlite(
         }
     }
     Ok(contents.sorted())
+}
+
+fn count(trees: &mut Trees, root: usize, has_rowids: bool) -> Result<u64, Error> {
+    let mut count = 0;
+    trees.walk(root, has_rowids, |_, _| {
+        count += 1;
+        Ok(())
+    })?;
+    Ok(count)
 }
 
 /// The name, the root page and the statement of each table of the user.

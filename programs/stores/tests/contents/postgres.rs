@@ -107,8 +107,9 @@ parent: n
     assert!(matches!(read(&all), Err(Error::Locked(_))));
     session.wait().unwrap();
 
-    execute("INSERT INTO child SELECT generate_series(1, 200000)");
-    assert_eq!(read(&all), Err(Error::TooMuch));
+    execute("TRUNCATE child; INSERT INTO child SELECT generate_series(1, 250000)");
+    assert_eq!(read(&all), Err(Error::LargeTable("child".into())));
+    assert_eq!(crate::support::count(&all, "child"), 250_000);
 }
 
 #[test]

@@ -102,7 +102,7 @@ fn errors_of_redis_are_told_apart() {
     assert!(matches!(answered(b"-ERR max number of clients reached\r\n"), Err(Error::NotReady(_))));
     assert!(matches!(answered(b"-DENIED protected mode\r\n"), Err(Error::Refused(_))));
     assert!(matches!(answered(b"HTTP/1.1 400"), Err(Error::Broken(_))));
-    assert_eq!(answered(b"+OK\r\n:1\r\n+db0:keys=200001,expires=0\r\n"), Err(Error::TooMuch));
+    assert_eq!(answered(b"+OK\r\n:1\r\n+db0:keys=250001,expires=0\r\n"), Err(Error::TooMuch));
 }
 
 fn pattern(key: &[u8]) -> String {

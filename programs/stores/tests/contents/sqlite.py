@@ -111,8 +111,8 @@ db.close()
 
 sqlite3.connect("utf16").executescript("PRAGMA encoding = 'UTF-16'; CREATE TABLE t (a)")
 sqlite3.connect("unread").executescript("""
-    PRAGMA synchronous = OFF; CREATE VIRTUAL TABLE search USING fts5(a);
+    PRAGMA synchronous = OFF; CREATE VIRTUAL TABLE search USING fts5(a); INSERT INTO search VALUES ('x'), ('y');
     CREATE TABLE computed AS SELECT 1; ALTER TABLE computed ADD b DEFAULT (CAST(1 AS TEXT))""")
 sqlite3.connect("many").executescript("""
     PRAGMA synchronous = OFF;
-    CREATE TABLE t AS WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT 200001) SELECT 1 FROM n""")
+    CREATE TABLE t AS WITH RECURSIVE n(i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n LIMIT 250001) SELECT 1 FROM n""")

@@ -1,7 +1,7 @@
 use std::fs;
 use std::process::Command;
 
-use stormglass_stores::{Contents, Error, is_sqlite, read_sqlite};
+use stormglass_stores::{Contents, Counted, Error, is_sqlite, read_sqlite};
 
 use crate::support::{SEEDS, damaged, print, run};
 
@@ -19,8 +19,9 @@ fn files_are_read_as_sqlite_reads_them() {
     let file = |name: &str| fs::read(directory.path().join(name)).unwrap_or_default();
     let files =
         |name: &str| ["db", "db-wal", "db-journal"].map(|end| file(&format!("{name}.{end}")));
-    let read =
-        |[database, wal, journal]: &[Vec<u8>; 3]| read_sqlite(database, Some(wal), Some(journal));
+    let read = |[database, wal, journal]: &[Vec<u8>; 3]| {
+        read_sqlite(database, Some(wal), Some(journal), &Counted::new())
+    };
 
     let modes = ["journal", "unflushed", "wal", "large"];
     let names = modes.iter().flat_map(|mode| [format!("{mode}-committed"), format!("{mode}-open")]);
@@ -32,7 +33,7 @@ fn files_are_read_as_sqlite_reads_them() {
         let files = files(name);
         assert!(is_sqlite(&files[0][..16]));
         assert_ne!(
-            read_sqlite(&files[0], None, None),
+            read_sqlite(&files[0], None, None, &Counted::new()),
             read(&files),
             "{name} needs its second file"
         );
@@ -55,18 +56,29 @@ fn files_are_read_as_sqlite_reads_them() {
     let [mut looping, ..] = files("journal-committed");
     assert_eq!(looping[512], 5);
     looping[520..524].copy_from_slice(&2_u32.to_be_bytes());
-    assert_eq!(read_sqlite(&looping, None, None), Err(Error::Broken("a page is used twice")));
+    assert_eq!(
+        read_sqlite(&looping, None, None, &Counted::new()),
+        Err(Error::Broken("a page is used twice"))
+    );
 
-    let read = |name| read_sqlite(&file(name), None, None);
+    let read = |name| read_sqlite(&file(name), None, None, &Counted::new());
     assert!(matches!(read("utf16"), Err(Error::Unsupported(_))));
-    assert_eq!(Vec::from_iter(read("unread").unwrap().unread), ["computed", "search"]);
-    assert_eq!(read("many"), Err(Error::TooMuch));
+    let Contents { tables, counts, unread, .. } = read("unread").unwrap();
+    assert_eq!(Vec::from_iter(unread), ["computed"]);
+    assert_eq!(
+        (tables.len(), counts),
+        (0, [("search".into(), 2)].into()),
+        "shadow tables are left out"
+    );
+    assert_eq!(read("many"), Err(Error::LargeTable("t".into())));
+    let counted = read_sqlite(&file("many"), None, None, &["t".into()].into());
+    assert_eq!(counted.unwrap().counts["t"], 250_001);
 }
 
 #[test]
 fn an_empty_file_is_an_empty_database_and_other_files_are_none() {
-    assert_eq!(read_sqlite(&[], None, None), Ok(Contents::default()));
+    assert_eq!(read_sqlite(&[], None, None, &Counted::new()), Ok(Contents::default()));
     for other in [&b"SQLite format 3\0"[..], &[7; 5000]] {
-        assert!(matches!(read_sqlite(other, None, None), Err(Error::Broken(_))));
+        assert!(matches!(read_sqlite(other, None, None, &Counted::new()), Err(Error::Broken(_))));
     }
 }

@@ -6,7 +6,7 @@ use std::net::{TcpListener, TcpStream};
 use std::process::{Child, Command, Stdio};
 use std::time::Duration;
 
-use stormglass_stores::{Address, Cell, Contents, Error, Read, Reader};
+use stormglass_stores::{Address, Cell, Contents, Counted, Error, Read, Reader};
 
 /// A process that ends with its test, and the name of the signal that ends it.
 pub struct Server(Child, &'static str);
@@ -47,8 +47,21 @@ pub fn run(command: &mut Command) -> String {
 
 /// Returns the result and the server's bytes, or nothing if the connection fails.
 pub fn talk(address: &Address) -> Option<(Result<Read, Error>, Vec<u8>)> {
+    talk_with(address, &Counted::new())
+}
+
+/// The number of rows in a table that is only counted.
+pub fn count(url: &str, table: &str) -> u64 {
+    match talk_with(&Address::parse(url).unwrap(), &[table.to_owned()].into()).unwrap().0 {
+        Ok(Read::Contents(contents)) => contents.counts[table],
+        other => panic!("{other:?}"),
+    }
+}
+
+fn talk_with(address: &Address, counted: &Counted) -> Option<(Result<Read, Error>, Vec<u8>)> {
     let mut stream = TcpStream::connect((&*address.host, address.port)).ok()?;
-    let (mut reader, mut received, mut buffer) = (Reader::new(address), Vec::new(), vec![0; 65536]);
+    let (mut reader, mut received, mut buffer) =
+        (Reader::new(address, counted), Vec::new(), vec![0; 65536]);
     loop {
         stream.write_all(reader.to_send()).ok()?;
         reader.sent(reader.to_send().len());
@@ -99,7 +112,7 @@ pub fn replay(
     received: &[u8],
     piece: usize,
 ) -> (Option<Result<Read, Error>>, Vec<u8>) {
-    let mut reader = Reader::new(address);
+    let mut reader = Reader::new(address, &Counted::new());
     let result = received.chunks(piece).find_map(|piece| reader.receive(piece).transpose());
     (result, reader.to_send().into())
 }

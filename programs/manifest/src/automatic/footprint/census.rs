@@ -1,16 +1,16 @@
 //! The data of a system as numbers that add up.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::NodeId;
-use stormglass_machine::internal::hash_of;
 use stormglass_outside::{Effect, Repetition};
-use stormglass_process::internal::Peers;
-use stormglass_stores::{Cell, Contents, Table};
+use stormglass_stores::{Cell, Table};
 
 /// Longer values are prose, and no states.
 const LONGEST_WORD: usize = 40;
+
+/// The amount 1 of a [sum](Quantity::Sum).
+pub(super) const ONE: i128 = 1_000_000;
 
 /// A number that describes data. The order is that in which findings are reported.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -27,6 +27,8 @@ pub(crate) enum Quantity {
     Sum(Column),
     /// Number of the rows that have a value such as `paid`. Values with digits do not count, since they are times or ids.
     Word(Column, String),
+    /// Number of the rows in which a column such as `paid_at` has any value.
+    Filled(Column),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -36,32 +38,52 @@ pub(crate) struct Column {
 }
 
 impl Quantity {
-    /// The name by which a manifest accepts its findings.
+    pub(crate) fn of_call(Effect { pattern, repetition, .. }: &Effect) -> Quantity {
+        Quantity::Calls { pattern: pattern.clone(), may_repeat: *repetition != Repetition::Harmful }
+    }
+
+    /// The name by which a manifest accepts all its findings.
     pub(crate) fn name(&self) -> String {
+        let kind = match self {
+            Quantity::Rows(_) => "rows",
+            Quantity::Calls { .. } => "calls",
+            _ => "values",
+        };
+        format!("{kind}: {}", self.place())
+    }
+
+    /// The name of its table, or the pattern of its calls.
+    pub(crate) fn owner(&self) -> &str {
         match self {
-            Quantity::Rows(table) => format!("rows: {table}"),
-            Quantity::Calls { pattern, .. } => format!("calls: {pattern}"),
-            Quantity::Sum(it) | Quantity::Word(it, _) => {
-                format!("values: {}.{}", it.table, it.name)
-            }
+            Quantity::Rows(name) | Quantity::Calls { pattern: name, .. } => name,
+            Quantity::Sum(it) | Quantity::Word(it, _) | Quantity::Filled(it) => &it.table,
+        }
+    }
+
+    /// Its owner, with the column if it describes one.
+    pub(crate) fn place(&self) -> String {
+        self.column()
+            .map_or_else(|| self.owner().to_owned(), |it| format!("{}.{}", it.table, it.name))
+    }
+
+    pub(crate) fn column(&self) -> Option<&Column> {
+        match self {
+            Quantity::Sum(it) | Quantity::Word(it, _) | Quantity::Filled(it) => Some(it),
+            _ => None,
         }
     }
 
     /// The rows of its table, if it describes a column.
     pub(crate) fn rows(&self) -> Option<Quantity> {
-        let (Quantity::Sum(column) | Quantity::Word(column, _)) = self else { return None };
-        Some(Quantity::Rows(column.table.clone()))
+        Some(Quantity::Rows(self.column()?.table.clone()))
     }
 
-    /// True if a change above its footprint is no finding. A failure may leave a row in any state, and repeated calls
-    /// have a [checker of their own](crate::outside).
-    pub(super) fn may_exceed(&self) -> bool {
-        matches!(self, Quantity::Word(..) | Quantity::Calls { .. })
+    pub(crate) fn is_sum(&self) -> bool {
+        matches!(self, Quantity::Sum(_))
     }
 
-    /// True if a failed step must make all of its change or none.
-    pub(super) fn is_atomic(&self) -> bool {
-        !matches!(self, Quantity::Word(..) | Quantity::Calls { may_repeat: true, .. })
+    pub(crate) fn is_call(&self) -> bool {
+        matches!(self, Quantity::Calls { .. })
     }
 
     /// A noun for it.
@@ -70,6 +92,9 @@ impl Quantity {
             Quantity::Rows(table) => format!("the number of rows in {table}"),
             Quantity::Calls { pattern, .. } => format!("the number of effects of `{pattern}`"),
             Quantity::Sum(it) => format!("the sum of {}.{}", it.table, it.name),
+            Quantity::Filled(it) => {
+                format!("the number of rows in {} with a value in {}", it.table, it.name)
+            }
             Quantity::Word(it, word) => {
                 format!("the number of rows in {} with {} = {word:?}", it.table, it.name)
             }
@@ -88,95 +113,68 @@ impl Quantity {
 
 /// The quantities of some data, or their changes. Tables of one name add up, as the shards of a cluster do.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Census {
-    /// No amount is 0.
-    amounts: BTreeMap<Quantity, i128>,
-    /// The sum of the hashes of each column's numbers. It changes if an amount moves between two rows.
-    digests: BTreeMap<Column, i128>,
-}
+pub(crate) struct Census(BTreeMap<Quantity, i128>);
 
 impl Census {
-    /// Keys with an expiry do not count, since any of them may vanish.
-    pub(crate) fn add(&mut self, contents: &Contents) {
-        let lasting = contents.tables.iter().filter(|(name, _)| !contents.expiring.contains(*name));
-        lasting.for_each(|(name, table)| self.add_table(name, table));
+    pub(super) fn add(&mut self, quantity: Quantity, amount: i128) {
+        let sum = self.0.remove(&quantity).unwrap_or(0).wrapping_add(amount);
+        self.0.extend((sum != 0).then_some((quantity, sum)));
     }
 
-    /// Adds the effects on the outside world, which is this node.
-    pub(crate) fn add_calls(&mut self, peers: &dyn Peers, outside: NodeId) {
-        for Effect { pattern, repetition, .. } in crate::outside::effects(peers, outside) {
-            let may_repeat = repetition != Repetition::Harmful;
-            add(&mut self.amounts, Quantity::Calls { pattern, may_repeat }, 1);
-        }
-    }
-
-    fn add_table(&mut self, table: &str, Table { columns, rows, foreign_keys }: &Table) {
-        add(&mut self.amounts, Quantity::Rows(table.to_owned()), rows.len() as i128);
-        for (position, name) in columns.iter().enumerate() {
-            let (mut sum, mut digest, mut words) = (0_i128, 0, BTreeMap::<&str, i128>::new());
-            let is_foreign_key = foreign_keys.contains(name);
-            for row in rows {
-                match &row[position] {
+    /// Adds the columns of some rows of a table, so many times.
+    pub(super) fn add_columns(
+        &mut self,
+        (name, table): (&str, &Table),
+        rows: &[&Vec<Cell>],
+        times: i128,
+    ) {
+        for (position, column) in table.columns.iter().enumerate().filter(|_| !rows.is_empty()) {
+            let (mut sum, mut filled, mut words) = (0_i128, 0, BTreeMap::<&str, i128>::new());
+            let is_foreign_key = table.foreign_keys.contains(column);
+            for cell in rows.iter().map(|row| &row[position]).filter(|it| !is_empty(it)) {
+                filled += times;
+                match cell {
                     // The id of the newest row grows like a counter, until a rollback skips one.
-                    Cell::Number(_) if is_foreign_key => {}
-                    Cell::Number(number) => {
-                        sum = sum.wrapping_add(*number);
-                        digest += i128::from(hash_of(number));
-                    }
-                    Cell::Text(text) if is_word(text) => *words.entry(text).or_default() += 1,
-                    Cell::Text(_) | Cell::Null => {}
+                    Cell::Number(number) if !is_foreign_key => sum = sum.wrapping_add(*number),
+                    Cell::Text(text) if is_word(text) => *words.entry(text).or_default() += times,
+                    _ => {}
                 }
             }
-            let column = Column { table: table.to_owned(), name: name.clone() };
+            let column = Column { table: name.to_owned(), name: column.clone() };
             for (word, count) in words {
-                add(&mut self.amounts, Quantity::Word(column.clone(), word.to_owned()), count);
+                self.add(Quantity::Word(column.clone(), word.to_owned()), count);
             }
-            add(&mut self.amounts, Quantity::Sum(column.clone()), sum);
-            add(&mut self.digests, column, digest);
+            self.add(Quantity::Sum(column.clone()), sum.wrapping_mul(times));
+            self.add(Quantity::Filled(column), filled);
         }
     }
 
     /// The changes since an earlier census.
     pub(crate) fn since(&self, earlier: &Census) -> Census {
         let mut change = self.clone();
-        for (quantity, amount) in &earlier.amounts {
-            add(&mut change.amounts, quantity.clone(), amount.wrapping_neg());
-        }
-        for (column, digest) in &earlier.digests {
-            add(&mut change.digests, column.clone(), -digest);
-        }
+        earlier.iter().for_each(|(it, amount)| change.add(it.clone(), amount.wrapping_neg()));
         change
     }
 
     pub(crate) fn amount(&self, quantity: &Quantity) -> i128 {
-        self.amounts.get(quantity).copied().unwrap_or(0)
+        self.0.get(quantity).copied().unwrap_or(0)
     }
 
     /// The quantities that are not 0.
     pub(crate) fn quantities(&self) -> impl Iterator<Item = &Quantity> {
-        self.amounts.keys()
+        self.0.keys()
     }
 
-    /// The columns whose numbers have changed, while their tables have kept their sizes.
-    pub(crate) fn updated_columns(&self) -> impl Iterator<Item = &Column> {
-        self.digests.keys().filter(|it| self.amount(&Quantity::Rows(it.table.clone())) == 0)
-    }
-
-    pub(crate) fn words_of(&self, column: &Column) -> BTreeSet<&str> {
-        let later = self.amounts.range(Quantity::Word(column.clone(), String::new())..);
-        let words = later.map_while(|(quantity, _)| match quantity {
-            Quantity::Word(its, word) if its == column => Some(&**word),
-            _ => None,
-        });
-        words.collect()
+    /// Those quantities with their amounts.
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (&Quantity, i128)> {
+        self.0.iter().map(|(quantity, amount)| (quantity, *amount))
     }
 }
 
-fn is_word(text: &str) -> bool {
+pub(super) fn is_empty(cell: &Cell) -> bool {
+    matches!(cell, Cell::Null) || matches!(cell, Cell::Text(text) if text.is_empty())
+}
+
+pub(super) fn is_word(text: &str) -> bool {
     (1..=LONGEST_WORD).contains(&text.len()) && !text.contains(|it: char| it.is_ascii_digit())
-}
-
-fn add<K: Ord>(all: &mut BTreeMap<K, i128>, key: K, amount: i128) {
-    let sum = all.remove(&key).unwrap_or(0).wrapping_add(amount);
-    all.extend((sum != 0).then_some((key, sum)));
 }

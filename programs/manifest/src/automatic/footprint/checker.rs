@@ -9,16 +9,19 @@ use stormglass_history::{CallId, ClientId, History};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Agent, Peers};
-use stormglass_stores::{Address, Read};
+use stormglass_stores::{Address, Counted, Read};
 
-use super::census::{Census, Quantity};
+use super::HONEST;
+use super::census::Quantity;
+use super::difference::Difference;
+use super::outcomes::Run;
+use super::snapshot::{Snapshot, made_by_two_nodes};
 use super::stores::{Session, Unread};
-use super::verdict::{Difference, Part};
-use super::{HONEST, ONCE, WHOLE};
+use super::verdict::Verdict;
 use crate::Manifest;
-use crate::automatic::Automatic;
-use crate::flows::study::Studied;
-use crate::flows::{Flows, Ledger, Mishap, StepId};
+use crate::automatic::{Automatic, broad};
+use crate::flows::study::{Extent, LATE, Studied};
+use crate::flows::{Flows, Ledger, Mishap};
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
@@ -33,17 +36,16 @@ const TIMEOUT: Duration = Duration::from_secs(30);
 const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// The first data are read so long before the faults, or in the last quarter of a short warm-up.
 const LEAD: Duration = Duration::from_secs(1);
-/// Most steps that a finding names.
-const MOST_NAMED: usize = 3;
 
 /// The results of the checker, for the [ghost state](crate::judges::Judges).
 #[derive(Default)]
 pub(crate) struct Notes {
     pub(crate) finding: Option<Finding>,
-    /// The data that it does not compare, each with the reason.
-    pub(crate) gaps: Vec<String>,
-    /// The data could not be read after the faults.
-    pub(crate) is_unread: bool,
+    pub(crate) extent: Extent,
+    /// The names of the findings and the quantities that the manifest has accepted.
+    pub(crate) accepted: Vec<String>,
+    /// The reason why the data could not be read after the faults.
+    pub(crate) unread: Option<String>,
     /// The nodes that have a database of SQLite.
     pub(crate) with_sqlite: Vec<NodeId>,
 }
@@ -52,6 +54,8 @@ pub(crate) struct Notes {
 pub(crate) struct Finding {
     pub(crate) property: &'static str,
     pub(crate) name: String,
+    /// The names of further findings with the same cause.
+    pub(crate) companions: Vec<String>,
     pub(crate) detail: String,
     /// The replay that has probably gone wrong. If there are several, the check comes first, as it contradicts one of them.
     pub(crate) calls: Vec<CallId>,
@@ -91,7 +95,7 @@ enum Task {
 /// One reading of all databases.
 struct Round {
     ledger: Ledger,
-    census: Census,
+    snapshot: Snapshot,
     /// The servers that it has yet to read, the current one last.
     left: Vec<Address>,
     session: Option<Session>,
@@ -120,69 +124,62 @@ impl Checker {
 
     fn begin_round(&self, peers: &dyn Peers) -> Result<Round, String> {
         let ledger = Ledger::of_clients(peers, self.clients.iter().copied());
-        let mut census = Census::default();
+        let mut snapshot = Snapshot::default();
         if ledger.begun != self.calls.len() {
             return Err("a client has crashed, and has forgotten its steps".to_owned());
         }
-        self.studied.stores.count_files(peers, &mut census)?;
-        self.outside.inspect(|node| census.add_calls(peers, *node));
+        self.studied.stores.read_files(peers, &mut snapshot)?;
+        snapshot
+            .calls
+            .extend(self.outside.iter().flat_map(|node| crate::outside::effects(peers, *node)));
         let left = self.studied.stores.addresses(&self.logins);
-        Ok(Round { ledger, census, left, session: None })
+        Ok(Round { ledger, snapshot, left, session: None })
     }
 
-    fn finding(&self, Round { ledger, census, .. }: &Round) -> Option<Finding> {
-        let data = self.studied.footprints.difference(ledger, census);
-        let answers = ledger.unusual.iter().map(|(step, Mishap { replay, text })| Finding {
-            property: HONEST,
-            name: format!("answer: {}", self.flows.label(*step)),
-            detail: format!("{} has a status of success, but {text}", self.flows.describe(*step)),
-            calls: Vec::from_iter(self.call_of(*replay)),
+    /// Compares a round, and notes its accepted findings. Also returns false if a later round could differ.
+    fn compare(&mut self, Round { ledger, snapshot, .. }: &Round) -> (Option<Finding>, bool) {
+        let (flows, footprints) = (&*self.flows, &self.studied.footprints);
+        let doubled = footprints.doubled.iter().filter(|(_, quantity)| {
+            made_by_two_nodes(&snapshot.calls).any(|it| it.pattern == quantity.owner())
         });
-        let mut all = data.map(|it| self.describe(it, ledger)).into_iter().chain(answers);
-        all.find(|it| !self.automatic.accepts(&it.name))
+        let doubled = doubled.map(|(step, quantity)| Difference::Doubled { step: *step, quantity });
+        let mut all = Vec::from_iter(doubled.map(|it| self.describe(&[it], ledger)));
+        let run = Run::new(footprints, ledger, snapshot);
+        let verdict = run.verdict(|it| self.automatic.accepts(&it.name(flows)));
+        match &verdict {
+            Verdict::Differs(differences) => all.push(self.describe(differences, ledger)),
+            Verdict::Accepted(differences) => {
+                self.notes.accepted.extend(differences.iter().map(|it| it.name(flows)))
+            }
+            Verdict::GivenUp(tables) => {
+                tables.iter().for_each(|it| self.notes.extent.leave_out_failed(it))
+            }
+            Verdict::Fits => {}
+        }
+        all.extend(ledger.unusual.iter().map(|(step, Mishap { replay, text })| Finding {
+            property: HONEST,
+            name: flows.finding(format!("answer: {}", flows.label(*step)), "", *step),
+            companions: Vec::new(),
+            detail: format!("{} has a status of success, but {text}", flows.describe(*step)),
+            calls: Vec::from_iter(self.call_of(*replay)),
+        }));
+        self.notes
+            .accepted
+            .extend(all.extract_if(.., |it| self.automatic.accepts(&it.name)).map(|it| it.name));
+        let is_final = all.is_empty() && !matches!(verdict, Verdict::GivenUp(_));
+        (all.into_iter().next(), is_final)
     }
 
     fn call_of(&self, replay: u64) -> Option<CallId> {
         self.calls.iter().find(|(_, number)| *number == Some(replay)).map(|(call, _)| *call)
     }
 
-    fn describe(&self, difference: Difference<'_>, ledger: &Ledger) -> Finding {
-        let (property, name, mut detail, steps) = match difference {
-            Difference::Amount { quantity, found, allowed, steps } => {
-                let [found, least, most] =
-                    [found, *allowed.start(), *allowed.end()].map(|it| quantity.change(it));
-                let expected = if least == most { least } else { format!("{least} to {most}") };
-                let detail = format!(
-                    "{} has changed by {found}. Without faults, and one after another, the requests of this run \
-                     change it by {expected}{}",
-                    quantity.subject(),
-                    self.list(&steps)
-                );
-                (ONCE, quantity.name(), detail, steps)
-            }
-            Difference::Half { step, parts } => {
-                let (missing, made): (Vec<_>, Vec<_>) = parts.iter().partition(|it| it.found == 0);
-                let part = |Part { quantity, found, whole }: &Part<'_>| {
-                    let (subject, all) = (quantity.subject(), quantity.change(*whole));
-                    match [0, *whole].contains(found) {
-                        true => format!("{subject} by {all}"),
-                        false => format!(
-                            "{subject} by {} (a whole step: {all})",
-                            quantity.change(*found)
-                        ),
-                    }
-                };
-                let mut detail = format!("{} is half done", self.flows.describe(step));
-                for (opening, parts) in [
-                    ("Failed requests have changed", made),
-                    ("The whole step also changes", missing),
-                ] {
-                    let list = Vec::from_iter(parts.into_iter().map(part)).join(", ");
-                    detail.extend((!list.is_empty()).then(|| format!(". {opening} {list}")));
-                }
-                (WHOLE, half_done(&self.flows, step), detail, vec![step])
-            }
-        };
+    fn describe(&self, differences: &[Difference<'_>], ledger: &Ledger) -> Finding {
+        let (first, flows) = (&differences[0], &*self.flows);
+        let (name, mut detail, steps) = (first.name(flows), first.describe(flows), first.steps());
+        let companions = BTreeSet::from_iter(
+            differences.iter().map(|it| it.name(flows)).filter(|it| *it != name),
+        );
         let errors = Vec::from_iter(ledger.errors.iter().filter(|((it, _), _)| steps.contains(it)));
         let replays = errors.iter().filter_map(|((_, replay), _)| self.call_of(*replay));
         let mut calls = Vec::from_iter(BTreeSet::from_iter(replays));
@@ -197,47 +194,49 @@ impl Checker {
         if let Some(step) = ledger.doubled.values().find(|it| steps.contains(it)) {
             detail += &format!(". A double click has sent step {} twice", step.step + 1);
         }
-        Finding { property, name, detail, calls }
-    }
-
-    fn list(&self, steps: &[StepId]) -> String {
-        let named =
-            Vec::from_iter(steps.iter().take(MOST_NAMED).map(|it| self.flows.describe(*it)));
-        if named.is_empty() { String::new() } else { format!(", in {}", named.join(" and ")) }
+        Finding {
+            property: first.property(),
+            name,
+            companions: Vec::from_iter(companions),
+            detail,
+            calls,
+        }
     }
 
     /// Ends a round. Returns the answer of the check, or plans the next round.
     fn conclude(&mut self, round: Result<Round, String>, began: Time, now: Time) -> Option<Answer> {
-        let is_last = self.begins >= began + WITHIN;
+        let end = began + WITHIN + LATE * 2 * u32::from(self.studied.has_late_work);
+        let is_last = self.begins >= end;
         let pause = now.since(began).max(SHORTEST_PAUSE);
-        self.begins = (began + WITHIN).min(now + pause).max(now + SHORTEST_PAUSE);
-        match round.map(|round| self.finding(&round)) {
-            Ok(None) => Some(Answer::Done),
-            Ok(Some(finding)) if is_last => {
-                let answer = Answer::Objection(Text(finding.name.clone()));
+        self.begins = end.min(now + pause).max(now + SHORTEST_PAUSE);
+        match round.map(|round| self.compare(&round)) {
+            Ok((None, is_final)) if is_final || is_last => Some(Answer::Done),
+            Ok((Some(finding), _)) if is_last => {
+                let answer = Answer::Objection(Text(broad(&finding.name).to_owned()));
                 self.notes.finding = Some(finding);
                 Some(answer)
             }
             Err(problem) if is_last => {
-                self.notes.is_unread = true;
+                self.notes.unread = Some(problem.clone());
                 Some(Answer::Unknown(Text(problem)))
             }
-            Ok(Some(_)) | Err(_) => None,
+            _ => None,
         }
     }
 }
 
-/// The name of the finding that a step is half done.
-fn half_done(flows: &Flows, step: StepId) -> String {
-    format!("half done: {}", flows.label(step))
-}
-
 impl Round {
     /// Continues it. Returns true once it has all data.
-    fn advance(&mut self, kernel: &mut Kernel, is_late: bool) -> Result<bool, String> {
+    fn advance(
+        &mut self,
+        kernel: &mut Kernel,
+        counted: &Counted,
+        is_late: bool,
+    ) -> Result<bool, String> {
         while let Some(address) = self.left.last() {
-            let opened = self.session.take().map_or_else(|| Session::open(address, kernel), Ok);
-            let mut session = opened.map_err(|error| error.describe(address))?;
+            let opened =
+                self.session.take().map_or_else(|| Session::open(address, counted, kernel), Ok);
+            let mut session = opened.map_err(|error| format!("{address}: {error}"))?;
             let read = match session.advance(kernel) {
                 Ok(None) if !is_late => {
                     self.session = Some(session);
@@ -248,7 +247,7 @@ impl Round {
                 Err(error) => Err(error),
             };
             session.close(kernel);
-            self.census.add(&read.map_err(|error| error.describe(address))?);
+            self.snapshot.add_server(address, read.map_err(|error| format!("{address}: {error}"))?);
             self.left.pop();
         }
         Ok(true)
@@ -258,14 +257,31 @@ impl Round {
 impl Agent<Request, Answer> for Checker {
     fn learn(&mut self, studied: &str) {
         self.studied = Studied::read(studied);
-        let automatic = &self.automatic;
-        // The columns of a table whose rows are accepted would show the same finding again.
-        let is_accepted = |it: &Quantity| automatic.accepts(&it.name());
-        self.studied.footprints.retain(|it| !is_accepted(it) && !it.rows().iter().any(is_accepted));
-        let flows = &self.flows;
-        self.studied.footprints.excuse(|step| automatic.accepts(&half_done(flows, step)));
-        self.notes.with_sqlite = self.studied.stores.files.iter().map(|it| NodeId(it.0)).collect();
-        self.notes.gaps = std::mem::take(&mut self.studied.gaps);
+        let Studied { footprints, extent, stores, .. } = &mut self.studied;
+        let all = footprints.measures.iter().map(|it| &it.quantity);
+        let lines = Vec::from_iter(all.filter(|it| self.automatic.accepts(&it.name())).cloned());
+        footprints.measures.retain(|measure| {
+            // One update often sets an accepted state together with its time.
+            if matches!(measure.quantity, Quantity::Filled(_))
+                && lines.iter().any(|it| {
+                    matches!(it, Quantity::Word(..)) && it.owner() == measure.quantity.owner()
+                })
+            {
+                extent.leave_out_accepted(&measure.quantity);
+                return false;
+            }
+            // The columns of a table whose rows are accepted would show the same finding again.
+            let mut both = measure.quantity.rows().into_iter().chain([measure.quantity.clone()]);
+            let Some(accepted) = both.find(|it| self.automatic.accepts(&it.name())) else {
+                return true;
+            };
+            extent.leave_out_accepted(&accepted);
+            self.notes.accepted.push(accepted.name());
+            false
+        });
+        extent.keep_compared(footprints);
+        self.notes.with_sqlite = stores.files.values().map(|it| NodeId(it.0)).collect();
+        self.notes.extent = std::mem::take(extent);
     }
 
     fn read_history(&mut self, history: &History<Request, Answer>, _: bool) {
@@ -313,7 +329,12 @@ impl Agent<Request, Answer> for Checker {
         // The end of an earlier connection may wake it before its time.
         let Some(round) = self.round.take().filter(|_| now >= self.begins) else { return Ok(()) };
         let is_late = now >= self.begins + TIMEOUT;
-        match (round.and_then(|mut it| Ok((it.advance(kernel, is_late)?, it))), self.task) {
+        match (
+            round.and_then(|mut it| {
+                Ok((it.advance(kernel, &self.studied.stores.counted, is_late)?, it))
+            }),
+            self.task,
+        ) {
             (Ok((false, round)), _) => self.round = Some(Ok(round)),
             (ended, Task::Checks(id, began)) => {
                 if let Some(answer) = self.conclude(ended.map(|(_, round)| round), began, now) {
@@ -323,7 +344,7 @@ impl Agent<Request, Answer> for Checker {
             }
             (ended, _) => {
                 if let (Ok((_, round)), []) = (ended, &self.calls[..]) {
-                    self.studied.footprints.begin_with(&round.census);
+                    self.studied.footprints.begin_with(&round.snapshot);
                 }
                 self.task = Task::Idle;
             }

@@ -5,14 +5,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::census::{Census, Quantity};
-use super::verdict::{Effect, Footprints, Measure};
+use super::census::{Census, Column, ONE, Quantity};
+use super::conduct::Conduct;
+use super::model::{Effect, Footprints, Measure, Rule};
+use super::snapshot::{Change, Snapshot, made_by_two_nodes};
+use super::states::{States, Vocabulary};
 use crate::flows::{Ledger, StepId};
 
 /// Larger changes are no amounts of an application, and their sums could overflow.
 const LARGEST_CHANGE: u128 = 1 << 90;
 
-/// The changes of the data in the trials so far.
+/// The changes of the data in the trials so far, each from one state of rest to the next.
 #[derive(Default)]
 pub(crate) struct Trials {
     /// The change that each step has made when it ran alone for the first time.
@@ -21,62 +24,153 @@ pub(crate) struct Trials {
     repetitions: BTreeMap<StepId, Census>,
     /// All further changes, each with the steps that have made it.
     tests: Vec<(Ledger, Census)>,
+    /// The columns that steps change in existing rows, as in a [`Change`].
+    pub(crate) updated: BTreeSet<Column>,
+    filled: BTreeSet<Column>,
+    numbers: BTreeSet<Column>,
+    at_rest: Vocabulary,
+    /// The further trials only repeat the steps of the earlier ones.
+    pub(crate) is_repeating: bool,
+    doubled: BTreeMap<Quantity, StepId>,
 }
 
 impl Trials {
     /// Adds the change that one answered step has made.
-    pub(crate) fn add_step(&mut self, step: StepId, change: Census) {
-        match self.firsts.contains_key(&step) {
-            true => self.add(Ledger::of_answered([step]), change),
-            false => drop(self.firsts.insert(step, change)),
+    pub(crate) fn add_step(&mut self, step: StepId, change: Change) {
+        self.add_updates(&change, |_| true);
+        if self.firsts.contains_key(&step) {
+            return self.add(Ledger::of_answered([step]), change);
         }
+        for call in made_by_two_nodes(&change.calls) {
+            self.doubled.entry(Quantity::of_call(call)).or_insert(step);
+        }
+        self.at_rest.add(&change, self.is_repeating);
+        self.firsts.insert(step, change.amounts);
     }
 
-    pub(crate) fn add_repetition(&mut self, step: StepId, change: Census) {
-        self.repetitions.insert(step, change);
+    /// Adds some of the columns that a step has changed in existing rows.
+    pub(crate) fn add_updates(&mut self, change: &Change, counts: impl Fn(&&Column) -> bool) {
+        self.updated.extend(change.updated.iter().filter(&counts).cloned());
+        self.filled.extend(change.filled.iter().filter(&counts).cloned());
+        self.numbers.extend(change.numbers.iter().filter(&counts).cloned());
     }
 
-    pub(crate) fn add(&mut self, steps: Ledger, change: Census) {
-        self.tests.push((steps, change));
+    pub(crate) fn add_repetition(&mut self, step: StepId, is_deletion: bool, change: Change) {
+        self.at_rest.add(&change, self.is_repeating);
+        let mut amounts = change.amounts.clone();
+        // A DELETE is idempotent by RFC 9110. If it finds its item gone, it must not refund or release anything again.
+        let mut first = self.firsts.get(&step).into_iter().flat_map(Census::quantities);
+        if is_deletion && first.any(|it| change.amounts.amount(it) == 0) {
+            let sums = change.amounts.iter().filter(|(it, amount)| it.is_sum() && *amount != ONE);
+            sums.for_each(|(it, amount)| amounts.add(it.clone(), amount.wrapping_neg()));
+        }
+        self.repetitions.insert(step, amounts);
     }
 
-    /// `base` describes the data before the first request.
-    pub(crate) fn footprints(&self, base: &Census) -> Footprints {
-        let own = || self.firsts.values();
-        let counts =
-            own().flat_map(Census::quantities).filter(|it| !matches!(it, Quantity::Sum(_)));
-        // The numbers of new rows are often ids, durations or counts of attempts. Those of old rows are stocks and balances.
-        let sums = own().flat_map(Census::updated_columns).cloned().map(Quantity::Sum);
-        let measures = BTreeSet::from_iter(counts.cloned().chain(sums)).into_iter();
-        let measures = measures.map(|quantity| self.measure(quantity, base));
-        let measures = Vec::from_iter(measures.filter(|it| self.holds(it)));
-        let columns = BTreeSet::from_iter(measures.iter().filter_map(|it| match &it.quantity {
-            Quantity::Word(column, _) => Some(column),
-            _ => None,
-        }));
-        let states = columns.into_iter().filter_map(|column| {
-            let known = own().chain([base]).flat_map(|it| it.words_of(column));
-            let known = BTreeSet::from_iter(known.map(str::to_owned));
-            // A column of names gets new ones in each trial.
-            let mut later = self.tests.iter().flat_map(|(_, change)| change.words_of(column));
-            later.all(|word| known.contains(word)).then(|| (column.clone(), known))
-        });
-        Footprints { states: states.collect(), measures }
+    pub(crate) fn add(&mut self, steps: Ledger, change: Change) {
+        self.at_rest.add(&change, self.is_repeating);
+        self.tests.push((steps, change.amounts));
     }
 
-    fn measure(&self, quantity: Quantity, base: &Census) -> Measure {
+    /// The quantities that any step changes.
+    pub(crate) fn quantities(&self) -> BTreeSet<Quantity> {
+        let own = self.firsts.values().flat_map(Census::quantities).cloned();
+        own.chain(self.numbers.iter().cloned().map(Quantity::Sum)).collect()
+    }
+
+    /// True if a repetition of a step adds a row to a table.
+    pub(crate) fn adds_again(&self, step: StepId, table: &str) -> bool {
+        self.repetitions
+            .get(&step)
+            .is_some_and(|it| it.amount(&Quantity::Rows(table.to_owned())) > 0)
+    }
+
+    /// `base` has the data before the first request, and `counted` the tables whose columns are not read.
+    pub(crate) fn footprints(
+        &self,
+        conduct: &Conduct,
+        base: &Snapshot,
+        counted: &BTreeSet<String>,
+    ) -> Footprints {
+        let steady = self.quantities().into_iter().filter(|it| !conduct.restless.contains(it));
+        let all =
+            Vec::from_iter(steady.map(|it| self.measure(it, conduct)).filter(|it| self.holds(it)));
+        let doubled = all
+            .iter()
+            .filter_map(|it| Some((*self.doubled.get(&it.quantity)?, it.quantity.clone())));
+        let is_wanted = |Measure { quantity, effects, .. }: &&Measure| match quantity {
+            Quantity::Calls { .. } => !self.doubled.contains_key(quantity),
+            // The rows of counters are made on demand, often one for each minute.
+            Quantity::Rows(table) => !all.iter().any(|it| {
+                it.quantity.is_sum()
+                    && it.rule == Rule::Bookkeeping
+                    && it
+                        .quantity
+                        .column()
+                        .is_some_and(|it| it.table == *table && self.numbers.contains(it))
+                    && effects.iter().all(|own| it.effect(own.step).first != 0)
+            }),
+            _ if counted.contains(quantity.owner()) => false,
+            // The numbers of new rows are often ids, durations or counts of attempts. Those of old rows are stocks and
+            // balances, and those of rows that stand for several steps are totals.
+            Quantity::Sum(column) => {
+                self.numbers.contains(column)
+                    || all.iter().all(|it| Some(&it.quantity) != quantity.rows().as_ref())
+            }
+            Quantity::Filled(column) => self.filled.contains(column),
+            Quantity::Word(..) => true,
+        };
+        let measures = Vec::from_iter(all.iter().filter(is_wanted).cloned());
+        let mut states = States {
+            at_rest: self.at_rest.clone(),
+            seen: conduct.seen.clone(),
+            is_complete: !conduct.has_gaps,
+        };
+        // A wrong balance is no record of a failure.
+        let balances =
+            measures.iter().filter(|it| it.quantity.is_sum() && it.rule != Rule::AtLeast);
+        balances.filter_map(|it| it.quantity.column()).for_each(|it| states.at_rest.open(it));
+        let mut works = Vec::from_iter(conduct.works.clone());
+        for (step, work) in &mut works {
+            let is_shown =
+                |word: &str| conduct.answers.get(&step.flow).is_some_and(|it| it.contains(word));
+            work.subjects
+                .extend(work.tables.iter().filter(|it| states.words_of(it).any(is_shown)).cloned());
+        }
+        let calls =
+            self.quantities().into_iter().chain(conduct.restless.clone()).filter(Quantity::is_call);
+        let (calls, doubled) = (calls.map(|it| it.place()).collect(), doubled.collect());
+        let mut footprints =
+            Footprints { measures, works, states, calls, doubled, ..Footprints::default() };
+        footprints.begin_with(base);
+        footprints
+    }
+
+    fn measure(&self, quantity: Quantity, conduct: &Conduct) -> Measure {
         let effects = self.firsts.iter().map(|(&step, change)| {
             let again = self.repetitions.get(&step).unwrap_or(change).amount(&quantity);
-            Effect { step, first: change.amount(&quantity), again }
+            let stage = conduct.stages.get(&(step, quantity.clone())).copied().unwrap_or(u32::MAX);
+            Effect { step, first: change.amount(&quantity), again, stage }
         });
         let effects = effects.filter(|it| (it.first, it.again) != (0, 0)).collect();
-        Measure { base: base.amount(&quantity), is_atomic: quantity.is_atomic(), quantity, effects }
+        let is_bookkeeping = conduct.tokens.contains(quantity.owner())
+            || quantity.rows().iter().chain([&quantity]).any(|it| conduct.attempts.contains(it));
+        let rule = match &quantity {
+            _ if conduct.tries.contains(&quantity) => Rule::AtLeast,
+            Quantity::Rows(_) | Quantity::Sum(_) if is_bookkeeping => Rule::Bookkeeping,
+            Quantity::Rows(_) | Quantity::Sum(_) => Rule::Exact,
+            _ if is_bookkeeping => Rule::AtLeast,
+            Quantity::Calls { may_repeat: true, .. } => Rule::AtLeast,
+            Quantity::Word(column, _) if !self.updated.contains(column) => Rule::AtLeast,
+            _ => Rule::Atomic,
+        };
+        Measure { quantity, rule, base: 0, effects }
     }
 
     fn holds(&self, measure: &Measure) -> bool {
         let mut changes = measure.effects.iter().flat_map(|it| [it.first, it.again]);
         changes.all(|change| change.unsigned_abs() < LARGEST_CHANGE)
             && (self.tests.iter())
-                .all(|(steps, it)| measure.allowed(steps).contains(&it.amount(&measure.quantity)))
+                .all(|(steps, it)| measure.allowed(steps).contains(it.amount(&measure.quantity)))
     }
 }

@@ -8,16 +8,25 @@
 //! | module | job |
 //! |---|---|
 //! | `stores` | finds the databases, and reads them |
-//! | `census` | reduces their data to quantities |
-//! | `learning` | keeps the quantities whose footprints add up in all trials of the [study](crate::flows::study) |
-//! | `verdict` | compares a census with the sum of the footprints |
+//! | `snapshot`, `census` | their data row by row, and reduced to quantities |
+//! | `learning`, `model` | keeps the quantities whose footprints add up in all trials of the [study](crate::flows::study) |
+//! | `conduct`, `states` | tell counters of attempts and records of failures by their behaviour |
+//! | `outcomes`, `leeway` | the right outcomes of the requests of a run, and the search for a choice among them |
+//! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
 //! | `checker` | the agent that does so after the faults, until the system has caught up |
 
 pub(crate) mod census;
 pub(crate) mod checker;
+pub(crate) mod conduct;
+mod difference;
 pub(crate) mod learning;
+mod leeway;
+pub(crate) mod model;
+mod outcomes;
+pub(crate) mod snapshot;
+mod states;
 pub(crate) mod stores;
-pub(crate) mod verdict;
+mod verdict;
 
 pub(crate) const ONCE: &str = "answered steps take effect once";
 pub(crate) const WHOLE: &str = "steps take effect wholly or not at all";

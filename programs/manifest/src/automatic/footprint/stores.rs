@@ -1,6 +1,7 @@
 //! Finds the databases of a system, and reads them: servers over the network, and SQLite from the disks.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
@@ -10,30 +11,34 @@ use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Peers;
 use stormglass_stores::{
-    Address, Contents, Error, Kind, MAX_BYTES, Read, Reader, is_sqlite, read_sqlite,
+    Address, Contents, Counted, Error, Kind, Read, Reader, is_sqlite, read_sqlite,
 };
 
-use super::census::Census;
+use super::snapshot::Snapshot;
 use crate::Manifest;
 use crate::manifest::Role;
 
 /// The smallest page of SQLite. The size of each database is a multiple of it.
 const SMALLEST_PAGE: u64 = 512;
+/// Each reading loads the whole file.
+const LARGEST_FILE: usize = 1 << 30;
 
 /// The databases that a study has found.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Stores {
     /// The position of a [login](Manifest::logins), so that no cache has its password, and the name of the database.
     pub(crate) servers: Vec<(usize, String)>,
-    /// The node and the path of each database of SQLite.
-    pub(crate) files: BTreeSet<(u32, Vec<u8>)>,
+    /// The node and the path of each database of SQLite, by its name in a report.
+    pub(crate) files: BTreeMap<String, (u32, Vec<u8>)>,
+    /// The large tables.
+    pub(crate) counted: Counted,
 }
 
 impl Manifest {
     /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.
     pub(crate) fn logins(&self) -> Vec<Address> {
-        if !self.checks.stores.is_empty() {
-            return self.checks.stores.clone();
+        if let Some(listed @ [_, ..]) = self.checks.stores.as_deref() {
+            return listed.to_vec();
         }
         let nodes = self.nodes().flat_map(|(_, node)| node.env.iter().chain(&node.secrets.0));
         let mut variables = Vec::from_iter(nodes.cloned());
@@ -65,13 +70,18 @@ impl Stores {
         self.servers.iter().map(address).collect()
     }
 
-    /// Adds the databases of SQLite to a census.
-    pub(crate) fn count_files(&self, peers: &dyn Peers, census: &mut Census) -> Result<(), String> {
-        for (node, path) in &self.files {
-            let name = String::from_utf8_lossy(path);
+    /// Adds the databases of SQLite to a snapshot.
+    pub(super) fn read_files(
+        &self,
+        peers: &dyn Peers,
+        snapshot: &mut Snapshot,
+    ) -> Result<(), String> {
+        for (name, (node, path)) in &self.files {
             let files =
-                peers.files(NodeId(*node)).ok_or_else(|| format!("the node of {name} is down"))?;
-            census.add(&sqlite(&files, path).map_err(|error| format!("{name}: {error}"))?);
+                peers.files(NodeId(*node)).ok_or_else(|| format!("{name}: the node is down"))?;
+            let contents =
+                sqlite(&files, path, &self.counted).map_err(|error| format!("{name}: {error}"))?;
+            snapshot.add(name.clone(), contents, true);
         }
         Ok(())
     }
@@ -95,12 +105,14 @@ pub(crate) fn sqlite_paths(files: &Files) -> Vec<Vec<u8>> {
 }
 
 /// The data of a database of SQLite. A file that does not exist has none.
-pub(crate) fn sqlite(files: &Files, path: &[u8]) -> Result<Contents, Error> {
+pub(crate) fn sqlite(files: &Files, path: &[u8], counted: &Counted) -> Result<Contents, Error> {
     let load = |suffix: &[u8]| files.load((&[path, suffix].concat()).into()).ok();
     match load(b"") {
-        Some(database) if database.len() > MAX_BYTES => Err(Error::TooMuch),
+        Some(database) if database.len() > LARGEST_FILE => {
+            Err(Error::Unsupported("files of over 1 GiB".to_owned()))
+        }
         Some(database) if !database.is_empty() => {
-            read_sqlite(&database, load(b"-wal").as_deref(), load(b"-journal").as_deref())
+            read_sqlite(&database, load(b"-wal").as_deref(), load(b"-journal").as_deref(), counted)
         }
         _ => Ok(Contents::default()),
     }
@@ -114,12 +126,18 @@ pub(crate) enum Unread {
     Server(Error),
 }
 
-impl Unread {
-    pub(crate) fn describe(&self, address: &Address) -> String {
+impl fmt::Display for Unread {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Unread::Unreachable => format!("{address}: the server does not answer"),
-            Unread::Server(error) => format!("{address}: {error}"),
+            Unread::Unreachable => out.write_str("the server does not answer"),
+            Unread::Server(error) => error.fmt(out),
         }
+    }
+}
+
+impl Snapshot {
+    pub(crate) fn add_server(&mut self, address: &Address, contents: Contents) {
+        self.add(address.to_string(), contents, address.kind != Kind::Redis);
     }
 }
 
@@ -130,12 +148,16 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    pub(crate) fn open(address: &Address, kernel: &mut Kernel) -> Result<Session, Unread> {
+    pub(crate) fn open(
+        address: &Address,
+        counted: &Counted,
+        kernel: &mut Kernel,
+    ) -> Result<Session, Unread> {
         let host = kernel.look_up(&address.host).ok_or(Unread::Unreachable)?;
         let connection = Dialed::open(kernel, SocketAddr::new(host, address.port));
         Ok(Session {
             connection: connection.or(Err(Unread::Unreachable))?,
-            reader: Reader::new(address),
+            reader: Reader::new(address, counted),
         })
     }
 

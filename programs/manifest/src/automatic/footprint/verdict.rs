@@ -1,201 +1,217 @@
 //! Compares the data of a run with the sum of the footprints of its steps.
+//!
+//! Each defect that a run may have is a *suspect*: a name, and the further outcomes that the defect would allow. So an
+//! accepted name allows exactly its own outcomes, and any other defect of the same run still shows.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::ops::RangeInclusive;
+use std::collections::BTreeSet;
 
-use serde::{Deserialize, Serialize};
+use super::census::Quantity;
+use super::difference::{Difference, Part};
+use super::leeway::{Choice, Span, UNBOUNDED, explains, reach};
+use super::model::Measure;
+use super::outcomes::{GivenUp, Run};
+use crate::flows::StepId;
 
-use super::census::{Census, Column, Quantity};
-use crate::flows::{Ledger, StepId};
-
-/// Most choices among the unanswered steps that are tried. If there are more, the data count as whole.
-const MOST_CHOICES: u32 = 100_000;
-
-/// The footprints of all steps, by quantity.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Footprints {
-    pub(super) measures: Vec<Measure>,
-    /// The columns of states, each with all values that it has without faults.
-    pub(super) states: Vec<(Column, BTreeSet<String>)>,
+pub(super) enum Verdict<'r> {
+    Fits,
+    /// The data fit if some work has ended in a failure that these tables record. The application may still take it up again.
+    GivenUp(Vec<&'r str>),
+    /// The data fit apart from these accepted differences.
+    Accepted(Vec<Difference<'r>>),
+    /// At least one difference. They have one cause.
+    Differs(Vec<Difference<'r>>),
 }
 
-/// A quantity, and the changes that steps make to it.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Measure {
-    pub(super) quantity: Quantity,
-    /// Its amount before the first request.
-    pub(super) base: i128,
-    pub(super) effects: Vec<Effect>,
-    /// A failed step must make all of its change or none.
-    pub(super) is_atomic: bool,
+struct Suspect<'r> {
+    difference: Difference<'r>,
+    choice: Choice,
 }
 
-#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub(super) struct Effect {
-    pub(super) step: StepId,
-    pub(super) first: i128,
-    /// The change that a repetition of the same request makes.
-    pub(super) again: i128,
+fn with<'c>(
+    base: &[&'c Choice],
+    suspects: impl IntoIterator<Item = &'c Suspect<'c>>,
+) -> Vec<&'c Choice> {
+    base.iter().copied().chain(suspects.into_iter().map(|it| &it.choice)).collect()
 }
 
-/// A difference between the data and the footprints.
-#[derive(Debug)]
-pub(crate) enum Difference<'f> {
-    /// No choice among the unanswered steps explains this quantity.
-    Amount {
-        quantity: &'f Quantity,
-        found: i128,
-        allowed: RangeInclusive<i128>,
-        steps: Vec<StepId>,
-    },
-    /// Each quantity can be explained, but no choice explains all of them.
-    Half { step: StepId, parts: Vec<Part<'f>> },
-}
-
-/// The change of a quantity that answered steps do not explain, and the change that a whole step makes.
-#[derive(Debug)]
-pub(crate) struct Part<'f> {
-    pub(crate) quantity: &'f Quantity,
-    pub(crate) found: i128,
-    pub(crate) whole: i128,
-}
-
-impl Measure {
-    fn of_answered(&self, ledger: &Ledger) -> i128 {
-        self.effects.iter().map(|it| it.first * i128::from(ledger.of(it.step).answered)).sum()
-    }
-
-    /// The changes that the steps of a ledger may have made.
-    pub(super) fn allowed(&self, ledger: &Ledger) -> RangeInclusive<i128> {
-        let doubts = self.effects.iter().flat_map(|it| {
-            let tally = ledger.of(it.step);
-            [it.first * i128::from(tally.unanswered), it.again * i128::from(tally.repeated)]
-        });
-        let answered = self.of_answered(ledger);
-        let (least, most) = doubts.fold((0, 0), |sum, it| (sum.0 + it.min(0), sum.1 + it.max(0)));
-        answered + least..=answered + most
-    }
-
-    fn found(&self, census: &Census) -> i128 {
-        census.amount(&self.quantity).wrapping_sub(self.base)
-    }
-}
-
-impl Footprints {
-    pub(crate) fn quantities(&self) -> impl Iterator<Item = &Quantity> {
-        self.measures.iter().map(|it| &it.quantity)
-    }
-
-    pub(crate) fn retain(&mut self, keeps: impl Fn(&Quantity) -> bool) {
-        self.measures.retain(|it| keeps(&it.quantity));
-    }
-
-    /// Takes the data before the first request from a run, whose seed data may be random.
-    pub(super) fn begin_with(&mut self, census: &Census) {
-        self.measures.iter_mut().for_each(|it| it.base = census.amount(&it.quantity));
-        for (column, known) in &mut self.states {
-            known.extend(census.words_of(column).into_iter().map(str::to_owned));
+impl Run<'_> {
+    /// `accepts` says whether the manifest accepts a difference.
+    pub(super) fn verdict(&self, accepts: impl Fn(&Difference<'_>) -> bool) -> Verdict<'_> {
+        let (rest, mut right) = (&self.rest(), self.usual_choices());
+        if explains(&Vec::from_iter(&right), rest) {
+            return Verdict::Fits;
         }
-    }
-
-    /// Lets some steps be half done.
-    pub(super) fn excuse(&mut self, is_excused: impl Fn(StepId) -> bool) {
-        for measure in &mut self.measures {
-            measure.is_atomic &= !measure.effects.iter().any(|it| is_excused(it.step));
+        let given_up = self.given_up();
+        right.extend(given_up.iter().flat_map(|it| self.choices_of(it)));
+        let right = &Vec::from_iter(&right);
+        if explains(right, rest) {
+            return Verdict::GivenUp(given_up.iter().map(|it| it.table).collect());
         }
-    }
-
-    /// The first difference, if the steps of the ledger cannot have left these data.
-    pub(crate) fn difference(&self, ledger: &Ledger, census: &Census) -> Option<Difference<'_>> {
-        let amount = self.measures.iter().find_map(|measure| {
-            let (found, allowed) = (measure.found(census), measure.allowed(ledger));
-            let may_exceed = measure.quantity.may_exceed();
-            (found < *allowed.start() || found > *allowed.end() && !may_exceed).then(|| {
-                let steps = measure.effects.iter().map(|it| it.step);
-                let steps = steps.filter(|it| ledger.of(*it) != Default::default()).collect();
-                Difference::Amount { quantity: &measure.quantity, found, allowed, steps }
-            })
-        });
-        amount.or_else(|| self.half(ledger, census).filter(|_| !self.has_new_state(census)))
-    }
-
-    /// True if a row has a state that it never has without faults. The system has then noted that its step has failed.
-    fn has_new_state(&self, census: &Census) -> bool {
-        let is_new = |(column, known): &(Column, BTreeSet<String>)| {
-            census.words_of(column).into_iter().any(|word| !known.contains(word))
-        };
-        self.states.iter().any(is_new)
-    }
-
-    fn half(&self, ledger: &Ledger, census: &Census) -> Option<Difference<'_>> {
-        let exact = self.measures.iter().filter(|it| it.is_atomic);
-        let exact = Vec::from_iter(exact);
-        let found = |it: &Measure| it.found(census).min(*it.allowed(ledger).end());
-        let rest = Vec::from_iter(exact.iter().map(|it| found(it) - it.of_answered(ledger)));
-        let mut doubts = BTreeMap::<(bool, StepId), Doubt>::new();
-        for (position, measure) in exact.iter().enumerate() {
-            for &Effect { step, first, again } in &measure.effects {
-                let tally = ledger.of(step);
-                let both = [(false, first, tally.unanswered), (true, again, tally.repeated)];
-                for (is_again, change, times) in both.into_iter().filter(|it| it.1 != 0 && it.2 > 0)
-                {
-                    let new = || Doubt { changes: vec![0; exact.len()], times };
-                    doubts.entry((is_again, step)).or_insert_with(new).changes[position] = change;
-                }
+        let debts = given_up.iter().flat_map(|it| self.debts(it));
+        let all = debts.chain(self.halves(rest)).chain(self.amounts());
+        let (mut accepted, others): (Vec<_>, Vec<_>) = all.partition(|it| accepts(&it.difference));
+        accepted.extend(self.any_halves().filter(|it| accepts(&it.difference)));
+        let allowed = &with(right, &accepted);
+        if !explains(allowed, rest) {
+            let found = self.differences(&others, allowed, rest);
+            if !found.is_empty() {
+                return Verdict::Differs(found);
             }
         }
-        // A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
-        let firsts = doubts.iter().filter(|((is_again, _), _)| !is_again);
-        let reused = Vec::from_iter(firsts.filter_map(|((_, step), whole)| {
-            let effects = exact.iter().map(|it| it.effects.iter().find(|it| it.step == *step));
-            let changes = Vec::from_iter(effects.map(|it| it.map_or(0, |it| it.first - it.again)));
-            let is_part = changes != whole.changes
-                && changes.iter().any(|it| *it != 0)
-                && changes.iter().zip(&whole.changes).all(|(it, all)| [0, *all].contains(it));
-            is_part.then_some(Doubt { changes, times: whole.times })
-        }));
-        let all = Vec::from_iter(doubts.values().chain(&reused));
-        if can_explain(&all, &rest, &mut { MOST_CHOICES }) {
-            return None;
+        for position in (0..accepted.len()).rev() {
+            let suspect = accepted.remove(position);
+            if !explains(&with(right, &accepted), rest) {
+                accepted.insert(position, suspect);
+            }
         }
-        // The suspect is a step whose parts are out of proportion, or else one that has left anything.
-        let innocence = |doubt: &Doubt| {
-            let own = || doubt.changes.iter().zip(&rest).filter(|(change, _)| **change != 0);
-            let is_even = own().all(|(change, found)| {
-                own().all(|(other, its)| found.wrapping_mul(*other) == its.wrapping_mul(*change))
-            });
-            (is_even, own().all(|(_, found)| *found == 0))
+        Verdict::Accepted(accepted.into_iter().map(|it| it.difference).collect())
+    }
+
+    /// The suspects that best describe a rest which the allowed choices do not explain.
+    fn differences<'s>(
+        &self,
+        suspects: &[Suspect<'s>],
+        allowed: &[&Choice],
+        rest: &[i128],
+    ) -> Vec<Difference<'s>> {
+        let is_enough = |it: &&Suspect| explains(&with(allowed, [*it]), rest);
+        let mut debts =
+            suspects.iter().filter(|it| matches!(it.difference, Difference::Debt { .. }));
+        if let Some(debt) = debts.find(is_enough) {
+            return vec![debt.difference.clone()];
+        }
+        let beyond = self.footprints.measures.iter().zip(rest).enumerate().filter_map(
+            |(nth, (measure, rest))| {
+                let is_own = |it: &&Difference| {
+                    matches!(it, Difference::Amount { quantity, is_surplus, .. }
+                    if **quantity == measure.quantity && *is_surplus == (*rest > 0))
+                };
+                let mut all = suspects.iter().map(|it| &it.difference);
+                (!reach(allowed, nth).contains(*rest)).then(|| all.find(is_own).cloned())?
+            },
+        );
+        let beyond = Vec::from_iter(beyond);
+        let mut halves =
+            suspects.iter().filter(|it| matches!(it.difference, Difference::Half { .. }));
+        match beyond.is_empty() {
+            true => {
+                let best = halves.clone().find(is_enough).or(halves.next());
+                Vec::from_iter(
+                    best.or_else(|| suspects.iter().find(is_enough))
+                        .map(|it| it.difference.clone()),
+                )
+            }
+            false => beyond,
+        }
+    }
+
+    /// A compensation has left out one of its changes, or all.
+    fn debts<'s>(&self, work: &GivenUp<'s>) -> Vec<Suspect<'s>> {
+        let all = work.owed.chunks(1).chain((work.owed.len() > 1).then_some(&work.owed[..]));
+        let suspect = |kept: &[&'s Quantity]| Suspect {
+            difference: Difference::Debt {
+                step: work.step,
+                table: work.table,
+                kept: kept.to_vec(),
+            },
+            choice: self.choice(work.step, work.times, |it, effect| {
+                Span::up_to(effect.first) * kept.contains(&&it.quantity).into()
+            }),
         };
-        let (&(_, step), doubt) = doubts.iter().min_by_key(|(_, doubt)| innocence(doubt))?;
-        let parts = exact.iter().zip(rest.iter().zip(&doubt.changes));
-        let parts =
-            parts.map(|(it, (&found, &whole))| Part { quantity: &it.quantity, found, whole });
-        Some(Difference::Half { step, parts: parts.filter(|it| it.whole != 0).collect() })
+        all.map(suspect).collect()
     }
-}
 
-/// Requests of one step that may have made these changes, each wholly or not at all.
-struct Doubt {
-    changes: Vec<i128>,
-    times: u32,
-}
-
-/// True if a choice among the doubts makes all of the rest, or if the tries run out.
-fn can_explain(doubts: &[&Doubt], rest: &[i128], tries: &mut u32) -> bool {
-    let is_in_reach = |(position, amount): (usize, &i128)| {
-        let totals = doubts.iter().map(|it| it.changes[position] * i128::from(it.times));
-        let (least, most) = totals.fold((0, 0), |sum, it| (sum.0 + it.min(0), sum.1 + it.max(0)));
-        (least..=most).contains(amount)
-    };
-    if !rest.iter().enumerate().all(is_in_reach) {
-        return false;
+    /// A step has made too much or too little of a change.
+    fn amounts(&self) -> Vec<Suspect<'_>> {
+        let mut all = Vec::new();
+        for measure @ Measure { quantity, effects, .. } in &self.footprints.measures {
+            let involved = self.works().filter(|(step, work)| match effects.is_empty() {
+                true => work.tables.contains(quantity.owner()),
+                false => effects.iter().any(|it| it.step == *step),
+            });
+            let involved = Vec::from_iter(involved);
+            let steps = Vec::from_iter(involved.iter().map(|it| it.0));
+            let troubled = involved
+                .iter()
+                .filter(|(step, work)| work.has_background || self.doubts(*step) > 0);
+            let mut blamed = Vec::from_iter(troubled.map(|it| Some(it.0)));
+            if blamed.is_empty() {
+                blamed.extend(
+                    steps.iter().copied().map(Some).chain(steps.is_empty().then_some(None)),
+                );
+            }
+            let (found, allowed) = (self.found(measure), measure.allowed(self.ledger));
+            for (step, is_surplus) in blamed.into_iter().flat_map(|it| [(it, false), (it, true)]) {
+                let span = Span::up_to(if is_surplus { UNBOUNDED } else { -UNBOUNDED });
+                let spans = self
+                    .footprints
+                    .measures
+                    .iter()
+                    .map(|it| span * (it.quantity == *quantity).into());
+                all.push(Suspect {
+                    difference: Difference::Amount {
+                        quantity,
+                        is_surplus,
+                        step,
+                        steps: steps.clone(),
+                        found,
+                        allowed,
+                    },
+                    choice: Choice { spans: spans.collect(), times: 1 },
+                });
+            }
+        }
+        all
     }
-    let (Some((doubt, others)), Some(left)) = (doubts.split_first(), tries.checked_sub(1)) else {
-        return true;
-    };
-    *tries = left;
-    (0..=i128::from(doubt.times)).any(|times| {
-        let without = rest.iter().zip(&doubt.changes).map(|(amount, it)| amount - it * times);
-        can_explain(others, &Vec::from_iter(without), tries)
-    })
+
+    /// A failed request has left the parts that the data show, or those of its first commits. The likeliest come first.
+    fn halves(&self, rest: &[i128]) -> Vec<Suspect<'_>> {
+        let mut all = Vec::new();
+        for (step, _) in self.works().filter(|(step, _)| self.doubts(*step) > 0) {
+            let measures = self.footprints.measures.iter().zip(rest);
+            let own = measures.map(|(it, found)| (it, it.effect(step), *found));
+            let own =
+                Vec::from_iter(own.filter(|(it, effect, _)| it.is_atomic() && effect.first != 0));
+            // A request that has only been repeated has found the parts that it reuses.
+            let is_repeated =
+                self.ledger.of(step).unanswered == 0 && own.iter().any(|it| it.1.again != 0);
+            let made = own.iter().filter(|it| !is_repeated || it.1.again != 0);
+            let wholes =
+                made.map(|(_, effect, found)| found / effect.first).min().unwrap_or(0).max(0);
+            let stages = BTreeSet::from_iter(own.iter().map(|it| it.1.stage));
+            for limit in [None].into_iter().chain(stages.into_iter().skip(1).map(Some)) {
+                let parts = Vec::from_iter(own.iter().map(|&(it, effect, found)| {
+                    let is_left =
+                        found * effect.first.signum() > wholes.saturating_mul(effect.first.abs());
+                    let is_done = limit.map_or(is_left, |limit| effect.stage < limit);
+                    Part { quantity: &it.quantity, found, whole: effect.first, is_done }
+                }));
+                all.extend(
+                    parts
+                        .iter()
+                        .any(|it| it.is_done)
+                        .then(|| (limit.is_some(), self.half(step, parts))),
+                );
+            }
+        }
+        all.sort_by_key(|(is_guess, _)| *is_guess);
+        all.into_iter().map(|(_, suspect)| suspect).collect()
+    }
+
+    /// A failed request has left any of its parts.
+    fn any_halves(&self) -> impl Iterator<Item = Suspect<'_>> {
+        self.works().map(|(step, _)| Suspect {
+            difference: Difference::Half { step, parts: Vec::new() },
+            choice: self
+                .choice(step, self.doubts(step), |_, it| Span::up_to(it.first).with(it.again)),
+        })
+    }
+
+    fn half<'s>(&self, step: StepId, parts: Vec<Part<'s>>) -> Suspect<'s> {
+        let choice = self.choice(step, self.doubts(step), |measure, effect| {
+            let is_done = parts.iter().any(|it| it.is_done && *it.quantity == measure.quantity);
+            Span::of(effect.first.signum()).with(effect.first) * is_done.into()
+        });
+        Suspect { difference: Difference::Half { step, parts }, choice }
+    }
 }

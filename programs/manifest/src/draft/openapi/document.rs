@@ -49,7 +49,7 @@ pub(super) fn entries(table: &Value) -> impl Iterator<Item = (&str, &Value)> {
 
 impl Document {
     pub(super) fn parse(file: &str, text: &str) -> Result<Document, String> {
-        let root = match file.ends_with(".json") {
+        let root = match file.to_lowercase().ends_with(".json") {
             true => serde_json::from_str(text).map_err(|error| format!("{file}: {error}"))?,
             false => crate::compose::yaml_documents(Path::new(file), text)
                 .map_err(|error| error.to_string())?
@@ -188,10 +188,10 @@ impl Document {
                 stated.clone()
             }
             (Some("integer" | "number"), ..) => {
-                let above = schema["exclusiveMinimum"].as_f64().map(|it| it + 1.0);
-                json!(
-                    above.or(schema["minimum"].as_f64()).map_or(1, |it| (it.ceil() as i64).max(1))
-                )
+                let number =
+                    |key: &str| schema[key].as_f64().or_else(|| schema[key].as_str()?.parse().ok());
+                let above = number("exclusiveMinimum").map(|it| it + 1.0);
+                json!(above.or(number("minimum")).map_or(1, |it| (it.ceil() as i64).max(1)))
             }
             (Some("boolean"), ..) => json!(true),
             (Some("array"), ..) if depth >= DEEPEST => json!([]),

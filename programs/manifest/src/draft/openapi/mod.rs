@@ -2,6 +2,7 @@
 
 mod document;
 mod login;
+mod references;
 
 use serde_json::{Map, Value, json};
 
@@ -16,15 +17,15 @@ const MOST_PARENTS: usize = 3;
 /// The tables of the flows, if the repository has a document with a resource that can be created.
 pub(super) fn flows(repository: &Repository, notes: &mut Vec<String>) -> Option<String> {
     let is_document = |file: &&String| {
-        [".json", ".yaml", ".yml"].iter().any(|end| file.ends_with(end))
+        [".json", ".yaml", ".yml"].iter().any(|end| file.to_lowercase().ends_with(end))
             && ["api", "swagger", "schema"].iter().any(|part| file.to_lowercase().contains(part))
             && repository.read_start(file, LARGEST).lines().any(|line| {
-                ["openapi:", "swagger:"].iter().any(|key| line.starts_with(key))
+                ["openapi:", "swagger:"].iter().any(|key| line.trim_start().starts_with(key))
                     || ["\"openapi\":", "\"swagger\":"].iter().any(|key| line.contains(key))
             })
     };
     repository.files.iter().filter(is_document).find_map(|file| {
-        match Document::parse(file, &repository.read_start(file, LARGEST)) {
+        match references::joined(repository, file, notes) {
             Ok(document) => tables(&document, file, notes),
             Err(error) => {
                 notes.push(format!("drafted no flows from {error}"));

@@ -2,9 +2,14 @@
 
 use std::fmt;
 
-use httparse::{EMPTY_HEADER, Header, ParserConfig, Status, parse_chunk_size};
+use httparse::{EMPTY_HEADER, Header, ParserConfig, Status};
+
+use crate::body::{self, Framing};
 
 const MOST_HEADERS: usize = 200;
+
+/// Largest body after decompression, in bytes.
+const LARGEST: usize = 16 << 20;
 
 /// Number of characters of a body that a message repeats.
 const QUOTED: usize = 160;
@@ -16,20 +21,30 @@ pub struct Response {
     pub status: u16,
     /// Names and values, in their order.
     pub headers: Vec<(String, String)>,
-    /// Without the sizes of its chunks.
+    /// Without the sizes of its chunks, and decompressed.
     pub body: Vec<u8>,
-    /// The compressions of the body, such as `gzip`, in the order in which the server has applied them.
+    /// The compressions of a body that could not be decompressed.
     pub codings: Vec<String>,
     /// Only the end of the connection has marked the end of the body. A crash of the server looks the same.
     pub may_be_cut: bool,
 }
 
-/// The way in which a response marks the end of its body.
-#[derive(Clone, Copy, Debug)]
-enum Framing {
-    Length(usize),
-    Chunks,
-    Close,
+impl Response {
+    /// Its body as [text](body::text), without a byte order mark and the spaces around it.
+    ///
+    /// # Errors
+    ///
+    /// The problem with its remedy, if the body is still compressed.
+    pub fn text(&self) -> Result<String, String> {
+        match self.codings.is_empty() {
+            true => Ok(body::text(&self.body).trim_start_matches('\u{feff}').trim().to_owned()),
+            false => Err(
+                "the client can decompress only valid gzip, deflate, br and zstd, up to 16 MiB; \
+                add Accept-Encoding = \"identity\" to `clients.headers`"
+                    .to_owned(),
+            ),
+        }
+    }
 }
 
 /// Reads one response. It keeps its position, so that it reads a long body only once.
@@ -58,16 +73,17 @@ impl ResponseReader {
             self.begun = self.read_head(bytes, is_head)?;
         }
         let Some((response, framing)) = &mut self.begun else { return Ok(None) };
-        let rest = &bytes[self.position..];
-        let end = match *framing {
-            Framing::Length(length) => rest.get(..length),
-            Framing::Close => is_ended.then_some(rest),
-            Framing::Chunks => {
-                join_chunks(bytes, &mut self.position, &mut response.body)?.then_some(&[][..])
-            }
-        };
-        let Some(end) = end else { return Ok(None) };
-        response.body.extend_from_slice(end);
+        let mut rest = &bytes[self.position..];
+        let is_whole = framing.read(&mut rest, &mut response.body)?
+            || *framing == Framing::Trailers
+            || *framing == Framing::Close && is_ended;
+        self.position = bytes.len() - rest.len();
+        if !is_whole {
+            return Ok(None);
+        }
+        if let Some(plain) = body::decompressed(&response.body, &response.codings, LARGEST) {
+            (response.body, response.codings) = (plain, Vec::new());
+        }
         Ok(self.begun.take().map(|(response, _)| response))
     }
 
@@ -91,57 +107,16 @@ impl ResponseReader {
                 return Ok(None);
             };
             self.position += length;
-            let mut transfer = items(head.headers, "transfer-encoding");
-            let framing = match status {
-                ..200 => continue,
-                _ if is_head || matches!(status, 204 | 304) => Framing::Length(0),
-                _ if transfer.pop_if(|last| last == "chunked").is_some() => Framing::Chunks,
-                _ if !transfer.is_empty() => Framing::Close,
-                _ => by_length(&items(head.headers, "content-length"))?,
-            };
-            let codings = [items(head.headers, "content-encoding"), transfer].concat();
-            let may_be_cut = matches!(framing, Framing::Close);
+            if status < 200 {
+                continue;
+            }
             let text = |it: &Header<'_>| (it.name.into(), String::from_utf8_lossy(it.value).into());
-            let (headers, body) = (head.headers.iter().map(text).collect(), Vec::new());
+            let (headers, body) = (Vec::from_iter(head.headers.iter().map(text)), Vec::new());
+            let framing = Framing::of_response(is_head, status, &headers)?;
+            let (codings, may_be_cut) = (body::codings(&headers), framing == Framing::Close);
             return Ok(Some((Response { status, headers, body, codings, may_be_cut }, framing)));
         }
     }
-}
-
-/// The items of all headers with this name, in small letters. The coding `identity` changes nothing, and is left out.
-fn items(headers: &[Header<'_>], name: &str) -> Vec<String> {
-    let named = headers.iter().filter(|it| it.name.eq_ignore_ascii_case(name));
-    let all = named.flat_map(|it| it.value.split(|byte| *byte == b','));
-    let all = all.map(|item| String::from_utf8_lossy(item.trim_ascii()).to_ascii_lowercase());
-    all.filter(|item| !item.is_empty() && item != "identity").collect()
-}
-
-fn by_length(lengths: &[String]) -> Result<Framing, &'static str> {
-    let number = |text: &String| text.parse().ok().filter(|_| !text.starts_with('+'));
-    let lengths: Option<Vec<usize>> = lengths.iter().map(number).collect();
-    match &lengths.ok_or("invalid Content-Length")?[..] {
-        [] => Ok(Framing::Close),
-        [first, others @ ..] if others.iter().all(|it| it == first) => Ok(Framing::Length(*first)),
-        _ => Err("its values of Content-Length differ"),
-    }
-}
-
-/// Adds the whole chunks from `position` on to the body. Returns true after the last one.
-fn join_chunks(bytes: &[u8], position: &mut usize, body: &mut Vec<u8>) -> Result<bool, String> {
-    while let Status::Complete((start, size)) =
-        parse_chunk_size(&bytes[*position..]).map_err(|it| it.to_string())?
-    {
-        match bytes[*position + start..].split_at_checked(size as usize) {
-            Some(([], _)) => return Ok(true),
-            Some((chunk, [b'\r', b'\n', rest @ ..])) => {
-                body.extend_from_slice(chunk);
-                *position = bytes.len() - rest.len();
-            }
-            Some((_, [_, _, ..])) => return Err("a chunk exceeds its size".to_owned()),
-            _ => break,
-        }
-    }
-    Ok(false)
 }
 
 /// Its status and the beginning of its body, on one line.

@@ -1,0 +1,104 @@
+//! An entry of a recording, with the slots of its body.
+
+use stormglass_http::body::text;
+use stormglass_http::har::{Entry, Pair};
+
+use crate::template::{Encoding, Place, Template};
+use crate::{header, multipart, url};
+
+/// A recorded request with its answer.
+#[derive(Debug)]
+pub(crate) struct Exchange {
+    /// The position in the file, from 1.
+    pub entry: usize,
+    pub method: String,
+    /// Empty if the URL is not one of HTTP.
+    pub origin: String,
+    pub target: String,
+    pub headers: Vec<(String, String)>,
+    /// `None` if the request had a body that the recording lacks.
+    pub body: Option<Template>,
+    /// What the browser has fetched, such as `script`.
+    pub resource: String,
+    /// 0 if no answer has come.
+    pub status: u16,
+    pub answer_headers: Vec<(String, String)>,
+    pub answer_type: String,
+    pub answer: String,
+}
+
+impl Exchange {
+    pub(crate) fn of(entry: Entry) -> Exchange {
+        let url = entry.url.strip_prefix("ws").map_or(entry.url.clone(), |it| format!("http{it}"));
+        let (body, (origin, target)) = (body(&entry), url::split_origin(&url));
+        let destination = header(&entry.headers, "sec-fetch-dest").map(Into::into);
+        Exchange {
+            entry: entry.number,
+            method: entry.method,
+            origin: origin.to_owned(),
+            target: format!("/{}", target.strip_prefix('/').unwrap_or(target)),
+            body,
+            resource: entry.resource.or(destination).unwrap_or_default(),
+            headers: entry.headers,
+            status: entry.status,
+            // A binary answer offers no values.
+            answer: String::from_utf8(entry.answer).unwrap_or_else(|other| {
+                if other.as_bytes().contains(&0) { String::new() } else { text(other.as_bytes()) }
+            }),
+            answer_type: entry.answer_type,
+            answer_headers: entry.answer_headers,
+        }
+    }
+
+    /// Its method and its route.
+    pub(crate) fn label(&self) -> String {
+        format!("{} {}", self.method, url::route(&self.target))
+    }
+
+    pub(crate) fn is_read(&self) -> bool {
+        ["GET", "HEAD"].contains(&self.method.as_str())
+    }
+}
+
+/// The body of a request for which the recording has only the fields.
+fn joined_fields(fields: &[Pair], boundary: Option<&str>) -> String {
+    let value = |field: &Pair| field.value.clone().unwrap_or_default();
+    let Some(boundary) = boundary.filter(|_| !fields.is_empty()) else {
+        // Chrome stores fields encoded, and Firefox decoded.
+        let encoded = |text: &str| url::encode(&url::decode(text));
+        let pair = |field: &Pair| format!("{}={}", encoded(&field.name), encoded(&value(field)));
+        return fields.iter().map(pair).collect::<Vec<_>>().join("&");
+    };
+    let part = |field: &Pair| {
+        let mut head = format!("Content-Disposition: form-data; name=\"{}\"", field.name);
+        head.extend(field.file_name.iter().map(|file| format!("; filename=\"{file}\"")));
+        head.extend(field.content_type.iter().map(|kind| format!("\r\nContent-Type: {kind}")));
+        format!("--{boundary}\r\n{head}\r\n\r\n{}\r\n", value(field))
+    };
+    format!("{}--{boundary}--\r\n", fields.iter().map(part).collect::<String>())
+}
+
+fn body(Entry { headers, body, fields, is_exact, .. }: &Entry) -> Option<Template> {
+    let kind = header(headers, "content-type").unwrap_or_default();
+    let boundary = multipart::boundary(kind);
+    let bytes = if body.is_empty() { &joined_fields(fields, boundary).into_bytes() } else { body };
+    if let Some(boundary) = boundary {
+        return multipart::template(bytes, boundary, *is_exact);
+    }
+    let mut template = Template::default();
+    match str::from_utf8(bytes) {
+        Ok("") if header(headers, "content-length").is_some_and(|size| size != "0") => {
+            return None;
+        }
+        Ok("") => {}
+        Ok(text) => match Template::json(text) {
+            Some(json) => template = json,
+            None if kind.contains("x-www-form-urlencoded") => {
+                template.push_pairs(Place::Body, text)
+            }
+            None => template.push_slot(Place::Body, "", text, Encoding::Plain),
+        },
+        Err(_) => template.push(bytes),
+    }
+    Some(template)
+}

@@ -1,0 +1,91 @@
+//! The way in which steps make their changes, commit by commit. It tells bookkeeping from the work itself.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::census::{ONE, Quantity};
+use super::model::Work;
+use super::snapshot::Change;
+use super::states::Vocabulary;
+use crate::flows::StepId;
+
+/// The commits of one step.
+pub(crate) struct Course {
+    /// Those before its answer.
+    pub(crate) prompt: Vec<Change>,
+    pub(crate) later: Vec<Change>,
+    /// The texts that its user has typed.
+    pub(crate) typed: Vec<String>,
+}
+
+#[derive(Default)]
+pub(crate) struct Conduct {
+    pub(crate) seen: Vocabulary,
+    /// Some commits were not seen.
+    pub(crate) has_gaps: bool,
+    /// The quantities that change without a request.
+    pub(crate) restless: BTreeSet<Quantity>,
+    pub(crate) restless_tables: BTreeSet<String>,
+    /// The quantities that count requests, even those that are refused or change nothing else.
+    pub(crate) attempts: BTreeSet<Quantity>,
+    /// The tables of sessions and tokens.
+    pub(crate) tokens: BTreeSet<String>,
+    /// The texts in the answers of each flow.
+    pub(crate) answers: BTreeMap<usize, BTreeSet<String>>,
+    /// The sums that rise when work on their row begins, and so rise again with each retry of that work.
+    pub(super) tries: BTreeSet<Quantity>,
+    /// The position of the last commit of a step that changes a quantity.
+    pub(super) stages: BTreeMap<(StepId, Quantity), u32>,
+    pub(super) works: BTreeMap<StepId, Work>,
+    /// The sums that steps raise by 1 before they do anything else, each with the tables that these steps write next.
+    first_counts: BTreeMap<Quantity, BTreeSet<BTreeSet<String>>>,
+}
+
+impl Conduct {
+    /// True if the idle system does not make such a change.
+    pub(crate) fn is_significant(&self, change: &Change) -> bool {
+        change.quantities().any(|it| !self.restless.contains(&it))
+    }
+
+    /// Replaces its knowledge of a step.
+    pub(crate) fn add(&mut self, step: StepId, Course { prompt, later, typed }: &Course) {
+        let later = Vec::from_iter(later.iter().filter(|it| self.is_significant(it)));
+        let of_later = later.iter().flat_map(|it| it.tables.difference(&self.restless_tables));
+        let tables = prompt.iter().flat_map(|it| &it.tables).chain(of_later).cloned().collect();
+        let new = prompt.iter().flat_map(|it| &it.written).filter(|it| it.is_new);
+        // If a step moves the state of an older row, its only new row may be a side job.
+        let is_about_new = prompt.first().is_some_and(|it| it.moved_states().next().is_none());
+        let subjects = Some(BTreeSet::from_iter(new.map(|it| it.table.clone())))
+            .filter(|it| it.len() == 1 && is_about_new);
+        let (prompt_commits, has_background) = (prompt.len() as u32, !later.is_empty());
+        let work =
+            Work { tables, subjects: subjects.unwrap_or_default(), prompt_commits, has_background };
+        let commits = Vec::from_iter(prompt.iter().chain(later));
+        for (position, commit) in commits.iter().enumerate() {
+            let rest = &commits[position + 1..];
+            for (quantity, amount) in commit.amounts.iter() {
+                self.stages.insert((step, quantity.clone()), position as u32);
+                let is_update = quantity.column().is_some_and(|it| commit.numbers.contains(it));
+                if quantity.is_sum() && amount == ONE && !rest.is_empty() {
+                    let moves_state =
+                        |it: &&Change| it.moved_states().any(|it| it.table == quantity.owner());
+                    if is_update && commit.tables.len() == 1 && rest.iter().any(moves_state) {
+                        self.tries.insert(quantity.clone());
+                    }
+                    if position == 0
+                        && prompt.len() > 1
+                        && !commit.written.iter().any(|it| it.has_any(typed))
+                    {
+                        self.note_first_count(&prompt[1].tables, quantity);
+                    }
+                }
+            }
+        }
+        self.works.insert(step, work);
+    }
+
+    fn note_first_count(&mut self, next: &BTreeSet<String>, quantity: &Quantity) {
+        let sequels = self.first_counts.entry(quantity.clone()).or_default();
+        sequels.insert(next.clone());
+        self.attempts.extend((sequels.len() > 1).then(|| quantity.clone()));
+    }
+}

@@ -1,0 +1,113 @@
+//! The footprints of all steps, as a study has learned them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::census::Quantity;
+use super::leeway::Span;
+use super::snapshot::Snapshot;
+use super::states::{Signs, States};
+use crate::flows::{Ledger, StepId};
+
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Footprints {
+    pub(crate) measures: Vec<Measure>,
+    pub(super) works: Vec<(StepId, Work)>,
+    pub(super) states: States,
+    /// The signs in the data before the first request.
+    pub(super) first_signs: BTreeMap<String, Signs>,
+    /// The patterns of all outside calls without faults.
+    pub(super) calls: BTreeSet<String>,
+    /// The calls that two nodes make for one step, even without faults.
+    pub(crate) doubled: Vec<(StepId, Quantity)>,
+}
+
+/// A quantity, and the changes that steps make to it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Measure {
+    pub(crate) quantity: Quantity,
+    pub(crate) rule: Rule,
+    /// Its amount before the first request.
+    pub(super) base: i128,
+    pub(super) effects: Vec<Effect>,
+}
+
+/// The freedom of a quantity under faults. An answered step must always make its change.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Rule {
+    /// A failed step makes its change together with all others, or not at all.
+    Exact,
+    /// The same, but a surplus is no finding. A failure may leave a row in any state, and repeated calls have a
+    /// [checker of their own](crate::outside).
+    Atomic,
+    /// A failed step may make its change alone, and a surplus is no finding.
+    AtLeast,
+    /// Each attempt may make its change alone.
+    Bookkeeping,
+}
+
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub(super) struct Effect {
+    pub(super) step: StepId,
+    pub(super) first: i128,
+    /// The change that a repetition of the same request makes.
+    pub(super) again: i128,
+    /// The position of its commit among those of the step.
+    pub(super) stage: u32,
+}
+
+/// The work of a step.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(super) struct Work {
+    /// The tables that it writes, also in passing.
+    pub(super) tables: BTreeSet<String>,
+    /// Those that hold the item for which the user has asked, such as an order. A failure in another table may concern
+    /// only a side job, such as a notification.
+    pub(super) subjects: BTreeSet<String>,
+    /// Number of its commits before the answer.
+    pub(super) prompt_commits: u32,
+    /// It goes on after the answer.
+    pub(super) has_background: bool,
+}
+
+impl Measure {
+    pub(super) fn effect(&self, step: StepId) -> Effect {
+        let own = self.effects.iter().find(|it| it.step == step);
+        own.copied().unwrap_or(Effect { step, first: 0, again: 0, stage: 0 })
+    }
+
+    pub(super) fn is_atomic(&self) -> bool {
+        matches!(self.rule, Rule::Exact | Rule::Atomic)
+    }
+
+    pub(super) fn of_answered(&self, ledger: &Ledger) -> i128 {
+        self.effects.iter().map(|it| it.first * i128::from(ledger.of(it.step).answered)).sum()
+    }
+
+    /// The changes that the steps of a ledger may have made, if each request has taken effect wholly or not at all.
+    pub(super) fn allowed(&self, ledger: &Ledger) -> Span {
+        self.effects.iter().fold(Span::of(self.of_answered(ledger)), |sum, it| {
+            let tally = ledger.of(it.step);
+            sum + Span::up_to(it.first) * tally.unanswered + Span::up_to(it.again) * tally.repeated
+        })
+    }
+}
+
+impl Footprints {
+    /// Takes the data before the first request. Those of a run may have other random seed data than those of the study.
+    pub(super) fn begin_with(&mut self, base: &Snapshot) {
+        let census = base.census();
+        self.measures.iter_mut().for_each(|it| it.base = census.amount(&it.quantity));
+        self.first_signs = self.states.signs(base);
+    }
+
+    /// The signs of faults that have appeared in each table since then.
+    pub(super) fn signs(&self, snapshot: &Snapshot) -> BTreeMap<String, Signs> {
+        let mut all = self.states.signs(snapshot);
+        for (table, signs) in &mut all {
+            *signs = signs.since(self.first_signs.get(table).copied().unwrap_or_default());
+        }
+        all
+    }
+}

@@ -1,0 +1,220 @@
+//! The outcomes that the requests of a run may rightly have had, as choices beside the footprints of the answered ones.
+
+use std::collections::BTreeMap;
+
+use super::census::{Census, Quantity};
+use super::leeway::{Choice, Span, UNBOUNDED};
+use super::model::{Effect, Footprints, Measure, Rule, Work};
+use super::snapshot::Snapshot;
+use super::states::Signs;
+use crate::flows::{Ledger, StepId};
+
+/// The requests of a run, and the data that they have left.
+pub(super) struct Run<'r> {
+    pub(super) footprints: &'r Footprints,
+    pub(super) ledger: &'r Ledger,
+    census: Census,
+    signs: BTreeMap<String, Signs>,
+}
+
+/// Requests of a step whose work has ended in a recorded failure.
+pub(super) struct GivenUp<'r> {
+    pub(super) step: StepId,
+    /// The table with that record.
+    pub(super) table: &'r str,
+    pub(super) times: u32,
+    /// The changes that the application must have undone.
+    pub(super) owed: Vec<&'r Quantity>,
+    /// The record may only accompany the failure of the step's subject, so it explains no missing call by itself.
+    is_companion: bool,
+}
+
+impl<'r> Run<'r> {
+    pub(super) fn new(footprints: &'r Footprints, ledger: &'r Ledger, snapshot: &Snapshot) -> Self {
+        Run { footprints, ledger, census: snapshot.census(), signs: footprints.signs(snapshot) }
+    }
+
+    pub(super) fn found(&self, measure: &Measure) -> i128 {
+        self.census
+            .amount(&measure.quantity)
+            .wrapping_sub(measure.base)
+            .clamp(-UNBOUNDED / 2, UNBOUNDED / 2)
+    }
+
+    /// The change of each quantity that the answered steps do not explain.
+    pub(super) fn rest(&self) -> Vec<i128> {
+        let rest = |it: &Measure| match it.rule {
+            Rule::Atomic | Rule::AtLeast => self.found(it).min(it.allowed(self.ledger).high),
+            Rule::Exact | Rule::Bookkeeping => self.found(it),
+        };
+        self.footprints.measures.iter().map(|it| rest(it) - it.of_answered(self.ledger)).collect()
+    }
+
+    /// The steps that were sent.
+    pub(super) fn works(&self) -> impl Iterator<Item = (StepId, &'r Work)> {
+        let all = self.footprints.works.iter().map(|(step, work)| (*step, work));
+        all.filter(|(step, _)| self.ledger.of(*step) != Default::default())
+    }
+
+    /// Number of the requests of a step that may have failed.
+    pub(super) fn doubts(&self, step: StepId) -> u32 {
+        self.ledger.of(step).unanswered + self.ledger.of(step).repeated
+    }
+
+    pub(super) fn choice(
+        &self,
+        step: StepId,
+        times: u32,
+        span: impl Fn(&Measure, Effect) -> Span,
+    ) -> Choice {
+        let spans = self.footprints.measures.iter().map(|it| span(it, it.effect(step))).collect();
+        Choice { spans, times }
+    }
+
+    fn signs_of(&self, table: &str) -> Signs {
+        self.signs.get(table).copied().unwrap_or_default()
+    }
+
+    fn calls_of(&self, step: StepId) -> impl Iterator<Item = &'r Measure> {
+        self.footprints
+            .measures
+            .iter()
+            .filter(move |it| it.quantity.is_call() && it.effect(step).first > 0)
+    }
+
+    /// The outcomes of requests without an answer, and the records of attempts.
+    pub(super) fn usual_choices(&self) -> Vec<Choice> {
+        let (mut all, has_failure) =
+            (Vec::new(), self.signs.values().any(|it| it.failed + it.strange > 0));
+        for (step, work) in self.works() {
+            let (tally, doubts) = (self.ledger.of(step), self.doubts(step));
+            let whole = |times, amount: fn(Effect) -> i128| {
+                self.choice(step, times, |it, effect| {
+                    Span::of(amount(effect) * i128::from(it.is_atomic()))
+                })
+            };
+            all.extend([
+                whole(tally.unanswered, |it| it.first),
+                whole(tally.repeated, |it| it.again),
+            ]);
+            // A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
+            let mut atomic = self
+                .footprints
+                .measures
+                .iter()
+                .filter(|it| it.is_atomic())
+                .map(|it| it.effect(step));
+            if atomic.clone().any(|it| it.again != 0)
+                && atomic.all(|it| [0, it.first].contains(&it.again))
+            {
+                all.push(whole(tally.unanswered, |it| it.first - it.again));
+            }
+            all.push(self.choice(step, doubts, |it, effect| {
+                Span::up_to(effect.first).with(effect.again) * u32::from(!it.is_atomic())
+            }));
+            // A row that still waits for its payment records the open call, and any repetition completes both.
+            if self
+                .footprints
+                .measures
+                .iter()
+                .all(|it| it.rule != Rule::Exact || it.effect(step).first == 0)
+            {
+                all.push(self.choice(step, tally.unanswered, |it, effect| {
+                    Span::up_to(effect.first) * (it.quantity.is_call() && effect.again == 0).into()
+                }));
+            }
+            for table in &work.tables {
+                let Signs { unfinished, unusual, .. } = self.signs_of(table);
+                all.push(self.choice(step, doubts.min(unfinished), |_, it| Span::up_to(it.first)));
+                // A further row with values of its own records an attempt of a call, or a compensation.
+                let records =
+                    if has_failure || self.calls_of(step).next().is_some() { unusual } else { 0 };
+                all.push(self.choice(step, records, |it, effect| {
+                    Span::up_to(
+                        (it.quantity == Quantity::Rows(table.clone()) && effect.first > 0).into(),
+                    )
+                }));
+            }
+        }
+        all
+    }
+
+    /// The work that may have ended in a recorded failure.
+    pub(super) fn given_up(&self) -> Vec<GivenUp<'_>> {
+        let mut all = Vec::new();
+        for (step, work) in self.works() {
+            for (table, signs) in &self.signs {
+                let times = signs.failed * u32::from(work.tables.contains(table))
+                    + signs.strange * u32::from(work.has_background);
+                let is_companion = !work.subjects.contains(table)
+                    && work.subjects.iter().any(|it| self.signs_of(it).failed > 0);
+                let owed = || match signs.strange {
+                    0 if work.subjects.contains(table) => self.owed(step, table),
+                    0 => Vec::new(),
+                    _ => self.states_of_success(step, work),
+                };
+                all.extend((times > 0).then(|| GivenUp {
+                    step,
+                    table,
+                    times,
+                    owed: owed(),
+                    is_companion,
+                }));
+            }
+        }
+        all
+    }
+
+    /// The amounts that a step takes from a stock or a balance, and its outside calls that nothing has cancelled.
+    fn owed(&self, step: StepId, table: &str) -> Vec<&'r Quantity> {
+        let calls = Vec::from_iter(self.calls_of(step));
+        // Its only call is a notification.
+        if !calls.is_empty() && !calls.iter().any(|it| it.is_atomic()) {
+            return Vec::new();
+        }
+        let sums = self.footprints.measures.iter();
+        let sums = sums
+            .filter(|it| it.quantity.is_sum() && it.is_atomic() && it.quantity.owner() != table);
+        // Beside a sum that falls, one that rises may only count the requests.
+        let sign = if sums.clone().any(|it| it.effect(step).first < 0) { -1 } else { 1 };
+        let taken = sums.filter(|it| it.effect(step).first.signum() == sign);
+        // An application that has tried again, or has cancelled at the provider, has dealt with a lost answer.
+        let has_retried = self.signs.values().any(|it| it.renumbered > 0);
+        let host = |call: &Quantity| call.owner().split([' ', '/']).nth(1).map(str::to_owned);
+        let new = self
+            .census
+            .quantities()
+            .filter(|it| it.is_call() && !self.footprints.calls.contains(it.owner()));
+        let cancelled = Vec::from_iter(new.map(host));
+        let open = calls.into_iter().filter(|it| {
+            it.is_atomic() && !has_retried && !cancelled.contains(&host(&it.quantity))
+        });
+        taken.chain(open).map(|it| &it.quantity).collect()
+    }
+
+    /// The states that the background work of a step sets. A row in a log of errors does not excuse a false success.
+    fn states_of_success(&self, step: StepId, work: &Work) -> Vec<&'r Quantity> {
+        let states = self.footprints.measures.iter().filter(|it| {
+            let Effect { first, stage, .. } = it.effect(step);
+            matches!(it.quantity, Quantity::Word(..)) && first > 0 && stage >= work.prompt_commits
+        });
+        states.map(|it| &it.quantity).collect()
+    }
+
+    /// The outcomes of that work, for requests with and without an answer.
+    pub(super) fn choices_of(&self, work: &GivenUp<'_>) -> [Choice; 2] {
+        let GivenUp { step, times, ref owed, is_companion, .. } = *work;
+        let left = |it: &Measure, effect: Effect| {
+            if is_companion && it.quantity.is_call() && it.is_atomic() {
+                return Span::of(effect.first);
+            }
+            Span::up_to(effect.first) * u32::from(!owed.contains(&&it.quantity))
+        };
+        let undone =
+            |measure: &Measure, effect: Effect| left(measure, effect) + -Span::of(effect.first);
+        [
+            self.choice(step, times.min(self.ledger.of(step).answered), undone),
+            self.choice(step, times.min(self.doubts(step)), left),
+        ]
+    }
+}

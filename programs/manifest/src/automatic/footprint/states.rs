@@ -1,0 +1,210 @@
+//! Finds the rows in which an application has recorded a failure, by their values and not by any name.
+//!
+//! Without faults, a column has some values *at rest*, and others only *in passing*, between two commits of a step.
+//! A row that stays at a passing value is unfinished. A value that the application never writes without faults is
+//! its reaction to one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use stormglass_stores::Cell;
+
+use super::census::{Column, ONE, is_empty, is_word};
+use super::snapshot::{Change, Snapshot};
+
+/// Larger numbers are no codes or counts of attempts.
+const LARGEST_CODE: i128 = 1000 * ONE;
+/// A column with more values has names or ids.
+const MOST_VALUES: usize = 16;
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+enum Value {
+    Empty,
+    Word(String),
+    Code(i32),
+    /// A time, an id or prose. A column that has it may have any value.
+    Other,
+}
+
+impl Value {
+    fn of(cell: &Cell) -> Value {
+        match cell {
+            _ if is_empty(cell) => Value::Empty,
+            Cell::Text(text) if is_word(text) => Value::Word(text.clone()),
+            Cell::Number(number) if number % ONE == 0 && number.abs() < LARGEST_CODE => {
+                Value::Code((number / ONE) as i32)
+            }
+            _ => Value::Other,
+        }
+    }
+
+    fn is_in(&self, all: &BTreeSet<Value>) -> bool {
+        all.contains(self) || *self != Value::Empty && all.contains(&Value::Other)
+    }
+}
+
+/// The values that trials have written, by table and column.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Vocabulary(BTreeMap<String, BTreeMap<String, BTreeSet<Value>>>);
+
+impl Vocabulary {
+    /// Adds the values of a change. If the trial `is_repeated`, a new value shows that its column has names or ids.
+    pub(crate) fn add(&mut self, change: &Change, is_repeated: bool) {
+        for row in &change.written {
+            let table = self.0.entry(row.table.clone()).or_default();
+            for (column, value) in row.cells.iter().map(|(name, it)| (name, Value::of(it))) {
+                let all = table.entry(column.clone()).or_default();
+                if !value.is_in(all) {
+                    let is_open =
+                        value != Value::Empty && (is_repeated || all.len() >= MOST_VALUES);
+                    all.insert(if is_open { Value::Other } else { value });
+                }
+            }
+        }
+    }
+
+    /// Lets a column have any value.
+    pub(super) fn open(&mut self, Column { table, name }: &Column) {
+        self.0.get_mut(table).and_then(|it| it.get_mut(name)).map(|it| it.insert(Value::Other));
+    }
+
+    fn values(&self, table: &str, column: &str) -> &BTreeSet<Value> {
+        static NONE: BTreeSet<Value> = BTreeSet::new();
+        self.0.get(table).and_then(|it| it.get(column)).unwrap_or(&NONE)
+    }
+}
+
+/// The values that rows have without faults.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct States {
+    pub(super) at_rest: Vocabulary,
+    /// The values after any commit.
+    pub(super) seen: Vocabulary,
+    /// The study has seen each commit. Otherwise an unknown value may be a passing one.
+    pub(super) is_complete: bool,
+}
+
+/// The numbers of the rows of a table that show the effect of a fault.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Signs {
+    /// Rows that record a failure.
+    pub(super) failed: u32,
+    /// Rows that stay in a passing state.
+    pub(super) unfinished: u32,
+    /// Rows with any value that no row has at rest.
+    pub(super) unusual: u32,
+    /// Rows with an unknown number, such as that of a second attempt.
+    pub(super) renumbered: u32,
+    /// Rows of a table that is never written without faults, such as one of dead letters.
+    pub(super) strange: u32,
+}
+
+impl Signs {
+    /// The signs that have appeared since the start. A table that had rows then is no strange one.
+    pub(super) fn since(self, base: Signs) -> Signs {
+        Signs {
+            failed: self.failed.saturating_sub(base.failed),
+            unfinished: self.unfinished.saturating_sub(base.unfinished),
+            unusual: self.unusual.saturating_sub(base.unusual),
+            renumbered: self.renumbered.saturating_sub(base.renumbered),
+            strange: if base.strange > 0 { 0 } else { self.strange },
+        }
+    }
+}
+
+/// The known values of one column.
+struct Known<'s> {
+    at_rest: &'s BTreeSet<Value>,
+    seen: &'s BTreeSet<Value>,
+    has_words: bool,
+    /// It has passing values, and so shows the progress of the work.
+    shows_progress: bool,
+    /// It has numbers that no count of attempts has without faults.
+    has_codes: bool,
+}
+
+impl States {
+    fn known(&self, table: &str, column: &str) -> Known<'_> {
+        let (at_rest, seen) = (self.at_rest.values(table, column), self.seen.values(table, column));
+        let has_words = at_rest.iter().chain(seen).any(|it| matches!(it, Value::Word(_)));
+        let has_codes = seen.iter().any(|it| matches!(it, Value::Code(..0 | 2..)));
+        Known {
+            at_rest,
+            seen,
+            has_words,
+            has_codes,
+            shows_progress: seen.iter().any(|it| !it.is_in(at_rest)),
+        }
+    }
+
+    /// The states through which the rows of a table go.
+    pub(super) fn words_of<'s>(&'s self, table: &'s str) -> impl Iterator<Item = &'s str> {
+        let columns = self.at_rest.0.get(table).into_iter().flatten();
+        let closed = columns.filter(|(_, it)| !it.contains(&Value::Other));
+        let states = closed
+            .map(|(name, _)| self.seen.values(table, name))
+            .filter(|it| it.len() > 1)
+            .flatten();
+        states.filter_map(|it| if let Value::Word(word) = it { Some(&**word) } else { None })
+    }
+
+    /// The signs in each table that has any.
+    pub(crate) fn signs(&self, snapshot: &Snapshot) -> BTreeMap<String, Signs> {
+        let mut all = BTreeMap::<String, Signs>::new();
+        for store in snapshot.stores.values() {
+            let is_complete = self.is_complete && store.has_commits;
+            for (name, table) in store.tables() {
+                let signs = all.entry(name.to_owned()).or_default();
+                if self.seen.0.contains_key(name) {
+                    let columns =
+                        Vec::from_iter(table.columns.iter().map(|it| self.known(name, it)));
+                    table.rows.iter().for_each(|row| add_row(signs, &columns, row, is_complete));
+                } else if is_complete {
+                    signs.strange += table.rows.len() as u32;
+                }
+            }
+        }
+        all.retain(|_, it| *it != Signs::default());
+        all
+    }
+}
+
+fn add_row(signs: &mut Signs, columns: &[Known<'_>], row: &[Cell], is_complete: bool) {
+    let cells = columns.iter().zip(row.iter().map(Value::of));
+    // The study sees a row of a queue only once, so its ids and names look like states. Only 0 and no value are sure.
+    let is_sure = |it: &Known<'_>| {
+        !it.at_rest.is_empty()
+            || it.seen.contains(&Value::Code(0))
+            || it.seen.iter().eq([&Value::Empty])
+    };
+    let is_queued = columns.iter().all(|it| it.at_rest.is_empty());
+    let cells = cells.filter(|(column, _)| is_sure(column));
+    let unusual = cells.filter(|(column, value)| !value.is_in(column.at_rest));
+    let (passing, unknown): (Vec<_>, Vec<_>) =
+        unusual.partition(|(it, value)| value.is_in(it.seen));
+    let is_state = |(column, value): &(&Known<'_>, Value)| match value {
+        Value::Word(_) => column.has_words,
+        Value::Code(_) => column.has_codes && column.shows_progress && !is_queued,
+        _ => false,
+    };
+    let is_renumbered = unknown.iter().any(|it| matches!(it.1, Value::Code(_)) && !is_state(it));
+    let has_failed = if unknown.iter().any(is_state) {
+        true
+    } else if passing.iter().any(is_state) {
+        // It has used up its attempts. An error alone may only show why it is stuck.
+        is_renumbered
+    } else if is_queued || !passing.is_empty() {
+        !unknown.is_empty()
+    } else {
+        // A row that has succeeded at its second attempt may keep the error of its first one. But a state that only
+        // goes from 0 to 1 looks like a count of attempts.
+        let mut progress = columns.iter().filter(|it| it.shows_progress);
+        unknown.iter().any(|it| it.0.shows_progress)
+            && progress.all(|it| it.seen.contains(&Value::Code(0)) && !it.has_codes)
+    };
+    let is_unfinished = passing.iter().chain(&unknown).any(is_state);
+    signs.failed += u32::from(has_failed && is_complete);
+    signs.unfinished += u32::from(is_unfinished && !(has_failed && is_complete));
+    signs.unusual += u32::from(passing.len() + unknown.len() > 0);
+    signs.renumbered += u32::from(is_renumbered);
+}

@@ -1,0 +1,120 @@
+//! Finds the data that a failed step may rightly leave: counts of attempts, sessions and tokens.
+
+use std::collections::BTreeSet;
+
+use sha2::{Digest as _, Sha256};
+use stormglass_http::{Headers, header, url};
+use stormglass_process::internal::HttpRequest;
+use stormglass_stores::Cell;
+
+use super::bench::QUIET;
+use super::student::Student;
+use crate::automatic::footprint::snapshot::Row;
+use crate::flows::StepId;
+
+/// A shorter text is no token.
+const SHORTEST_TOKEN: usize = 16;
+
+/// One step of a replay, with the rows that it has added.
+pub(super) struct Visit {
+    pub(super) step: StepId,
+    pub(super) request: HttpRequest,
+    pub(super) answer_headers: Vec<(String, String)>,
+    pub(super) rows: Vec<Row>,
+    /// The texts that the user of the replay types.
+    pub(super) typed: Vec<String>,
+}
+
+/// The values of some headers, and the hashes of their tokens.
+fn credentials(headers: &Headers, counts: impl Fn(&str) -> bool) -> String {
+    let values =
+        headers.iter().filter(|it| counts(&it.0.to_ascii_lowercase())).map(|it| url::decode(&it.1));
+    let mut text = Vec::from_iter(values).join(" ");
+    let tokens = text.split([' ', ';', '=', '|', '"']).filter(|it| it.len() >= SHORTEST_TOKEN);
+    let hashes = Vec::from_iter(tokens.flat_map(Sha256::digest).map(|byte| format!("{byte:02x}")));
+    text.extend(hashes);
+    text
+}
+
+impl Student<'_, '_> {
+    /// The tables in which a step stores a new token that the client then shows in a cookie or a header.
+    pub(super) fn tables_of_tokens(&self) -> BTreeSet<String> {
+        let of_request = |it: &Visit| {
+            credentials(&it.request.headers, |name| !["referer", "if-match"].contains(&name))
+        };
+        let (sent, mut tables) =
+            (Vec::from_iter(self.visits.iter().map(of_request)), BTreeSet::new());
+        for (position, Visit { step, request, answer_headers, rows, typed }) in
+            self.visits.iter().enumerate()
+        {
+            let (cookies, body) = (
+                credentials(answer_headers, |it| it == "set-cookie"),
+                String::from_utf8_lossy(&request.body),
+            );
+            let is_token = |text: &str| {
+                text.len() >= SHORTEST_TOKEN
+                    && ![&*sent[position], &body, &request.url.target]
+                        .iter()
+                        .any(|it| it.contains(text))
+                    && sent[position + 1..].iter().chain([&cookies]).any(|it| it.contains(text))
+            };
+            for row @ Row { table, cells, .. } in rows {
+                let mut texts = cells.values().filter_map(|it| match it {
+                    Cell::Text(text) => Some(text.trim_start_matches("\\x")),
+                    _ => None,
+                });
+                // An account may have its token beside its name.
+                if texts.any(is_token)
+                    && (!row.has_any(typed) || self.trials.adds_again(*step, table))
+                {
+                    tables.insert(table.clone());
+                }
+            }
+        }
+        tables
+    }
+
+    /// Repeats each step that changes data, also with an empty body. The changes of a repeated read or of a refused
+    /// request only count attempts.
+    pub(super) fn with_refusals(&mut self, flow: usize) -> Result<(), String> {
+        let mut replay = self.replay(flow);
+        for step in self.steps(flow) {
+            let request = self.flows.request(0, &replay);
+            if self.bench.step(&mut replay)?.is_err() {
+                break;
+            }
+            if !self.changes.contains(&step) {
+                continue;
+            }
+            let is_json =
+                header(&request.headers, "content-type").is_some_and(|it| it.contains("json"));
+            let emptied = HttpRequest {
+                body: if is_json { "{}".into() } else { Vec::new() },
+                ..request.clone()
+            };
+            let is_refused = self.is_read(step) || self.refused_repetitions.contains(&step);
+            for request in
+                [(!request.body.is_empty()).then_some(emptied), is_refused.then_some(request)]
+                    .into_iter()
+                    .flatten()
+            {
+                self.bench.sleep(QUIET)?;
+                self.bench.measure()?;
+                if self
+                    .bench
+                    .ask(request)?
+                    .is_ok_and(|it| self.is_read(step) || it.status / 100 == 4)
+                {
+                    let change = self.bench.measure()?;
+                    // A write that takes from a stock before it checks its input has a bug.
+                    let is_read = self.is_read(step);
+                    let counts = change
+                        .quantities()
+                        .filter(|it| is_read || !it.is_sum() || change.amounts.amount(it) > 0);
+                    self.bench.conduct.attempts.extend(counts);
+                }
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,215 @@
+//! The data that the checker compares, and those that it leaves out.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::Counters;
+use stormglass_simulator::internal::{CounterKind, ScopePart};
+
+use super::bench::Bench;
+use crate::Manifest;
+use crate::automatic::footprint::census::Quantity;
+use crate::automatic::footprint::learning::Trials;
+use crate::automatic::footprint::model::{Footprints, Measure, Rule};
+use crate::gaps::warn;
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+pub(crate) struct Extent {
+    /// The tables and the calls, each with its store.
+    compared: BTreeSet<(String, String)>,
+    left_out: BTreeMap<String, Reason>,
+    /// The reason why the study has found nothing to compare.
+    nothing: Option<Nothing>,
+}
+
+/// The reason why data are not compared.
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) enum Reason {
+    /// The server has refused each login, the first with this message.
+    Refused(String),
+    Error(String),
+    Forbidden,
+    LateWork,
+    SameKey,
+    Failed,
+    Large,
+    Expiring,
+    Restless,
+    Irregular,
+    Bookkeeping,
+    Accepted,
+}
+
+#[derive(Clone, Copy, Serialize, Deserialize)]
+enum Nothing {
+    OldSide,
+    NoDatabase,
+    Unread,
+    NoChange,
+}
+
+impl fmt::Display for Reason {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(match self {
+            Reason::Refused(text) => {
+                return write!(out, "the server refused the login: {text} (add its URL to `checks.stores`)");
+            }
+            Reason::Error(text) => text,
+            Reason::Forbidden => "the rows cannot be read (for a server, name a login with all rights in `checks.stores`)",
+            Reason::LateWork => "the flows have too many writes, or fail when a user leaves halfway",
+            Reason::SameKey => "all replays send one idempotency key, so only the first call takes effect",
+            Reason::Failed => "the application has recorded a failure",
+            Reason::Large => "the table is so large that its rows are only counted",
+            Reason::Expiring => "the keys expire",
+            Reason::Restless => "they change without any request",
+            Reason::Irregular => "no count or sum of them changes equally in all replays",
+            Reason::Bookkeeping => "they count attempts or hold tokens",
+            Reason::Accepted => "`checks.accept` names them",
+        })
+    }
+}
+
+impl Extent {
+    /// Two releases may rightly differ.
+    pub(super) fn with_old_side() -> Extent {
+        Extent { nothing: Some(Nothing::OldSide), ..Extent::default() }
+    }
+
+    pub(super) fn of(bench: &Bench<'_, '_>, trials: &Trials, footprints: &Footprints) -> Extent {
+        let (survey, conduct) = (&bench.survey, &bench.conduct);
+        let (mut compared, mut left_out) = (BTreeSet::new(), survey.unread.clone());
+        let (changed, measured) =
+            (trials.quantities(), || footprints.measures.iter().map(|it| &it.quantity));
+        for (name, store) in survey.base.stores.iter().chain(&bench.latest.stores) {
+            compared
+                .extend(store.sizes().into_keys().map(|table| (table.to_owned(), name.clone())));
+            left_out.extend(store.contents.unread.iter().map(|it| (it.clone(), Reason::Forbidden)));
+            left_out
+                .extend(store.contents.expiring.iter().map(|it| (it.clone(), Reason::Expiring)));
+        }
+        compared.extend(
+            measured()
+                .filter(|it| it.is_call())
+                .map(|it| (it.place(), "the outside world".to_owned())),
+        );
+        left_out.extend(
+            survey.stores.counted.iter().map(|it| (format!("the columns of {it}"), Reason::Large)),
+        );
+        let counts = changed.iter().filter(|it| it.column().is_none()).cloned();
+        for quantity in counts.chain(trials.updated.iter().cloned().map(Quantity::Sum)) {
+            let (place, owner) = (quantity.place(), quantity.owner());
+            let is_counter =
+                |it: &Measure| it.rule == Rule::Bookkeeping && it.quantity.owner() == owner;
+            let name = match quantity {
+                _ if measured().any(|it| it.place() == place) => continue,
+                _ if measured().all(|it| it.owner() != owner) => owner.to_owned(),
+                Quantity::Rows(_) if footprints.measures.iter().any(is_counter) => continue,
+                Quantity::Rows(_) => format!("the rows of {owner}"),
+                _ => place.clone(),
+            };
+            let is_restless = conduct.restless.iter().any(|it| it.place() == place);
+            left_out.entry(name).or_insert(if is_restless {
+                Reason::Restless
+            } else {
+                Reason::Irregular
+            });
+        }
+        for measure in footprints.measures.iter().filter(|it| {
+            it.rule == Rule::Bookkeeping || it.rule == Rule::AtLeast && it.quantity.is_sum()
+        }) {
+            left_out.insert(
+                format!("{} after a failed step", measure.quantity.place()),
+                Reason::Bookkeeping,
+            );
+        }
+        let nothing =
+            (footprints.measures.is_empty() && footprints.doubled.is_empty()).then(|| match () {
+                () if left_out.values().any(Reason::is_gap) => Nothing::Unread,
+                () if bench.latest.stores.is_empty() => Nothing::NoDatabase,
+                () => Nothing::NoChange,
+            });
+        Extent { compared, left_out, nothing }
+    }
+
+    pub(super) fn leave_out_late_work(&mut self) {
+        self.left_out.insert("late background work".to_owned(), Reason::LateWork);
+    }
+
+    /// Notes the calls that have repeated an idempotency key, unless each replay has had an effect of its own.
+    pub(super) fn leave_out_repeated(&mut self, patterns: Vec<String>, trials: &Trials) {
+        let effects = BTreeSet::from_iter(trials.quantities().iter().map(Quantity::place));
+        self.left_out.extend(
+            patterns.into_iter().filter(|it| !effects.contains(it)).map(|it| (it, Reason::SameKey)),
+        );
+    }
+
+    pub(crate) fn leave_out_failed(&mut self, table: &str) {
+        self.left_out.insert(format!("the work for some rows of {table}"), Reason::Failed);
+    }
+
+    pub(crate) fn leave_out_accepted(&mut self, quantity: &Quantity) {
+        self.left_out.insert(quantity.place(), Reason::Accepted);
+    }
+
+    /// Forgets the tables of which no quantity is compared.
+    pub(crate) fn keep_compared(&mut self, footprints: &Footprints) {
+        self.compared
+            .retain(|(name, _)| footprints.measures.iter().any(|it| it.quantity.owner() == name));
+    }
+
+    /// Adds it to the scope of a run. A campaign that compares nothing fails, unless its manifest expects that.
+    pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
+        self.compared
+            .iter()
+            .for_each(|(name, store)| counters.raise(ScopePart::Compared.of(name, store)));
+        self.left_out
+            .iter()
+            .for_each(|(name, it)| counters.raise(ScopePart::LeftOut.of(name, &it.to_string())));
+        let mut gaps = self.left_out.iter().filter(|it| it.1.is_gap()).map(|it| it.0);
+        match (gaps.next(), gaps.count()) {
+            (None, _) => {}
+            (Some(first), 0) => warn(counters, &format!("the comparison lacks {first}")),
+            (Some(first), others) => {
+                warn(counters, &format!("the comparison lacks {first} and {others} more"))
+            }
+        }
+        let reason = match self.nothing {
+            None => return,
+            Some(Nothing::OldSide) => {
+                return warn(
+                    counters,
+                    "no data and no answers are compared, since the deploy changes the code",
+                );
+            }
+            _ if manifest.checks.stores.as_ref().is_some_and(Vec::is_empty) => {
+                return counters
+                    .raise(ScopePart::LeftOut.of("all data", "`checks.stores` is empty"));
+            }
+            Some(Nothing::Unread) => "they cannot be read (name a login in `checks.stores`",
+            Some(Nothing::NoDatabase) => "no database was found (name a server in `checks.stores`",
+            Some(Nothing::NoChange) => {
+                "no flow changes a database in the same way each time (record one that adds something"
+            }
+        };
+        let problem = format!(
+            "no data are compared, since {reason}, or write `stores = []` in [checks] to test without data)"
+        );
+        warn(counters, &problem);
+        counters.raise(CounterKind::Unjudged(&problem));
+    }
+}
+
+impl Reason {
+    /// True if the user can and should mend it.
+    fn is_gap(&self) -> bool {
+        matches!(
+            self,
+            Reason::Refused(_)
+                | Reason::Error(_)
+                | Reason::Forbidden
+                | Reason::LateWork
+                | Reason::SameKey
+        )
+    }
+}

@@ -1,0 +1,348 @@
+//! Makes the trials of a study in their order.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use stormglass_flows::{Form, Marks, Progress, Replay};
+use stormglass_http::Response;
+
+use super::bench::{Bench, Stuck};
+use super::bookkeeping::Visit;
+use super::survey::has_large_table;
+use super::{Extent, INTERNAL_ERROR, InTurns, Studied};
+use crate::automatic::footprint::learning::Trials;
+use crate::flows::{Flows, Ledger, StepId};
+
+/// Most writes of a flow after which it is interrupted. Those trials grow with the square of its length.
+pub(super) const MOST_INTERRUPTIONS: usize = 5;
+
+pub(super) struct Student<'s, 'l> {
+    pub(super) flows: &'s Flows,
+    pub(super) bench: Bench<'s, 'l>,
+    pub(super) trials: Trials,
+    /// The part of their results that late work cannot have falsified.
+    pub(super) prompt_trials: Trials,
+    /// The writes, and the reads that change data.
+    pub(super) changes: BTreeSet<StepId>,
+    /// The steps whose repetition gets a status of 4xx.
+    pub(super) refused_repetitions: BTreeSet<StepId>,
+    pub(super) visits: Vec<Visit>,
+    /// `None` for a step whose answers differ, or are redirects, which may report an error.
+    forms: BTreeMap<StepId, Option<(u16, Form)>>,
+    /// The marks of each step's answers, and whether its latest answer has added any.
+    marks: BTreeMap<StepId, (Marks, bool)>,
+    variants: Vec<usize>,
+    pub(super) in_turns: InTurns,
+    replays: u64,
+}
+
+impl<'s, 'l> Student<'s, 'l> {
+    pub(super) fn new(flows: &'s Flows, bench: Bench<'s, 'l>) -> Self {
+        let (trials, prompt_trials, changes, refused_repetitions, visits) = Default::default();
+        let (forms, marks, variants, in_turns, replays) = Default::default();
+        Student {
+            flows,
+            bench,
+            trials,
+            prompt_trials,
+            changes,
+            refused_repetitions,
+            visits,
+            forms,
+            marks,
+            variants,
+            in_turns,
+            replays,
+        }
+    }
+
+    pub(super) fn run(mut self, compares: bool, patience: Duration) -> Result<Studied, String> {
+        let all = || 0..self.flows.variants.len();
+        let idle = self.bench.idle()?;
+        self.bench.conduct.restless.extend(idle.quantities());
+        self.bench.conduct.restless_tables = idle.tables;
+        all().try_for_each(|flow| self.choose_variant(flow, patience))?;
+        if !compares {
+            return Ok(Studied {
+                variants: self.variants,
+                extent: Extent::with_old_side(),
+                ..Studied::default()
+            });
+        }
+        self.count_large_tables()?;
+        all().try_for_each(|flow| self.step_by_step(flow))?;
+        all().try_for_each(|flow| self.with_retries(flow))?;
+        self.trials.is_repeating = true;
+        all().try_for_each(|flow| self.in_turns(flow))?;
+        self.bench.conduct.tokens = self.tables_of_tokens();
+        let idle = self.bench.idle()?;
+        self.bench.has_seen_late_work |= self.bench.conduct.is_significant(&idle);
+        self.trials.add(Ledger::default(), idle);
+        self.with_interruptions()?;
+        let has_late_work = self.has_late_work()?;
+        let late = if has_late_work { self.late_trials()? } else { None };
+        // No run sends such requests, so a server that they end is no finding.
+        all().try_for_each(|flow| self.with_refusals(flow)).ok();
+
+        let (trials, survey) = (late.as_ref().unwrap_or(&self.trials), &self.bench.survey);
+        let footprints =
+            trials.footprints(&self.bench.conduct, &survey.base, &survey.stores.counted);
+        let (mut extent, stores) =
+            (Extent::of(&self.bench, trials, &footprints), survey.stores.clone());
+        extent.leave_out_repeated(self.bench.repeated_calls(), trials);
+        if has_late_work && late.is_none() {
+            extent.leave_out_late_work();
+        }
+        let forms = self.forms.into_iter().filter_map(|(step, it)| it.map(|it| (step, it.0, it.1)));
+        let marks = self
+            .marks
+            .into_iter()
+            .filter_map(|(step, (all, grows))| (!grows).then_some((step, all)));
+        let (forms, marks) = (forms.collect(), marks.collect());
+        let (variants, in_turns) = (self.variants, Some(self.in_turns));
+        Ok(Studied { variants, forms, marks, in_turns, stores, footprints, has_late_work, extent })
+    }
+
+    /// Begins a replay of the reading that works.
+    pub(super) fn replay(&mut self, flow: usize) -> Replay {
+        self.begin(flow, self.variants[flow])
+    }
+
+    fn begin(&mut self, flow: usize, variant: usize) -> Replay {
+        self.replays += 1;
+        Replay::new(self.flows.variants[flow][variant].clone(), self.replays)
+    }
+
+    pub(super) fn steps(&self, flow: usize) -> impl Iterator<Item = StepId> + Clone + use<> {
+        (0..self.flows.variants[flow][0].steps().len()).map(move |step| StepId { flow, step })
+    }
+
+    pub(super) fn is_read(&self, StepId { flow, step }: StepId) -> bool {
+        self.flows.variants[flow][0].steps()[step].is_read()
+    }
+
+    /// Makes the current step of a replay, and notes the form of its answer.
+    fn step(&mut self, step: StepId, replay: &mut Replay) -> Result<Result<(), Stuck>, String> {
+        Ok(self.bench.step(replay)?.map(|response| self.note_answer(step, &response)))
+    }
+
+    fn note_answer(
+        &mut self,
+        step: StepId,
+        &Response { status, ref headers, ref body, .. }: &Response,
+    ) {
+        let text = String::from_utf8_lossy(body);
+        let texts = text.split(['"', '<', '>']).map(str::trim).filter(|it| it.len() <= 40);
+        self.bench.conduct.answers.entry(step.flow).or_default().extend(texts.map(str::to_owned));
+        let (marks, (all, grows)) = (Marks::of(headers, body), self.marks.entry(step).or_default());
+        *grows = marks.exceed(all);
+        all.add(marks);
+        let form = Form::of(status, headers, body);
+        let usual = self.forms.entry(step).or_insert_with(|| Some((status, form.clone())));
+        usual.take_if(|(_, usual)| status >= 300 || form.lacks(usual).is_some());
+    }
+
+    /// Takes the first reading of a flow that replays twice.
+    fn choose_variant(&mut self, flow: usize, patience: Duration) -> Result<(), String> {
+        let mut furthest = None::<(usize, StepId, Stuck)>;
+        for variant in 0..self.flows.variants[flow].len() {
+            let began = self.bench.now();
+            let failure = self.replay_twice(flow, variant)?;
+            let (took, change) = ((self.bench.now().since(began)) / 2, self.bench.settle(true)?);
+            let Some(failure) = failure else {
+                self.variants.push(variant);
+                self.trials
+                    .add(Ledger::of_answered(self.steps(flow).chain(self.steps(flow))), change);
+                let name = self.flows.variants[flow][0].name();
+                return (took <= patience * 3 / 4).then_some(()).ok_or_else(|| {
+                    format!(
+                        "the flow `{name}` takes {took:.1?} without faults, and its client waits for {patience:?}; \
+                         set `clients.patience` and `faults.lasts` to twice its time"
+                    )
+                });
+            };
+            self.forms.retain(|step, _| step.flow != flow);
+            self.marks.retain(|step, _| step.flow != flow);
+            if furthest.as_ref().is_none_or(|it| (it.0, it.1) < (failure.0, failure.1)) {
+                furthest = Some(failure);
+            }
+        }
+        let (successes, step, stuck) = furthest.expect("a flow has a reading");
+        let remedy = match successes {
+            0 => {
+                "Check that the application starts with the data that the flow needs, such as its user. A node with `once = true` can add them"
+            }
+            _ => {
+                "The first replay has passed. Let the flow create the data that it uses up, as a new user would"
+            }
+        };
+        Err(format!(
+            "{} fails without any fault: {}\n{remedy}.{}",
+            self.flows.describe(step),
+            stuck.problem,
+            self.bench.state_of_server(&stuck)
+        ))
+    }
+
+    /// Returns the number of whole replays before a step that fails.
+    fn replay_twice(
+        &mut self,
+        flow: usize,
+        variant: usize,
+    ) -> Result<Option<(usize, StepId, Stuck)>, String> {
+        for successes in 0..2 {
+            let mut replay = self.begin(flow, variant);
+            for step in self.steps(flow) {
+                if let Err(stuck) = self.step(step, &mut replay)? {
+                    return Ok(Some((successes, step, stuck)));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Finds the large tables that no step changes, so that they are only counted.
+    fn count_large_tables(&mut self) -> Result<(), String> {
+        if !has_large_table(&self.bench.latest) {
+            return Ok(());
+        }
+        let mut changed = BTreeSet::new();
+        for flow in 0..self.flows.variants.len() {
+            let mut replay = self.replay(flow);
+            for step in self.steps(flow) {
+                if self.bench.step(&mut replay)?.is_err() {
+                    break;
+                }
+                if !self.is_read(step) {
+                    changed.extend(self.bench.measure()?.tables);
+                }
+            }
+        }
+        changed.extend(self.bench.idle()?.tables);
+        self.bench.survey.count_large_tables(&self.bench.latest, &changed);
+        Ok(())
+    }
+
+    fn step_by_step(&mut self, flow: usize) -> Result<(), String> {
+        let mut replay = self.replay(flow);
+        for step in self.steps(flow) {
+            let (mut request, is_write) = (self.flows.request(0, &replay), !self.is_read(step));
+            let mut watched = self.bench.watched_step(&mut replay, is_write)?;
+            // A hold or a token may have expired during the pauses.
+            if watched.is_err()
+                && let Some(quick) = self.after(flow, step.step)?
+            {
+                (request, replay) = (self.flows.request(0, &quick), quick);
+                self.bench.has_seen_late_work = true;
+                self.bench.measure()?;
+                watched = self.bench.watched_step(&mut replay, is_write)?;
+            }
+            let (response, course, change) = watched.map_err(|Stuck { problem, .. }| {
+                format!(
+                    "{} fails without any fault, after two replays have passed: {problem}\n\
+                     If the application limits the rate of its users, raise that limit for the test.",
+                    self.flows.describe(step)
+                )
+            })?;
+            self.note_answer(step, &response);
+            self.bench.conduct.add(step, &course);
+            self.changes
+                .extend((is_write || self.bench.conduct.is_significant(&change)).then_some(step));
+            self.prompt_trials.add_updates(&change, |column| {
+                course.prompt.iter().any(|it| it.updated.contains(column))
+            });
+            let rows = change.written.iter().filter(|it| it.is_new).cloned().collect();
+            self.visits.push(Visit {
+                step,
+                request,
+                answer_headers: response.headers,
+                rows,
+                typed: replay.fresh_values(),
+            });
+            self.trials.add_step(step, change);
+        }
+        Ok(())
+    }
+
+    /// Sends each step twice, and goes on as a client whose first answer was lost.
+    fn with_retries(&mut self, flow: usize) -> Result<(), String> {
+        let mut replay = self.replay(flow);
+        for step in self.steps(flow) {
+            let mut retry = replay.clone();
+            if self.bench.step(&mut replay)?.is_err() {
+                return self.bench.settle(true).map(drop);
+            }
+            let change = self.bench.settle(!self.is_read(step))?;
+            let has_changed = self.bench.conduct.is_significant(&change);
+            self.trials.add_step(step, change);
+            let request = self.flows.request(0, &retry);
+            let (is_deletion, answer) = (request.method == "DELETE", self.bench.ask(request)?.ok());
+            self.refused_repetitions
+                .extend(answer.iter().filter(|it| it.status / 100 == 4).map(|_| step));
+            if answer.as_ref().is_some_and(|it| it.status < INTERNAL_ERROR) {
+                self.in_turns.repeatable.insert(step);
+            }
+            if has_changed || !self.is_read(step) {
+                self.trials.add_repetition(step, is_deletion, self.bench.settle(true)?);
+            }
+            let progress = answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
+            if progress == Some(Progress::Next) {
+                replay = retry;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes each step in two replays before the next one.
+    fn in_turns(&mut self, flow: usize) -> Result<(), String> {
+        let mut replays = Vec::from([0, 1].map(|_| self.replay(flow)));
+        for step in self.steps(flow) {
+            let mut ledger = Ledger::default();
+            for mut replay in std::mem::take(&mut replays) {
+                match self.step(step, &mut replay)? {
+                    Ok(()) => replays.push(replay),
+                    Err(stuck) => {
+                        self.in_turns.note_failure(step, &stuck);
+                        ledger.tally(step).unanswered += 1;
+                    }
+                }
+            }
+            ledger.tally(step).answered = replays.len() as u32;
+            let change = self.bench.settle(!self.is_read(step))?;
+            self.trials.add(ledger, change);
+        }
+        Ok(())
+    }
+
+    /// Advances one replay of each flow from write to write, and replays all flows between these writes.
+    fn with_interruptions(&mut self) -> Result<(), String> {
+        let all = 0..self.flows.variants.len();
+        let mut slow = Vec::from_iter(all.clone().map(|it| (it, self.replay(it))));
+        for round in 0..=MOST_INTERRUPTIONS {
+            for flow in all.clone().filter(|_| round > 0) {
+                let mut replay = self.replay(flow);
+                while self.take_turn(flow, &mut replay)?.is_some() {}
+            }
+            for (flow, replay) in &mut slow {
+                while let Some(step) = self.take_turn(*flow, replay)? {
+                    self.in_turns.undisturbed.insert(step);
+                    if !self.is_read(step) {
+                        break;
+                    }
+                }
+            }
+            if slow.iter().all(|(_, it)| it.step().is_none()) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Makes the next step of a replay, and returns it. Returns nothing at the end, and once any step has failed.
+    fn take_turn(&mut self, flow: usize, replay: &mut Replay) -> Result<Option<StepId>, String> {
+        let step = replay.step().filter(|_| !self.in_turns.has_failure);
+        let Some(step) = step.map(|step| StepId { flow, step }) else { return Ok(None) };
+        let answer = self.bench.step(replay)?;
+        Ok(answer.inspect_err(|it| self.in_turns.note_failure(step, it)).ok().map(|_| step))
+    }
+}
