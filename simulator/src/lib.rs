@@ -75,6 +75,7 @@ mod faults;
 mod run;
 mod scenario;
 mod script;
+mod steps;
 mod strategy;
 mod world;
 
@@ -173,6 +174,10 @@ pub mod internal {
 
     pub mod quotes {
         pub use crate::checks::quotes::*;
+    }
+
+    pub mod steps {
+        pub use crate::steps::*;
     }
 
     pub mod strategy {
