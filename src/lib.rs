@@ -177,8 +177,8 @@ pub mod campaigns {
     pub use stormglass_campaign::{
         Certificate, Counterexample, Entry, ExhaustError, Incident, IncidentReplay, Options,
         OtherPath, RecordedNode, Recordings, Registry, Repair, Replay, ResumeError, Run, Runnable,
-        SHRINK_ATTEMPTS, SeedsError, Shrink, SmallWorld, UnknownName, campaign, is_worker,
-        parse_seeds, serve,
+        SHRINK_ATTEMPTS, SeedsError, Shrink, SmallWorld, UnknownName, campaign,
+        campaign_with_sweep, is_worker, parse_seeds, serve,
     };
     pub use stormglass_replay::{Build, Catalogue, Listed, Planted};
 }

@@ -22,7 +22,7 @@ const ENOUGH: u64 = 1_000;
 pub struct FreshSeeds {
     /// Number of seeds that were run.
     pub run: u64,
-    /// Number of those with another failure that is no known defect. All count if a judge has seen nothing.
+    /// Number of those with another failure that is no known defect. All count if a checker has seen nothing.
     pub other_failures: u64,
     /// A seed that fails like the log.
     pub failing_seed: Option<u64>,

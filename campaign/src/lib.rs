@@ -104,7 +104,7 @@ pub use report::{
     explains as chance_explains, rarest_failure, replace_columns,
 };
 pub use results::{Coverage, Job, Part, SeedSet, with_chain};
-pub use search::{ResumeError, campaign};
+pub use search::{ResumeError, campaign, campaign_with_sweep};
 pub use shrink::{Measured, Proof, Proving, Rank, Shrunk, ShrunkSize, Size, prove, rank, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
 pub use stormglass_simulator::{NOT_DETERMINISTIC, STEP_RETURNS, Signature};
@@ -121,6 +121,7 @@ pub use {
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use stormglass_searchers::Run;
     pub use stormglass_simulator::internal::cancel;
     pub use stormglass_simulator::internal::strategy::SeedPlan;
 
@@ -130,6 +131,6 @@ pub mod internal {
     pub use crate::needs::with_need_of;
     pub use crate::progress::phase;
     pub use crate::report::junit;
-    pub use crate::search::{Extras, usual_swept_runs};
+    pub use crate::search::{Extras, Searchers, SweepSize};
     pub use crate::worker::debug_log;
 }

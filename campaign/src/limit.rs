@@ -37,11 +37,6 @@ impl Limit {
         Limit { time: self.time.map(change), ..self }
     }
 
-    /// The time since its start.
-    pub(crate) fn elapsed(self) -> Duration {
-        self.watch.elapsed()
-    }
-
     /// The time up to the limit.
     pub fn left(self) -> Option<Duration> {
         self.time.map(|time| time.saturating_sub(self.watch.elapsed()))

@@ -131,7 +131,7 @@ impl Severity {
             | (_, Clock(_) | Flush(_) | Timer(_))
             | (_, Message(MessageFault { fate: Fate::Delayed { .. }, .. })) => Severity::Noise,
             _ if Harsh::Crashes.includes(world, deviation) => Severity::Crash,
-            _ if world.scenario().strategy().is_some_and(|it| !it.is_fault(deviation)) => {
+            _ if world.scenario().hooks().strategy().is_some_and(|it| !it.is_fault(deviation)) => {
                 Severity::NoFault
             }
             _ => Severity::Outage,
@@ -146,7 +146,7 @@ fn ends_program(deviation: &Deviation) -> bool {
 }
 
 fn kind_of(world: &dyn AnyWorld, deviation: &Deviation) -> Option<SiteKind> {
-    world.scenario().strategy()?.site_kind(deviation)
+    world.scenario().hooks().strategy()?.site_kind(deviation)
 }
 
 pub(crate) fn forgets(world: &dyn AnyWorld, deviation: &Deviation) -> bool {
@@ -164,7 +164,9 @@ pub(crate) fn keeps_need(world: &dyn AnyWorld, plan: &[Deviation], changed: &[De
 
 /// True if a run in the totals of this world has had a forgotten connection.
 pub(crate) fn has_forgotten(world: &dyn AnyWorld) -> bool {
-    let Some(read) = world.scenario().strategy().and_then(|it| it.read_site) else { return false };
+    let Some(read) = world.scenario().hooks().strategy().and_then(|it| it.read_site) else {
+        return false;
+    };
     let sites = world.totals().sites;
     sites.iter().any(|(name, tally)| tally.fired > 0 && read(name) == Some(SiteKind::Forgotten))
 }
@@ -172,7 +174,7 @@ pub(crate) fn has_forgotten(world: &dyn AnyWorld) -> bool {
 /// True if forgotten connections are the only faults of a log, and its run passes without them. Beside another fault,
 /// they may only keep the timing by which that fault does the harm.
 pub(crate) fn proves_need(world: &dyn AnyWorld, log: &Log) -> bool {
-    let Some(strategy) = world.scenario().strategy() else { return false };
+    let Some(strategy) = world.scenario().hooks().strategy() else { return false };
     let rest = without_forgotten(world, &log.deviations);
     rest.len() < log.deviations.len()
         && !rest.iter().any(|deviation| strategy.is_fault(deviation))

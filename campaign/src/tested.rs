@@ -49,12 +49,12 @@ impl<'s> Tested<'s> {
             Some(Need::Forgotten) => &without_need(signature),
             _ => signature,
         };
-        heading(&signature.to_string(), self.strategy().is_some_and(|it| it.learns))
+        heading(&signature.to_string(), self.hooks().strategy().is_some_and(|it| it.learns))
     }
 
     /// Sets the [phase] of the command, if its runs are expensive. Returns false if the command does not show it.
     pub(crate) fn begin_phase(self, words: &str) -> bool {
-        self.is_expensive() && phase::begin(words)
+        self.hooks().is_expensive() && phase::begin(words)
     }
 
     /// The world for seeds within or beyond tolerance, whose runs continue after these failures.

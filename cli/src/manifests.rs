@@ -22,7 +22,7 @@ use crate::problem::Problem;
 mod supported;
 
 pub(crate) use supported::{
-    CacheEntry, Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations,
+    CachedText, Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations,
     try_out,
 };
 

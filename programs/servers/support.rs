@@ -99,7 +99,7 @@ fn assert_snapshots_change_nothing(scenario: &impl Scenario, seed: u64) {
     let second = world.replay(seed, &shorter, u64::MAX);
     assert!(second.outcome.is_same_run(&from_the_start.outcome), "seed {seed}: {second:?}");
     assert_eq!(second.matched, from_the_start.matched, "seed {seed}");
-    assert!(world.skipped_events() > 0, "seed {seed}: both runs began at the start");
+    assert!(world.runs().skipped_events() > 0, "seed {seed}: both runs began at the start");
 }
 
 /// Runs so many seeds, which must pass.

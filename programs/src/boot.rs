@@ -12,8 +12,8 @@ use stormglass_machine::{NodeId, Rng};
 use crate::ends::Rules;
 use crate::executable::Workers;
 use crate::groups::Names;
-use crate::inputs::Loaded;
 use crate::installed::{Given, bytes, mode_of, reason, write_file};
+use crate::loaded::Loaded;
 use crate::preemption::{Limits, Tables};
 use crate::startup::Startup;
 

@@ -21,6 +21,7 @@ use stormglass_simulator::{
 };
 
 use crate::agent::{Agent, Peers};
+use crate::cache::Key;
 use crate::output::with_output;
 use crate::outside::{Fires, Service};
 use crate::preparation::Study;
@@ -85,8 +86,8 @@ where
         false
     }
 
-    /// True if a run may leave out all requests of the fault phase, so that a sweep can send its own.
-    fn is_swept(&self) -> bool {
+    /// True if a run may leave out all requests of the fault phase, so that a searcher can send its own.
+    fn has_optional_requests(&self) -> bool {
         false
     }
 
@@ -137,8 +138,14 @@ where
     /// Further [inputs](stormglass_simulator::Scenario::inputs) for logs.
     fn inputs(&self) -> Vec<(String, String)>;
 
-    /// A text that changes with each of its requests and checks. Without it, the fault-free run is not cached.
-    fn description(&self) -> Option<String> {
+    /// A key that changes with each of its requests and checks, and with each option that it sets. Without it, no result
+    /// of a run is cached.
+    fn key(&self) -> Option<Key> {
+        None
+    }
+
+    /// Such a key without the findings that it accepts, and those findings.
+    fn key_and_accepted(&self) -> Option<(Key, Vec<String>)> {
         None
     }
 }

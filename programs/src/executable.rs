@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::future::Future;
+use std::hash::{Hash, Hasher};
+use std::mem::discriminant;
 use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
@@ -32,7 +34,7 @@ use crate::temporary::Temporary;
 ///
 /// The node can read the system folders of this computer, such as `/usr`, and the folder of the test's package.
 /// It writes only to its simulated disk.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 #[must_use]
 pub struct Executable {
     pub(crate) code: Code,
@@ -99,6 +101,18 @@ impl fmt::Debug for Code {
             Code::Function(_) => formatter.write_str("a function"),
             Code::None => formatter.write_str("none"),
             Code::Outside(plan) => plan.fmt(formatter),
+        }
+    }
+}
+
+/// All functions hash alike, so no result of a function is cached.
+impl Hash for Code {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        discriminant(self).hash(into);
+        match self {
+            Code::File(path) => path.as_os_str().hash(into),
+            Code::Outside(plan) => plan.key().hash(into),
+            Code::Function(_) | Code::None => {}
         }
     }
 }

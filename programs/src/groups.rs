@@ -66,7 +66,7 @@ pub(crate) fn nodes_of(groups: &[Group]) -> impl Iterator<Item = (&Group, Node)>
 }
 
 /// The names by which nodes are found, besides `node-0` and the like.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Hash)]
 pub(crate) struct Names {
     pub(crate) hosts: Vec<(String, NodeId)>,
     pub(crate) zone: Arc<Zone>,

@@ -15,6 +15,7 @@ use stormglass_simulator::internal::{
 use crate::Program;
 use crate::output::lines_of;
 use crate::preemption::names::kind_of;
+use crate::program::Shared;
 use crate::running::Running;
 
 /// Most functions that are listed of a stack.
@@ -23,7 +24,7 @@ const MOST_FRAMES: usize = 6;
 /// The wishes of an observer of a node, and their results.
 #[derive(Default)]
 pub(crate) struct Inspection {
-    notes_activity: Cell<bool>,
+    pub(crate) notes_activity: Cell<bool>,
     /// The part that the observer has not taken.
     activity: Cell<Activity>,
     /// The progress of the current step after each of its calls on files.
@@ -156,12 +157,13 @@ where
                 .unwrap_or_default()
         },
         before_it_runs: |program, pause| program.inspection.pause.set(Some(pause)),
-        calls: |program| match &program.running {
-            Some(Running::Executable(processes)) => processes.call_count(),
-            _ => 0,
+        operation: |cluster, packet| {
+            Some(cluster.common::<Shared>().wiretap.heard(packet)?.message.operation())
         },
+        work: |cluster| cluster.common::<Shared>().wiretap.work(),
+        sources: |cluster, has_warm_up| cluster.common::<Shared>().lookups.sources(has_warm_up),
         freeze: |program| program.running.iter_mut().for_each(Running::freeze),
-        thaw: |program| program.running.as_mut().is_none_or(Running::thaw),
+        thaw: |program, lane| program.running.as_mut().is_none_or(|it| it.thaw(lane)),
         detach: |program| {
             program.inspection.notes_activity.set(false);
             program.running.as_mut().is_none_or(Running::detach)

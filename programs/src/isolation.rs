@@ -8,12 +8,13 @@ use std::process::ExitStatus;
 
 use stormglass_host::internal::{
     Fallback, allow_visits, can_protect_visits, count_visit, end_visits, move_to_free_core,
-    release_core,
+    private_memory, release_core,
 };
 use stormglass_simulator::Isolation;
-use stormglass_simulator::internal::{Copies, Link, Snapshots, Split, cancel};
+use stormglass_simulator::internal::{Copies, Link, Snapshots, Split, cancel, execution};
 use stormglass_symbols::internal::{
-    Connection, ForkServer, Listener, fork_until, has_other_threads, repeat, serve, split,
+    Connection, ForkServer, Listener, Orders, Side, end_copies, fork_until, has_other_threads,
+    repeat, serve, split,
 };
 use stormglass_symbols::try_to_fix_addresses;
 
@@ -126,13 +127,27 @@ impl Snapshots for Forked {
         Ok(Box::new(server.until(cancel::is_due)))
     }
 
+    fn accept(&self, name: &str, announce: &mut dyn FnMut()) -> Option<Box<dyn Link>> {
+        Some(Box::new(Orders::accept(name, announce).ok()?))
+    }
+
     fn split(&self) -> Split {
         end_visits();
         match split() {
-            Ok(true) => Split::Copy,
-            Ok(false) => Split::CopyHasEnded,
-            Err(_) => Split::Failed,
+            Ok(Side::Copy(release)) => Split::Copy(Box::new(|| release.send())),
+            Ok(Side::Original) => Split::Original,
+            Ok(Side::Bereft) => Split::Failed(execution::Fallback::CopyDied),
+            Err(_) => Split::Failed(execution::Fallback::NoCopy),
         }
+    }
+
+    fn private_memory(&self) -> u64 {
+        private_memory()
+    }
+
+    fn end_programs(&self) {
+        stormglass_host::end_all();
+        end_copies();
     }
 
     fn listen(&self, name: &str, child: &mut dyn FnMut(&mut Copies<'_>)) -> Option<Box<dyn Any>> {

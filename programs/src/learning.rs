@@ -8,16 +8,16 @@ use std::time::Duration;
 use stormglass_kernel::files::Layout;
 use stormglass_machine::{Effect, Kind, NodeId, Time};
 use stormglass_simulator::internal::cancel::abandon;
-use stormglass_simulator::internal::strategy::{
-    Baseline, Learner, Observations, Profile, Strategy,
-};
-use stormglass_simulator::internal::{BaselineCache, Sharing};
+use stormglass_simulator::internal::execution::Underway;
+use stormglass_simulator::internal::strategy::{Baseline, Learner, Observations, Profile};
+use stormglass_simulator::internal::{AnyHooks, BaselineCache, Sharing};
 use stormglass_simulator::{Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World};
 
+use crate::cache::{Entry, Moment, Sources};
 use crate::calendar::Dates;
 use crate::isolation::Mix;
 use crate::last::{LastWorkload, successes};
-use crate::preparation::{Moment, Remembered, Sources, Steps, elsewhere};
+use crate::preparation::{Steps, elsewhere};
 use crate::strategy::Derived;
 use crate::{Program, Programs};
 
@@ -36,7 +36,7 @@ where
         self.inherited()?.profile.as_ref()
     }
 
-    /// See [`Scenario::sharing`]. Only executables can be detached from a snapshot.
+    /// See [`AnyHooks::sharing`]. Only executables can be detached from a snapshot.
     pub(crate) fn shared_state(&self) -> Option<Sharing<'_>> {
         let Derived { profile, baseline, .. } = &self.servers.derived;
         let instance = self.unprepared().is_none().then(|| self.start_facts().instance)?;
@@ -50,18 +50,13 @@ where
         })
     }
 
-    /// The place of the fault-free run in the cache. Only a driver can describe all its requests and checks.
-    fn place_of_baseline(&self) -> Option<Remembered> {
-        let driver = self.driver.as_ref().filter(|_| self.is_expensive())?.description()?;
-        let timing = (Scenario::settings(self), Scenario::seeds_per_start(self));
-        // The address of that function differs between commands.
-        let strategy = Strategy { read_site: None, ..self.new_strategy() };
-        let inputs = format!("{driver} {:?}", (timing, &self.setup.switches, strategy));
-        self.preparation().as_ref().ok()?.place_of_run("learned", &inputs)
+    /// The place of the fault-free run in the cache.
+    fn place_of_baseline(&self) -> Option<Entry> {
+        self.is_expensive().then(|| self.entry_of_runs("learned", ()))?
     }
 
     /// Makes the whole fault-free run, and keeps its profile for the seeds. Without a learned plan, there is none.
-    pub(crate) fn judge_baseline(&self) -> Option<Baseline> {
+    pub(crate) fn make_baseline(&self) -> Option<Baseline> {
         self.strategy().filter(|it| it.learns)?;
         let (profile, baseline) = self.run_without_faults(true);
         self.servers.derived.profile.get_or_init(|| profile);
@@ -82,14 +77,14 @@ where
             elsewhere(self.mix(), "makes the run without faults".to_owned(), |steps| {
                 // Never dropped, since programs may run long destructors.
                 let world = Box::leak(Box::new(World::new(self)));
-                let learned = self.observer(Some(steps)).learn(world, is_whole);
+                let learned = self.observer(Some(steps)).learn(world, None, is_whole);
                 stormglass_host::end_all();
                 Ok(learned)
             })
         };
         match run().or_else(|first| run().map_err(|second| (first == second, second))) {
             Ok(learned) => learned,
-            // The seeds must get the profile that they get in a command which judges no baseline.
+            // The seeds must get the profile that they get in a command which checks no baseline.
             Err(_) if is_whole => (self.learn(), None),
             Err((true, _)) if self.mix() != Mix::Executables => Default::default(),
             Err((_, error)) => abandon(&format!(
@@ -181,15 +176,17 @@ where
     fn learn(
         &mut self,
         world: &mut World<'_, Programs<Q, A, C>>,
+        warm_up: Option<Underway>,
         is_whole: bool,
     ) -> (Profile, Option<Baseline>) {
-        let (programs, paused) = (world.scenario(), world.run_quiet(self));
-        let mut profile = std::mem::take(&mut self.seen).finish(world);
+        let (programs, paused) = (world.scenario(), world.begin_baseline(warm_up, self));
+        let mut profile = std::mem::take(&mut self.seen).finish(programs.strategy(), &paused);
         let successes = self.unrefused.map(|it| successes(it, world.history()));
         let of_driver = programs.driver.as_ref().map(|it| it.bounds(world.ghost(), world));
         profile.bounds = successes.into_iter().chain(of_driver).flatten().collect();
         profile.occasions = programs.occasions(&self.dates);
-        let finish = || world.finish_quiet(paused, self, |plan| serde_json::to_string(plan).ok());
+        let finish =
+            || world.finish_baseline(paused, self, |plan| serde_json::to_string(plan).ok());
         let mut baseline = is_whole.then(finish).flatten();
         if let Some(baseline) = &mut baseline {
             programs.note_times(baseline, &profile, &self.dates);
@@ -202,7 +199,7 @@ where
         if world.outcome().failure.is_none()
             && let Some(place) = programs.place_of_baseline()
         {
-            place.write(&((&profile, &baseline), Sources::of(&self.layouts, self.began)));
+            place.write(&(&profile, &baseline), &Sources::of(&self.layouts, self.began));
         }
         (profile, baseline)
     }

@@ -42,14 +42,17 @@ mod ends;
 mod executable;
 mod format;
 mod groups;
+mod hooks;
 mod http;
-mod inputs;
 mod inspection;
 mod installations;
 mod installed;
 mod isolation;
+mod kept_runs;
 mod last;
 mod learning;
+mod loaded;
+mod lookups;
 mod node;
 mod output;
 mod outside;
@@ -67,6 +70,7 @@ mod strategy;
 mod temporary;
 mod topology;
 mod volumes;
+mod wiretap;
 
 pub use checkers::{
     BankAnswer, BankRequest, CounterAnswer, CounterRequest, Members, NewIdentifier, SetAnswer,
@@ -91,7 +95,7 @@ pub mod internal {
     pub use stormglass_kernel::internal::Owners;
 
     pub use crate::agent::{Agent, Peers};
-    pub use crate::cache::{Entry as CacheEntry, folder as cache_folder};
+    pub use crate::cache::{Entry as CacheEntry, Key, Moment, Sources, folder as cache_folder};
     pub use crate::checkers::Translated;
     pub use crate::driver::{Driver, Duty, Protocol};
     pub use crate::ends::Rules;

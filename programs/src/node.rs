@@ -41,7 +41,7 @@ impl Tunables {
 }
 
 /// A node, as its program sees it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Node {
     pub(crate) id: NodeId,
     /// The name of its group.

@@ -13,6 +13,7 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::Time;
 use stormglass_machine::internal::Point;
 
+use crate::cache::Key;
 use crate::driver::Duty;
 use crate::executable::Code;
 use crate::{Executable, Program};
@@ -38,10 +39,13 @@ pub trait Service: Any {
     fn deadline(&self) -> Option<Time>;
 }
 
-/// The description of a [`Service`]. Its `Debug` must differ if its answers do, since rehearsals are cached.
+/// The description of a [`Service`].
 pub trait ServicePlan: Debug + Send + Sync {
     /// Creates the service for a run.
     fn start(&self) -> Box<dyn Service>;
+
+    /// A key that differs if its answers may, since rehearsals are cached.
+    fn key(&self) -> Key;
 }
 
 impl Executable {

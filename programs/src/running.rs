@@ -183,10 +183,10 @@ impl Running {
     }
 
     /// Continues in such a copy. False if the computer cannot copy the processes of an executable.
-    pub(crate) fn thaw(&mut self) -> bool {
+    pub(crate) fn thaw(&mut self, lane: u32) -> bool {
         self.kernel().thaw();
         match self {
-            Running::Executable(processes) => processes.thaw().is_ok(),
+            Running::Executable(processes) => processes.thaw(lane).is_ok(),
             _ => true,
         }
     }

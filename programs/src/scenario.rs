@@ -8,15 +8,12 @@ use std::time::Duration;
 use stormglass_kernel::Launch;
 use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, HOLD_IN_CODE};
 use stormglass_kernel::files::Files;
-use stormglass_kernel::internal::{Families, Family, Setting, SharedVolumes};
+use stormglass_kernel::internal::{Families, Family, Setting};
 use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, NodeId, Rng, Time};
-use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
-use stormglass_simulator::internal::{CounterKind, Sharing};
-use stormglass_simulator::internal::{LastRequests, Names, Pacing, ProgramInfo, USUAL_STEP_LIMIT};
+use stormglass_simulator::internal::{AnyHooks as _, CounterKind, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
-    AIMED_FAULTS, Asked, Checker, Clients, Cluster, Counters, Event, Failure, Faults, Isolation,
-    Knob, Knobs, LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
+    AIMED_FAULTS, Asked, Checker, Clients, Cluster, Counters, Event, Faults, Isolation, Knob,
+    Knobs, LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
 };
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
@@ -28,15 +25,12 @@ use crate::isolation::{Forked, Mix};
 use crate::node::Tunables;
 use crate::places::Places;
 use crate::preemption::Limits;
-use crate::program::Code;
+use crate::program::{Code, Shared};
 use crate::stop::{GRACE, INTERVAL};
 use crate::{Executable, Program, Programs, damage};
 
 /// The default start date: 2026-12-01 00:00:00 UTC. Certificates that were made since are not valid yet.
 const START_DATE: Time = Time::from_nanos(1_796_083_200_000_000_000);
-
-/// Difference between the clocks of successive nodes. It also shows in whole microseconds.
-const CLOCK_LEAD: Duration = Duration::from_nanos(1_001);
 
 /// Limit of the real time of a step of executables. A virtual machine for Java starts in one step.
 const STEP_LIMIT: Duration = Duration::from_secs(120);
@@ -70,7 +64,7 @@ where
             cluster.records(node).for_each(|change| program.restore(change.clone()));
             program.take_files()
         });
-        cluster.common::<SharedVolumes>().refresh(&mut files);
+        cluster.common::<Shared>().volumes.refresh(&mut files);
         files
     }
 
@@ -157,17 +151,23 @@ where
             let (preemption, places) = match duty {
                 Duty::Client(_) => (boot.preemption, Places::of_client(families)),
                 Duty::Agent(_) => (None, Places::of_client(families)),
-                Duty::Service(_) => (None, Places::new("outside", families, &[])),
+                Duty::Service(_) => (None, Places::of_outside(families)),
                 Duty::Command { .. } => (None, Places::default()),
             };
             let boot = Boot { stops: None, preemption, families, ..boot };
-            return Program::new(boot, code).on_duty(duty).with_places(places);
+            return Program::new(boot, code).on_duty(duty).with_places(places, self.is_tapped());
         }
         let places = match nodes_of(&self.servers.groups).nth(id.index()) {
             Some((group, _)) => Places::new(group.name, families, &self.servers.aims),
             None => Places::of_client(families),
         };
-        Program::new(Boot { families, ..boot }, code).with_places(places)
+        Program::new(Boot { families, ..boot }, code).with_places(places, self.is_tapped())
+    }
+
+    /// True if all runs follow the connections. That would slow down the seeds of functions, which name no steps.
+    fn is_tapped(&self) -> bool {
+        let learns = || self.strategy().is_some_and(|it| it.learns);
+        *self.servers.derived.is_tapped.get_or_init(|| learns() || self.has_executables())
     }
 
     /// The fault families for which a node asks.
@@ -250,40 +250,6 @@ where
         }
     }
 
-    fn last_requests(&self) -> Option<&dyn LastRequests<Program<Q, A>, C>> {
-        self.has_last().then_some(self)
-    }
-
-    #[inline]
-    fn pacing(&self) -> Option<&dyn Pacing<Program<Q, A>, C>> {
-        self.driver.as_ref()?.pacing()
-    }
-
-    fn known_defect(
-        &self,
-        ghost: &C,
-        cluster: &Cluster<Program<Q, A>>,
-        failure: &Failure,
-    ) -> Option<&str> {
-        self.driver.as_ref()?.known_defect(ghost, cluster, failure)
-    }
-
-    fn meet_defect(
-        &self,
-        ghost: &mut C,
-        cluster: &Cluster<Program<Q, A>>,
-        failure: &Failure,
-    ) -> Option<Duration> {
-        self.driver.as_ref()?.meet_defect(ghost, cluster, failure)
-    }
-
-    /// Restarts, the ends of pauses, healed links and broadcasts all wake several nodes at once. Programs that seed
-    /// their timeouts from equal clocks would then stay in lockstep. No lead exceeds the latency of a packet.
-    fn clock_lead(&self, node: NodeId) -> Duration {
-        let most = self.setup.settings.latency / *self.nodes().end();
-        most.clamp(Duration::from_nanos(1), CLOCK_LEAD) * node.0
-    }
-
     #[inline(always)]
     fn observe(
         &self,
@@ -292,12 +258,13 @@ where
         event: Event<'_, Program<Q, A>>,
     ) {
         if let Event::Started { node } = event {
-            cluster.machine(node).join(|| SharedVolumes::clone(cluster.common()));
+            cluster.machine(node).join(cluster.common());
         }
         if let Event::Input { node, input } = event {
             let program = cluster.machine(node);
             program.elapsed.set(cluster.now().since(Time::ZERO));
             program.follow_moves(cluster);
+            program.watch_lookups(cluster.common());
             // An aimed partition may end sooner than its search knows.
             if self.servers.waits_out_outages && !self.is_on(AIMED_FAULTS) {
                 program.restarts.rest_of_outage.set(cluster.rest_of_outage());
@@ -362,52 +329,6 @@ where
         self.time_to_start() + self.servers.age
     }
 
-    fn seeds_per_start(&self) -> u32 {
-        let seeds = self
-            .servers
-            .seeds_per_start
-            .unwrap_or_else(|| self.usual_sharing(self.start_facts().calls));
-        if Scenario::warm_up(self).is_zero() { 1 } else { seeds.max(1) }
-    }
-
-    fn strategy(&self) -> Option<&Strategy> {
-        Some(self.servers.derived.strategy.get_or_init(|| self.new_strategy()))
-    }
-
-    fn profile(&self) -> Option<&Profile> {
-        self.strategy()?.learns.then(|| self.servers.derived.profile.get_or_init(|| self.learn()))
-    }
-
-    fn baseline(&self) -> Option<&Baseline> {
-        self.servers.derived.baseline.get_or_init(|| self.judge_baseline()).as_ref()
-    }
-
-    fn learner(&self) -> Option<Box<dyn Learner<Self> + '_>> {
-        self.strategy()?.learns.then(|| Box::new(self.observer(None)) as _)
-    }
-
-    fn sharing(&self) -> Option<Sharing<'_>> {
-        self.shared_state()
-    }
-
-    fn hash_of_sources(&self, ignored: &[&std::path::Path]) -> Option<String> {
-        self.preparation().as_ref().ok()?.contents.as_ref()?.hash(ignored)
-    }
-
-    fn is_expensive(&self) -> bool {
-        self.unprepared().is_none()
-            && self.has_expensive_start(self.start_facts().calls)
-            && self.has_executables()
-    }
-
-    fn measurements(&self) -> Option<String> {
-        let prepared =
-            self.servers.prepared.get()?.as_ref().ok().filter(|_| self.has_executables())?;
-        prepared
-            .measurements(self.setup.name.to_owned(), self.servers.derived.profile.get().cloned())
-            .encoded()
-    }
-
     fn start_date(&self) -> Time {
         self.servers.start_date.unwrap_or(START_DATE)
     }
@@ -427,24 +348,6 @@ where
     /// Programs have statics, which a new run must find as the first one did.
     fn isolation(&self) -> Option<&dyn Isolation> {
         Some(Forked::of(self.mix(), !self.servers.avoids_snapshots))
-    }
-
-    fn program_info(&self) -> Option<ProgramInfo<Program<Q, A>>> {
-        Some(crate::inspection::program_info(self.driver.is_some()))
-    }
-
-    fn node_names(&self) -> Names {
-        let nodes = nodes_of(&self.servers.groups);
-        let hosts = nodes.map(|(_, node)| node.is_named().then(|| node.name()));
-        let clients = match self.workload.receivers {
-            Receivers::After { servers, clients } => servers..servers + clients,
-            _ => self.setup.nodes..self.setup.nodes,
-        };
-        Names::of_programs(
-            hosts.collect(),
-            clients,
-            self.driver.as_ref().and_then(|it| it.first_operator()),
-        )
     }
 
     /// Describes a program by its last output.

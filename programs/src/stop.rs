@@ -6,7 +6,7 @@ use stormglass_host::signal_name;
 use stormglass_kernel::faults::GRACEFUL_STOP;
 use stormglass_machine::internal::Point;
 use stormglass_machine::{Env, FaultFamily, Machine, Time};
-use stormglass_simulator::internal::strategy::sweep::NOTICE;
+use stormglass_simulator::internal::steps::NOTICE;
 
 use crate::Executable;
 use crate::places::Places;
@@ -77,8 +77,8 @@ impl Stop {
         if !matches!(*self, Stop::None(from) if from <= now) {
             return;
         }
-        let (usual, swept) = (GRACEFUL_STOP.point(), places.swept_stop(env.node(), env.sites()));
-        let point = swept.map_or(*usual, |delay| usual.aimed_with(delay));
+        let (usual, named) = (GRACEFUL_STOP.point(), places.planned_stop(env.node(), env.sites()));
+        let point = named.map_or(*usual, |delay| usual.aimed_with(delay));
         *self = Stop::planned(&point, grace, env).unwrap_or(Stop::None(now + INTERVAL));
     }
 

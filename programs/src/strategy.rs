@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
 use stormglass_machine::{FaultSwitch, Kind};
-use stormglass_simulator::internal::Names;
 use stormglass_simulator::internal::strategy::{
-    Baseline, Damage, Limits, NodeFaults, Profile, SiteKind, Strategy, Theme,
+    Baseline, Damage, Limits, NodeFaults, Profile, SiteKind, Strategy, Theme, Workload,
 };
+use stormglass_simulator::internal::{AnyHooks as _, Names};
 use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
 
 use crate::last::{CHANGES, EFFECTS};
@@ -42,6 +42,7 @@ pub(crate) struct Wishes {
 #[derive(Default)]
 pub(crate) struct Derived {
     pub(crate) families: OnceLock<Families>,
+    pub(crate) is_tapped: OnceLock<bool>,
     pub(crate) strategy: OnceLock<Strategy>,
     pub(crate) profile: OnceLock<Profile>,
     pub(crate) baseline: OnceLock<Option<Baseline>>,
@@ -100,22 +101,10 @@ where
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();
-        let has_procedures = self.driver.as_ref().is_some_and(|it| !it.procedures().is_empty());
         let first_operator = self.driver.as_ref().and_then(|it| it.first_operator());
-        // The sweep has runs for these families, even if seeds have no fault for places.
-        let is_on = |it: &Family| it.row().switched_by(&self.setup.switches) == Some(true);
-        let has_own_runs = has_procedures
-            || Family::ALL
-                .iter()
-                .filter(|it| it.row().class == Class::Error)
-                .chain(&SWEPT_ALONE)
-                .any(is_on);
-        let is_swept = is_prompt
-            && (self.tries_places() || has_own_runs && !self.servers.spares_places)
-            && self.driver.as_ref().is_some_and(|it| it.is_swept());
         Strategy {
             learns,
-            swept: is_swept.then(|| self.swept_workload()),
+            workload: learns.then(|| self.searched_workload(is_prompt)).flatten(),
             tries_places: self.tries_places(),
             has_aims: !self.servers.aims.is_empty(),
             limits,
@@ -138,6 +127,21 @@ where
             platform: first_operator.map_or(0..0, |it| Names::platform(it, *self.nodes().end())),
             read_site: Some(kind_of),
         }
+    }
+
+    /// The workload of the searchers, if they have a fault to try.
+    fn searched_workload(&self, is_prompt: bool) -> Option<Workload> {
+        let Some(driver) =
+            self.driver.as_ref().filter(|it| is_prompt && it.has_optional_requests())
+        else {
+            return self.tries_places().then(|| Workload { is_drawn: true, ..Workload::default() });
+        };
+        // The sweep has runs for these families, even if seeds have no fault for places.
+        let errors = Family::ALL.iter().filter(|it| it.row().class == Class::Error);
+        let is_on = |it: &Family| it.row().switched_by(&self.setup.switches) == Some(true);
+        let has_own_runs = !driver.procedures().is_empty() || errors.chain(&SWEPT_ALONE).any(is_on);
+        (self.tries_places() || has_own_runs && !self.servers.spares_places)
+            .then(|| self.typed_workload())
     }
 
     fn damages(&self) -> Vec<(&'static str, Damage)> {

@@ -15,7 +15,7 @@ use crate::groups::Describe;
 use crate::installed::bytes;
 
 /// Real folders, each with its stable path.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Temporary(Arc<[(PathBuf, PathBuf)]>);
 
 impl Temporary {

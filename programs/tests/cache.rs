@@ -2,8 +2,11 @@
 
 use std::fs;
 use std::os::unix::fs::MetadataExt as _;
+use std::path::Path;
+use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
+use stormglass_process::internal::{CacheEntry, Key, Moment, Sources};
 use stormglass_process::{Executable, Programs};
 use stormglass_simulator::Scenario;
 
@@ -81,4 +84,50 @@ fn a_preparation_holds_for_a_copy_of_its_file_but_not_after_a_touch() {
     assert_eq!(seen(), "a+\n");
     replace(&file, "b");
     assert_eq!(seen(), "b+\n");
+}
+
+#[test]
+fn paths_with_the_same_letters_have_different_keys() {
+    assert_ne!(Key::of(Path::new("ab/c")), Key::of(Path::new("a/bc")));
+}
+
+#[test]
+fn a_preparation_runs_again_if_a_mount_only_gains_a_leading_slash() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("file"), "").unwrap();
+    let seen = |path| {
+        let program = shell("sleep 99").working_folder("/work").mount(path, folder.path());
+        let program = program.prepare(["sh", "-c", "echo /real/* >/seen"]);
+        file_on_each(nodes(1, program), "/seen").remove(0)
+    };
+    assert_eq!([seen("real"), seen("/real")], ["/real/*\n", "/real/file\n"]);
+}
+
+#[test]
+fn a_result_is_computed_once_for_its_inputs_and_sources() {
+    let folder = tempfile::tempdir().unwrap();
+    let (file, computed) = (folder.path().join("file"), AtomicU32::new(0));
+    let sources = || Sources::of_paths([(file.clone(), false)], Moment::now());
+    let entry = |input: u32| CacheEntry::of("counted", Key::of((&file, input)));
+    let look_up = |input| {
+        let compute = || {
+            std::thread::park_timeout(Duration::from_millis(50));
+            Ok::<_, ()>((computed.fetch_add(1, Ordering::Relaxed), sources()))
+        };
+        entry(input).read_or_compute(compute).unwrap().0
+    };
+    assert!(entry(0).read_or_compute::<u32, _>(|| Err(())).is_err());
+    std::thread::scope(|scope| {
+        let threads = [(); 3].map(|()| scope.spawn(|| look_up(0)));
+        assert_eq!(threads.map(|it| it.join().unwrap()), [0; 3]);
+    });
+    assert_eq!([look_up(1), look_up(0)], [1, 0]);
+    let earlier = sources();
+    fs::write(&file, "").unwrap();
+    assert_eq!([look_up(0), look_up(0)], [2, 2]);
+    // One of two computations has seen the former state.
+    let mut both = sources();
+    both.extend(earlier);
+    entry(0).write(&7, &both);
+    assert!(entry(0).read::<u32>().is_none());
 }

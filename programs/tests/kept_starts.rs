@@ -111,7 +111,8 @@ fn a_copy_learns_the_same_profile_and_runs_the_same_seeds() {
     let system = System::new();
     let results = |scenario: &Programs| {
         KeptStart::run_baseline(scenario);
-        let (learned, world) = ((scenario.baseline(), scenario.profile()), scenario.world(false));
+        let (learned, world) =
+            ((scenario.hooks().baseline(), scenario.hooks().profile()), scenario.world(false));
         format!("{:?}", (learned, [0, 5, 11].map(|seed| world.search(seed)), world.totals()))
     };
     let (expected, scenario) = (results(&system.programs()), system.programs());

@@ -17,7 +17,7 @@ fn profile_after(losses: u32) -> Option<String> {
         }
         Ok(())
     });
-    unless_abandoned(|| format!("{:?}", programs.profile()))
+    unless_abandoned(|| format!("{:?}", programs.hooks().profile()))
 }
 
 #[test]
@@ -31,8 +31,8 @@ fn a_run_that_is_lost_after_its_fault_phase_leaves_the_usual_profile() {
     let programs = Programs::executables("lost", 1, |_| Executable::new("sleep").arg("60"));
     let programs = programs.finally("the process lives", |_| std::process::abort());
     let learned = unless_abandoned(|| {
-        assert!(programs.baseline().is_none());
-        format!("{:?}", programs.profile())
+        assert!(programs.hooks().baseline().is_none());
+        format!("{:?}", programs.hooks().profile())
     });
     assert_eq!(learned.unwrap(), profile_after(0).unwrap());
 }

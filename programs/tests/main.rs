@@ -30,6 +30,7 @@ mod races;
 mod snapshots;
 mod summaries;
 mod support;
+mod sweeps;
 mod temporary;
 mod threads;
 mod ticks;

@@ -13,6 +13,7 @@ use stormglass_machine::Rng;
 use stormglass_process::faults::HOLD_IN_CODE;
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Future, Simulate as _};
+use stormglass_simulator::internal::execution::Fallback;
 use stormglass_simulator::{Deviation, Faults, Scenario, Settings};
 
 use crate::executables::compile;
@@ -91,7 +92,7 @@ fn assert_same_runs(executable: Executable, seeds: u64) {
             assert_eq!(resumed.replay(seed, &list, u64::MAX), expected, "seed {seed}");
         }
     }
-    let of_lists = resumed.skipped_events();
+    let of_lists = resumed.runs().skipped_events();
     assert!(of_lists > 500 * seeds, "{of_lists}");
 
     let plan = whole.record(0, None).deviations;
@@ -99,7 +100,7 @@ fn assert_same_runs(executable: Executable, seeds: u64) {
         let future = Future { seed: 0, plan: &plan, after, other, most_events: u64::MAX };
         assert_eq!(resumed.future(&future, false), whole.future(&future, false), "{future:?}");
     }
-    assert!(resumed.skipped_events() > of_lists);
+    assert!(resumed.runs().skipped_events() > of_lists);
 
     let [with, without] =
         [true, false].map(|on| nodes(executable.clone()).seeds_per_start(4).snapshots(on));
@@ -108,7 +109,7 @@ fn assert_same_runs(executable: Executable, seeds: u64) {
     for seed in 2..2 + 3 * seeds {
         assert_eq!(resumed.search(seed), whole.search(seed), "seed {seed}");
     }
-    assert!(resumed.skipped_events() > 0 && whole.skipped_events() == 0);
+    assert!(resumed.runs().skipped_events() > 0 && whole.runs().skipped_events() == 0);
     let [resumed, whole] = [resumed, whole].map(|world| format!("{:?}", world.totals()));
     assert_eq!(resumed, whole);
 }
@@ -150,7 +151,8 @@ fn a_run_that_ends_its_process_is_made_without_snapshots() {
         assert_eq!(expected.outcome.failure.is_some(), most_events > 800);
         assert_eq!(resumed.replay(0, &[], most_events), expected);
     }
-    assert!(resumed.skipped_events() > 0);
+    assert!(resumed.runs().skipped_events() > 0);
+    assert_eq!(resumed.totals().counters.get(&Fallback::CopyDied.to_string()).total, 1);
     for seed in 0..5 {
         assert_eq!(resumed.search(seed), whole.search(seed));
     }

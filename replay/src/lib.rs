@@ -59,6 +59,7 @@
 
 mod child;
 mod dynamic;
+mod executor;
 mod files;
 mod log;
 mod matching;
@@ -110,14 +111,13 @@ pub use {
 pub mod internal {
     pub use stormglass_simulator::span_in_words;
 
-    pub use crate::dynamic::kept::KeptStart;
-    pub use crate::dynamic::pausable::{Order, Pausable};
     pub use crate::dynamic::runs::{Run, Traced, Until};
     pub use crate::dynamic::totals::as_list;
-    pub use crate::dynamic::warm::Warm;
+    pub use crate::executor::interface::{Engine, Executed, Executor, Paused, View};
+    pub use crate::executor::kept::KeptStart;
     pub use crate::files::read::unicode;
+    pub use crate::matching::repair::OtherSearch;
     pub use crate::matching::replay::is_story;
-    pub use crate::matching::sweep::sweep_for;
     pub use crate::story::roles::Role;
     pub use crate::story::stored::SummaryStep;
     pub use crate::text::escape::{shown_line, shown_lines};

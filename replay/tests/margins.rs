@@ -6,6 +6,7 @@ use std::time::Duration;
 use stormglass_machine::{Env, FaultFamily, Input, Kind, Machine, NodeId, Time};
 use stormglass_replay::{Comparison, Verdict, log_of, repair, replay};
 use stormglass_simulator::internal::strategy::Strategy;
+use stormglass_simulator::internal::{AnyHooks, Hooks};
 use stormglass_simulator::{
     Crash, Cut, Deviation, Fate, Faults, MessageFault, Property, Scenario, Settings, Shape,
     SiteFires, World, ensure,
@@ -115,10 +116,18 @@ impl Scenario for Race {
         ms(self.warm_up)
     }
 
+    fn hooks(&self) -> &dyn Hooks<Self> {
+        self
+    }
+}
+
+impl AnyHooks for Race {
     fn strategy(&self) -> Option<&Strategy> {
         self.strategy.as_ref()
     }
 }
+
+impl Hooks<Race> for Race {}
 
 fn packet(nth: u32, fate: Fate) -> Deviation<u64> {
     let kind = "Packet".to_owned();

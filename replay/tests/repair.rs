@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use stormglass_machine::{Env, Input, Machine, NodeId};
 use stormglass_replay::{Verdict, log_of, repair, replay};
-use stormglass_simulator::internal::USUAL_START_DATE;
 use stormglass_simulator::internal::strategy::{Limits, NodeFaults, Strategy};
+use stormglass_simulator::internal::{AnyHooks, Hooks, USUAL_START_DATE};
 use stormglass_simulator::{Crash, Deviation, Faults, Property, Scenario, Settings, World, ensure};
 
 /// Must remember its first start. It never flushes.
@@ -72,10 +72,18 @@ impl Scenario for Pair {
         Settings { faults, ..Settings::default() }
     }
 
+    fn hooks(&self) -> &dyn Hooks<Self> {
+        self
+    }
+}
+
+impl AnyHooks for Pair {
     fn strategy(&self) -> Option<&Strategy> {
         self.strategy.as_ref()
     }
 }
+
+impl Hooks<Pair> for Pair {}
 
 /// True if a repair finds the violation again that a kill of node 0 has caused.
 fn fails_again(fixed: &Pair) -> bool {

@@ -6,6 +6,7 @@ use stormglass_machine::{NodeId, Rng};
 use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, PLANS as RAFT, Replicated};
 use stormglass_scenarios::replica::{Mode, PLANS as REPLICA, Replication};
+use stormglass_simulator::internal::execution::{End, Further, Spec};
 use stormglass_simulator::{Deviation, Pause, Scenario, World};
 
 const SEEDS: u64 = 3;
@@ -70,24 +71,28 @@ fn edited(plan: &[Deviation], rng: &mut Rng) -> Vec<Deviation> {
     plan
 }
 
+fn bounded(seed: u64, list: &[Deviation]) -> Spec<'_> {
+    Spec::of_list(seed, list).ending(End::Within(2_000 << seed))
+}
+
 /// At each pause of a run, continues with an edited list if the world allows it. Returns how often it did.
 fn check_pauses<S: Scenario>(scenario: &S) -> usize {
     let (mut world, mut changes) = (World::new(scenario), 0);
     for seed in 0..SEEDS {
         let (mut plan, rng) = (world.record_plan(seed).deviations, &mut Rng::new(seed, "edits", 0));
-        let (mut run, most_events) = (world.begin_replay(seed, &plan, u64::MAX), 2_000 << seed);
-        world.continue_as(&mut run, &plan, most_events);
-        while world.run_to_pause(&mut run, u64::MAX) {
+        let mut run = world.begin_run(&Spec::of_list(seed, &plan), None);
+        world.continue_as(&mut run, &bounded(seed, &plan), None);
+        while world.run_to_pause(&mut run, &bounded(seed, &plan), &bounded(seed, &plan)) {
             for _ in 0..8 {
                 let other = edited(&plan, rng);
-                if other != plan && world.can_continue_as(&run, seed, &other, most_events) {
-                    world.continue_as(&mut run, &other, most_events);
+                if other != plan && world.can_continue_as(&run, &bounded(seed, &other)) {
+                    world.continue_as(&mut run, &bounded(seed, &other), None);
                     (plan, changes) = (other, changes + 1);
                 }
             }
         }
-        let continued = world.finish_replay(run);
-        let whole = world.replay_plan(seed, &plan, most_events);
+        let continued = world.finish_run(run, &bounded(seed, &plan), None).replayed();
+        let whole = world.replay_plan(seed, &plan, bounded(seed, &plan).end.most_events());
         assert_eq!(continued, whole, "{}, seed {seed}", scenario.name());
     }
     changes
@@ -109,8 +114,37 @@ fn pauses_of_a_node_that_end_together_keep_their_order() {
     let end = scenario.settings().storm - Duration::from_millis(1);
     let pause = |at| Deviation::Pause(Pause { node: NodeId(0), at, lasts: end - at });
     let [early, late] = [Duration::ZERO, end - Duration::from_millis(1)].map(pause);
-    let mut run = world.begin_replay(0, &[early.clone(), late.clone()], u64::MAX);
-    assert!(world.run_to_pause(&mut run, u64::MAX));
-    assert!(world.can_continue_as(&run, 0, &[early.clone(), late.clone()], u64::MAX));
-    assert!(!world.can_continue_as(&run, 0, &[late, early], u64::MAX));
+    let lists = [[early.clone(), late.clone()], [late, early]];
+    let [own, swapped] = lists.each_ref().map(|list| Spec::of_list(0, list));
+    let mut run = world.begin_run(&own, None);
+    assert!(world.run_to_pause(&mut run, &own, &own));
+    assert!(world.can_continue_as(&run, &own));
+    assert!(!world.can_continue_as(&run, &swapped));
+}
+
+/// Lets other seeds draw the rest of seeds and of their lists. Returns the number of different runs.
+fn check_further_seeds<S: Scenario>(scenario: &S) -> usize {
+    let (mut world, mut chains) = (World::new(scenario), std::collections::BTreeSet::new());
+    for seed in 0..SEEDS {
+        let recorded = world.record_plan(seed);
+        for start in [Spec::of_seed(seed), Spec::of_list(seed, &recorded.deviations)] {
+            let after = recorded.outcome.events / (3 + seed);
+            let further = Some(Further { after, seed: seed + 10, reseeds_nodes: false });
+            let spec = Spec { further, ..start }.ending(End::Within(after + 2_000));
+            let observed = world.execute(&spec, None);
+            let list = observed.deviations.expect("the nodes have kept their random numbers");
+            let again = world.replay_plan(seed, &list, after + 2_000).outcome;
+            assert_eq!(again, observed.outcome, "{}, seed {seed}", scenario.name());
+            chains.insert(again.chain);
+        }
+    }
+    chains.len()
+}
+
+#[test]
+fn a_run_that_a_further_seed_continues_has_an_ordinary_list() {
+    let of_raft = RAFT.iter().map(|plan| check_further_seeds(&Replicated::new(plan)));
+    let of_replica =
+        REPLICA.iter().map(|plan| check_further_seeds(&Replication::new(plan, Mode::Hardened)));
+    assert!(of_raft.chain(of_replica).all(|runs| runs >= SEEDS as usize));
 }

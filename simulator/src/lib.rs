@@ -71,6 +71,7 @@
 mod cancel;
 mod checks;
 mod decisions;
+mod execution;
 mod faults;
 mod run;
 mod scenario;
@@ -150,11 +151,11 @@ pub mod internal {
     pub use crate::checks::linearizable::{Judged, NO_SUCCESS};
     pub use crate::checks::property::{NAMELY, covers};
     pub use crate::checks::property::{TransactionCycle, unlisted};
-    pub use crate::decisions::anchors::{Anchor, Anchored, Anchors};
+    pub use crate::decisions::anchors::{Anchor, Anchors};
     pub use crate::decisions::margin::Margin;
-    pub use crate::faults::point_of;
-    pub use crate::run::branch::Branch;
+    pub use crate::faults::{LONGEST_DELAY, point_of};
     pub use crate::scenario::builder;
+    pub use crate::scenario::hooks::{AnyHooks, Hooks, KeptRuns};
     pub use crate::scenario::isolation::{BaselineCache, Copies, Link, Sharing, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{
@@ -165,11 +166,13 @@ pub mod internal {
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
     pub use crate::world::pacing::{Admission, Pacing, Sequel};
-    pub use crate::world::shared_start::{SharedStart, Start};
-    pub use crate::world::{swept::SweptUnderway, underway::Underway};
 
     pub mod cancel {
         pub use crate::cancel::*;
+    }
+
+    pub mod execution {
+        pub use crate::execution::*;
     }
 
     pub mod quotes {

@@ -12,5 +12,7 @@ mod nats;
 mod nights;
 mod parts;
 mod project;
+#[cfg(all(feature = "manifests", target_os = "linux", target_env = "gnu"))]
+mod sweeps;
 mod texts;
 mod workers;

@@ -86,6 +86,14 @@ fn seeds_are_offered_again_after_the_server_has_lost_its_data() {
 
 #[test]
 #[ignore = "slow"]
+#[cfg(all(feature = "manifests", target_os = "linux", target_env = "gnu"))]
+fn a_sweep_survives_a_worker() {
+    let Some(server) = Server::start() else { return };
+    crate::sweeps::survives_a_worker(&server.url());
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_seed_that_kills_workers_is_isolated() {
     let Some(server) = Server::start() else { return };
     workers::isolates_deadly_seeds(&server.url());

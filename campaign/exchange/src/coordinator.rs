@@ -5,7 +5,7 @@ use std::ops::Range;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use stormglass_campaign::internal::cancel;
+use stormglass_campaign::internal::{SweepSize, cancel};
 use stormglass_campaign::{
     Job, JobResult, Options, Part, Registry, SeedSet, Stopwatch, counted, say,
 };
@@ -14,6 +14,7 @@ use crate::backoff::Backoff;
 use crate::protocol::{Batch, Record, Task, encode};
 use crate::results::{Results, queued};
 use crate::schedule::{Horizon, assigned, next_batches};
+use crate::searches::Searches;
 use crate::{CampaignId, Exchange, ExchangeError, Worker};
 
 /// Longest duration of a batch, in leases.
@@ -58,7 +59,17 @@ impl Coordinator<'_> {
     ///
     /// If the exchange cannot be reached at the start, or refuses an operation.
     pub fn run(self, merged: &dyn Fn(usize, &Part)) -> Result<Collected, ExchangeError> {
-        let mut state = State::start(self)?;
+        self.run_with_sweep(merged, SweepSize::default())
+    }
+
+    /// The same with another sweep for each job.
+    #[doc(hidden)]
+    pub fn run_with_sweep(
+        self,
+        merged: &dyn Fn(usize, &Part),
+        sweep: SweepSize,
+    ) -> Result<Collected, ExchangeError> {
+        let mut state = State::start(self, sweep)?;
         let (is_over, limits) = (AtomicBool::new(false), cancel::Scope::current());
         std::thread::scope(|scope| {
             let work = || self.worker().run(&|_| is_over.load(Ordering::Relaxed));
@@ -89,8 +100,9 @@ struct State<'c> {
     campaign: CampaignId,
     results: Results,
     queued: BTreeSet<Batch>,
-    /// The seeds of each job. At the time limit, they end with the last one that was offered.
+    /// The seeds of each job and of each searcher. At the time limit, they end with the last one that was offered.
     wanted: Vec<Range<u64>>,
+    searches: Searches,
     probes: Vec<Option<u64>>,
     /// Number of seeds that had a result at the start.
     resumed: u64,
@@ -104,15 +116,18 @@ struct State<'c> {
 }
 
 impl<'c> State<'c> {
-    fn start(coordinator: Coordinator<'c>) -> Result<Self, ExchangeError> {
-        let Coordinator { exchange, jobs, lease, .. } = coordinator;
+    fn start(coordinator: Coordinator<'c>, sweep: SweepSize) -> Result<Self, ExchangeError> {
+        let Coordinator { exchange, registry, jobs, options, lease, .. } = coordinator;
         let watch = Stopwatch::start();
+        let searches = Searches::new((registry, jobs), options, sweep)?;
+        let of_searchers = std::iter::repeat_n(0..0, searches.count());
         let mut state = State {
             coordinator,
             campaign: CampaignId::of(jobs),
             results: Results::default(),
             queued: BTreeSet::new(),
-            wanted: jobs.iter().map(|job| job.seeds.clone()).collect(),
+            wanted: jobs.iter().map(|job| job.seeds.clone()).chain(of_searchers).collect(),
+            searches,
             probes: Vec::new(),
             resumed: 0,
             earlier: Duration::ZERO,
@@ -131,8 +146,8 @@ impl<'c> State<'c> {
             seeds => format!("continues after {}", counted(seeds, "seed")),
         });
         state.probes = (0..jobs.len()).map(|job| state.probe(job)).collect::<Result<_, _>>()?;
-        let limit = coordinator.options.time_limit;
-        if let Some(ends) = limit.and_then(|limit| state.results.ends.remove(&limit)) {
+        state.searches.advance(&state.results, Some(&mut state.wanted));
+        if let Some(ends) = options.time_limit.and_then(|limit| state.results.ends.remove(&limit)) {
             state.end_at(&ends);
         }
         Ok(state)
@@ -154,8 +169,8 @@ impl<'c> State<'c> {
         let batch = Batch::probe(position, job);
         let limits = cancel::Scope::current();
         let (first, second) = std::thread::scope(|scope| {
-            let second = scope.spawn(|| limits.run(|| worker.search(job, batch)));
-            (worker.search(job, batch), second.join().expect("a search does not panic"))
+            let second = scope.spawn(|| limits.run(|| worker.search(job, batch, &[])));
+            (worker.search(job, batch, &[]), second.join().expect("a search does not panic"))
         });
         let (first, second) = (first?, second.transpose()?.unwrap_or_default());
         let is_whole = first.seeds().len() == batch.len();
@@ -182,7 +197,8 @@ impl<'c> State<'c> {
             let polled = backoff.tolerate(prepared.and_then(|()| self.poll()))?;
             has_failed = polled.is_none();
             if polled == Some(true) {
-                (0..self.wanted.len()).for_each(|job| merged(job, self.results.sum(job)));
+                (0..self.coordinator.jobs.len())
+                    .for_each(|job| merged(job, &self.searches.sum(job, &self.results)));
                 backoff.reset();
             }
             Backoff::new(false).tolerate(self.apply_limits())?;
@@ -208,10 +224,14 @@ impl<'c> State<'c> {
         if has_news {
             self.since_news = Stopwatch::start();
         }
+        self.searches
+            .advance(&self.results, self.since_limit.is_none().then_some(&mut self.wanted));
         let horizon = Horizon { longest: lease * BATCH, left: self.time_left() };
         for batch in next_batches(&self.wanted, &self.results, &self.queued, horizon) {
-            let (job, probe) = (jobs[batch.job].clone(), self.probes[batch.job]);
-            let task = Task { campaign: self.campaign.clone(), job, batch, probe, lease };
+            let (job, probe) =
+                (jobs[batch.job % jobs.len()].clone(), self.probes[batch.job % jobs.len()]);
+            let (campaign, runs) = (self.campaign.clone(), self.searches.runs(batch));
+            let task = Task { campaign, job, batch, probe, lease, runs };
             exchange.offer(&self.campaign, &batch.name(), &encode(&task)?)?;
             self.queued.insert(batch);
         }
@@ -231,11 +251,16 @@ impl<'c> State<'c> {
         }
         let is_due = |_: &_| self.since_limit.is_none() && self.time_left() == Some(Duration::ZERO);
         let Some(limit) = self.coordinator.options.time_limit.filter(is_due) else { return Ok(()) };
-        let end = |(position, job): (usize, &Job)| {
+        let end = |(position, wanted): (usize, &Range<u64>)| {
             let assigned = assigned(position, &self.results, &self.queued);
-            assigned.ranges().last().filter(|_| !job.canary).unwrap_or(&job.seeds).end
+            match self.coordinator.jobs.get(position) {
+                Some(job) => {
+                    assigned.ranges().last().filter(|_| !job.canary).unwrap_or(&job.seeds).end
+                }
+                None => assigned.ranges().last().map_or(wanted.start, |it| it.end),
+            }
         };
-        let ends: Vec<_> = self.coordinator.jobs.iter().enumerate().map(end).collect();
+        let ends: Vec<_> = self.wanted.iter().enumerate().map(end).collect();
         self.end_at(&ends);
         // So that a later coordinator misses the same seeds.
         self.append(&Record::Limit { limit, ends })
@@ -274,7 +299,7 @@ impl<'c> State<'c> {
     }
 
     fn seeds_done(&self) -> u64 {
-        let seeds = (0..self.wanted.len()).map(|job| self.results.sum(job).seeds().len());
+        let seeds = (0..self.coordinator.jobs.len()).map(|job| self.results.sum(job).seeds().len());
         seeds.fold(0, u64::saturating_add)
     }
 
@@ -308,11 +333,12 @@ impl<'c> State<'c> {
             ));
         }
         warnings.extend(closed.err().map(|error| error.to_string()));
+        self.searches.advance(&self.results, None);
         let result = |job| JobResult {
-            part: self.results.sum(job).clone(),
+            part: self.searches.sum(job, &self.results),
             missing: self.missing(job),
             deadly: self.results.deadly(job),
         };
-        Collected { jobs: (0..self.wanted.len()).map(result).collect(), warnings }
+        Collected { jobs: (0..self.coordinator.jobs.len()).map(result).collect(), warnings }
     }
 }

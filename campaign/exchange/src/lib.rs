@@ -33,6 +33,7 @@ mod folder;
 mod protocol;
 mod results;
 mod schedule;
+mod searches;
 mod status;
 mod worker;
 

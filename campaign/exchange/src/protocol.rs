@@ -7,6 +7,7 @@ use miniz_oxide::deflate::compress_to_vec_zlib;
 use miniz_oxide::inflate::decompress_to_vec_zlib_with_limit;
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
+use stormglass_campaign::internal::Run;
 use stormglass_campaign::{Job, Part};
 
 use crate::{CampaignId, ExchangeError, LARGEST_MESSAGE};
@@ -18,7 +19,8 @@ const LARGEST_JSON: usize = 64 << 20;
 /// Number of seeds on which each worker must agree with the coordinator.
 const PROBED: u64 = 10;
 
-/// A range of seeds of the job at a position of the campaign.
+/// A range of seeds of the job at a position of the campaign. The positions after the jobs stand for their
+/// [searchers](crate::searches), and the seeds for the positions of runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct Batch {
@@ -64,6 +66,9 @@ pub(crate) struct Task {
     /// The run hashes of the job's first seeds, unless they differ even on the coordinator.
     pub(crate) probe: Option<u64>,
     pub(crate) lease: Duration,
+    /// The runs of a searcher that take the place of seeds.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) runs: Vec<Run>,
 }
 
 /// An entry in the log of a campaign.

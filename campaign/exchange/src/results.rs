@@ -71,7 +71,7 @@ impl Results {
             }
             Record::Done { worker, batch, part } => {
                 let worker = self.workers.entry(worker).or_default();
-                if worker.open.remove(&batch) {
+                if worker.open.remove(&batch) && batch.job < self.jobs.len().max(1) {
                     worker.seeds = worker.seeds.saturating_add(part.seeds().len());
                 }
                 self.add(batch, *part);

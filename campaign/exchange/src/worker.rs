@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
-use stormglass_campaign::internal::cancel;
+use stormglass_campaign::internal::{Run, cancel};
 use stormglass_campaign::{Job, Options, Part, Registry, Stopwatch, build_digest};
 
 use crate::backoff::Backoff;
@@ -63,13 +63,26 @@ impl Worker<'_> {
         self.options.stop.load(Ordering::Relaxed) || cancel::is_due()
     }
 
-    /// Runs a batch on one thread.
-    pub(crate) fn search(&self, job: &Job, batch: Batch) -> Result<Part, ExchangeError> {
+    /// Runs a batch on one thread: its seeds, or those of a searcher's `runs` that it has.
+    pub(crate) fn search(
+        &self,
+        job: &Job,
+        batch: Batch,
+        runs: &[Run],
+    ) -> Result<Part, ExchangeError> {
         let scenario = job.build(self.registry);
         let scenario = scenario.map_err(|unknown| ExchangeError::Permanent(unknown.to_string()))?;
         let (seeds, jobs, stop) = (batch.seeds(), NonZeroUsize::MIN, self.options.stop);
         let options = job.options(&Options::new(batch.seeds()));
-        Ok(Part::search(&*scenario, &Options { seeds, jobs, stop, ..options }))
+        let options = &Options { seeds, jobs, stop, ..options };
+        Ok(match runs {
+            [] => Part::search(&*scenario, options),
+            _ => Part::of_runs(
+                &*scenario,
+                options,
+                &runs[..runs.partition_point(|it| it.position < batch.end)],
+            ),
+        })
     }
 }
 
@@ -79,7 +92,7 @@ struct Threads<'w> {
     name: String,
     quits: &'w (dyn Fn(Duration) -> bool + Sync),
     /// The jobs whose first seeds have the coordinator's run hashes.
-    probed: Mutex<BTreeSet<(CampaignId, usize)>>,
+    probed: Mutex<BTreeSet<(CampaignId, String)>>,
     /// Number of threads with a task.
     busy: AtomicUsize,
     since_work: Mutex<Stopwatch>,
@@ -164,8 +177,8 @@ impl Threads<'_> {
     fn result(&self, task: &Task) -> Result<Vec<u8>, ExchangeError> {
         let mut run = task.batch;
         loop {
-            let part = Box::new(self.worker.search(&task.job, run)?);
-            let seeds = part.seeds().len();
+            let part = Box::new(self.worker.search(&task.job, run, &task.runs)?);
+            let seeds = if task.runs.is_empty() { part.seeds().len() } else { 0 };
             let record =
                 encode(&Record::Done { worker: self.name.clone(), batch: task.batch, part });
             if record.is_ok() || run.len() == 1 {
@@ -178,12 +191,12 @@ impl Threads<'_> {
 
     /// Compares the first seeds of a job with the coordinator's, once.
     fn probe(&self, task: &Task) -> Result<(), ExchangeError> {
-        let key = (task.campaign.clone(), task.batch.job);
+        let key = (task.campaign.clone(), task.job.title());
         let Some(expected) = task.probe.filter(|_| !lock(&self.probed).contains(&key)) else {
             return Ok(());
         };
         let batch = Batch::probe(task.batch.job, &task.job);
-        if self.worker.search(&task.job, batch)?.run_hashes() == expected
+        if self.worker.search(&task.job, batch, &[])?.run_hashes() == expected
             || self.worker.is_stopped()
         {
             lock(&self.probed).insert(key);

@@ -3,9 +3,8 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use super::running::Running;
-use crate::limit::Limit;
 use crate::options::Options;
-use crate::search::{Campaign, Deadline, Journal};
+use crate::search::{Campaign, Deadline, Journal, SweepSize};
 use crate::tested::Tested;
 use crate::worker::{Launch, Processes, Task};
 
@@ -23,6 +22,8 @@ pub(super) struct Check<'s> {
     /// Limit of the real time of a step.
     pub(super) limit: Duration,
     pub(super) deadline: Deadline,
+    /// The user's limit of the runs of the sweep.
+    pub(super) swept_runs: Option<u64>,
     /// Tells the next run of the test if this one ends its process.
     pub(super) running: Option<Running>,
 }
@@ -46,17 +47,11 @@ impl Check<'_> {
         let Check { scenario, ref launch, limit, ref deadline, .. } = *self;
         let journal = Journal::of_logs(scenario, options);
         let processes = Processes::new(Task::of(scenario, false), workers, launch.as_ref(), limit);
-        let (limit, deadline, test) =
-            (Limit::new(options.stop, None), Some(deadline), Some(&*self.test));
         Campaign {
-            scenario,
-            options,
-            journal,
-            processes,
-            limit,
-            deadline,
-            test,
-            extras: Default::default(),
+            deadline: Some(deadline),
+            test: Some(&self.test),
+            extras: SweepSize { runs: self.swept_runs, is_unreduced: false }.extras(options),
+            ..Campaign::with_processes(scenario, options, journal, processes)
         }
     }
 }

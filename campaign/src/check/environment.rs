@@ -55,6 +55,20 @@ pub(super) fn shrink_for() -> Result<Option<Duration>, String> {
     time_variable("STORMGLASS_SHRINK_FOR")
 }
 
+/// The user's limit of the runs of the sweep, if there is one.
+pub(super) fn swept_runs() -> Result<Option<u64>, String> {
+    let parse = |text: OsString| {
+        let runs =
+            text.to_str().and_then(|it| if it == "all" { Some(u64::MAX) } else { parse_seed(it) });
+        runs.ok_or_else(|| {
+            format!(
+                "STORMGLASS_SWEEP={text:?} is no number of runs; write a number like 200, or all"
+            )
+        })
+    };
+    variable("STORMGLASS_SWEEP").map(parse).transpose()
+}
+
 /// True if a log of another scenario may pass over this one.
 pub(super) fn is_skipped(scenario: &str) -> bool {
     let skipped = variable("STORMGLASS_SKIP").unwrap_or_default();

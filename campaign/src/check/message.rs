@@ -24,7 +24,7 @@ impl Check<'_> {
                 "{}\n{}{}",
                 self.story(found),
                 report.verdict(),
-                self.next_steps(found)
+                self.next_steps(found, &again(report, found))
             );
         }
         let others = match report.failures.len() - 1 {
@@ -40,13 +40,15 @@ impl Check<'_> {
                 self.more_time(),
             ),
         };
+        let first = match report.swept_failures(found) {
+            0 => format!(", first in seed {}", found.seed),
+            _ => String::new(),
+        };
         format!(
-            "{}\nIn {} of {} seeds, first in seed {}{others}.\n{cut}{}",
+            "{}\nIn {}{first}{others}.\n{cut}{}",
             self.story(found),
-            found.count,
-            report.seeds_run,
-            found.seed,
-            self.next_steps(found),
+            report.extent(found),
+            self.next_steps(found, &again(report, found)),
         )
     }
 
@@ -73,9 +75,9 @@ impl Check<'_> {
         text
     }
 
-    /// The lines to paste for a new failure, and its page.
-    pub(super) fn next_steps(&self, found: &Found) -> String {
-        let again = format!("    STORMGLASS_SEED={} cargo test {}\n", found.seed, self.test);
+    /// The lines to paste for a new failure, and its page. The variable in `choice` makes its run again.
+    pub(super) fn next_steps(&self, found: &Found, choice: &str) -> String {
+        let again = format!("    {choice} cargo test {}\n", self.test);
         match &found.log {
             None => format!("Again:\n{again}"),
             Some(log) => {
@@ -168,6 +170,14 @@ impl Check<'_> {
         let (printed, page) = (picture.printed_lines(MOST_PRINTED), picture.html());
         let path = self.out.join(log.file_name().unwrap_or_default()).with_extension("html");
         Ok((printed, without_copy(&path, write_new(&path, page.as_bytes())?)))
+    }
+}
+
+/// The variable with which a test makes the run of a failure again.
+fn again(report: &Report, found: &Found) -> String {
+    match report.swept_failures(found) {
+        0 => format!("STORMGLASS_SEED={}", found.seed),
+        _ => format!("STORMGLASS_SWEEP={}", report.swept_runs()),
     }
 }
 

@@ -66,13 +66,14 @@ use second_run::SecondRun;
 /// If the seeds miss a `sometimes` property or an expected counter, the following ones are run as well, until it
 /// is seen or [chance no longer explains that](Report::missed).
 ///
-/// If the scenario has an [isolation](Scenario::isolation), other processes run everything.
+/// If the scenario has an [isolation](Scenario::isolation), other processes run everything. With ten seeds or more, executables
+/// also get a sweep of up to five runs for each seed. `STORMGLASS_SWEEP` sets that limit: a number, or `all`.
 ///
 /// # Panics
 ///
 /// If the scenario fails, or cannot be [prepared](Scenario::prepare);
 /// if a `sometimes` property or an expected counter is never seen, or most client
-/// histories could not be judged; if there are no seeds; if a log cannot be read, or the one of
+/// histories could not be checked; if there are no seeds; if a log cannot be read, or the one of
 /// `STORMGLASS_LOG` is of another scenario; or if a variable has no valid value. A test that checks several
 /// scenarios replays a log of a later one with `STORMGLASS_SKIP=NAME`, the name of the one before.
 #[track_caller]
@@ -156,6 +157,7 @@ pub(crate) fn run_check(
         out: environment::out(),
         limit: step_limit_of(scenario)?,
         deadline: Deadline::new(shrink_for.unwrap_or(USUAL_LIMIT)),
+        swept_runs: environment::swept_runs()?,
         running: None,
     };
     if let Some(Chosen::Log(path)) = chosen {
@@ -185,7 +187,7 @@ pub(crate) fn run_check(
         seeds.end = end;
         report = check.run_seeds(seeds.clone(), &mut searched);
     }
-    check.judge(&report, seeds.end - seeds.start)?;
+    check.verdict(&report, seeds.end - seeds.start)?;
     let replayed = match logs {
         0 => String::new(),
         logs => format!("  replayed {}, none fails\n", counted(logs, "committed log")),
@@ -256,13 +258,13 @@ impl Check<'_> {
             if let Some(second) = second {
                 second.compare(&campaign, &mut searched.part.share);
             }
-            let (failures, known) = triage(&campaign, &searched.part.share.hits);
+            let (failures, known) = triage(&campaign, &searched.part.hits());
             Report::new(self.scenario, options, searched.clone(), failures, known)
         })
     }
 
     /// Returns the message if the report for so many seeds does not pass.
-    fn judge(&self, report: &Report, wanted: u64) -> Result<(), String> {
+    fn verdict(&self, report: &Report, wanted: u64) -> Result<(), String> {
         let (scenario, seeds) = (&report.scenario, report.seeds_run);
         if let Some(found) = report.failures.first() {
             printing::note_failure(self.scenario, &self.test, found);

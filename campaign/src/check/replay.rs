@@ -117,7 +117,7 @@ impl Check<'_> {
             if raw.head().scenario == self.scenario.name() {
                 count += 1;
                 let comparison = self.replay_one(&raw).map_err(in_every_test)?;
-                self.judge_committed(&path, &comparison)?;
+                self.check_committed(&path, &comparison)?;
             }
         }
         Ok(count)
@@ -134,7 +134,7 @@ impl Check<'_> {
     }
 
     /// Returns the message if the run of a committed log violates anything but a known defect.
-    fn judge_committed(&self, path: &Path, comparison: &Comparison) -> Result<(), String> {
+    fn check_committed(&self, path: &Path, comparison: &Comparison) -> Result<(), String> {
         self.note_inconclusive(path, comparison);
         let Some(failure) = &comparison.outcome.failure else { return Ok(()) };
         if failure.violation.known {

@@ -8,7 +8,7 @@ use stormglass_simulator::Outcome;
 
 use crate::options::Options;
 use crate::results::Share;
-use crate::search::{Campaign, judge};
+use crate::search::{Campaign, failure_of};
 use crate::tested::Tested;
 use crate::worker::{Answer, Ended, Launch, Order, Polled, Shown, Task, Worker};
 
@@ -40,7 +40,7 @@ impl<'l> SecondRun<'l> {
         for (seed, outcome) in std::mem::take(&mut share.compared) {
             let again = again.remove(&seed).filter(|again| !again.is_same_run(&outcome));
             if again.is_some()
-                && let Some((signature, hit)) = judge(Ended::new(seed, outcome), again)
+                && let Some((signature, hit)) = failure_of(Ended::new(seed, outcome), again)
             {
                 share.hit(signature, hit);
             }

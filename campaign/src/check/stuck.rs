@@ -36,7 +36,7 @@ impl Check<'_> {
                 campaign.journal.finish_fatal(&signature, &hit, &mut found);
                 self.end(
                     &format!("{}\nIn seed {seed}.", self.story(&found)),
-                    &self.next_steps(&found),
+                    &self.next_steps(&found, &format!("STORMGLASS_SEED={}", found.seed)),
                 );
             }
             Examined::Ended(_) => {}

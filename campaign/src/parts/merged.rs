@@ -38,7 +38,14 @@ impl Merged {
     /// # Errors
     ///
     /// If the part is damaged, or does not fit the others. The sum is unchanged then.
-    pub fn add(&mut self, part: Part) -> Result<(), MergeError> {
+    pub fn add(&mut self, mut part: Part) -> Result<(), MergeError> {
+        let swept = part.swept.take();
+        self.add_seeds(part)?;
+        swept.into_iter().for_each(|it| self.sum.swept.get_or_insert_default().merge(it));
+        Ok(())
+    }
+
+    fn add_seeds(&mut self, part: Part) -> Result<(), MergeError> {
         let seeds = part.seeds();
         let Some(first) = seeds.ranges().first().map(|range| range.start) else { return Ok(()) };
         if let Some((_, hashes)) = self.parts.get(&first).filter(|(others, _)| others == seeds) {

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use stormglass_replay::internal::KeptStart;
+use stormglass_searchers::Run;
 use stormglass_simulator::Signature;
 
 use crate::limit::Limit;
@@ -10,7 +12,7 @@ use crate::progress::note;
 use crate::registry::Runnable;
 use crate::report::{Found, Report};
 use crate::results::{End, Part, Searched, SeedSet};
-use crate::search::{Campaign, Extras, Journal, search, triage};
+use crate::search::{Campaign, Extras, Journal, Searchers, make_runs, search, triage};
 use crate::tested::Tested;
 
 /// The property that a seed violates if it kills each worker that takes it.
@@ -23,11 +25,25 @@ impl Part {
     ///
     /// If it is to be resumed from a checkpoint that is not its own: see [`Runnable::can_resume`].
     pub fn search(scenario: &dyn Runnable, options: &Options) -> Part {
+        Part::search_with(scenario, options, Extras::default())
+    }
+
+    /// The same with a share of the searchers' runs.
+    #[doc(hidden)]
+    pub fn search_with(scenario: &dyn Runnable, options: &Options, extras: Extras) -> Part {
         // The search need not leave time for shrinking.
         let options = &Options { shrink_time: Some(Duration::ZERO), ..options.clone() };
-        let campaign = Campaign::open(scenario.tested(), options);
+        let campaign = Campaign { extras, ..Campaign::open(scenario.tested(), options) };
         campaign.journal.write_no_logs();
+        let keep = || KeptStart::of_sweep(campaign.scenario.scenario(), &options.known);
+        let _start = (extras.swept_runs > 0).then(keep);
         search(&campaign, &(0..0), &|seed| campaign.note_stall(seed)).part
+    }
+
+    /// Makes runs of the searchers on one thread, for a coordinator. Their positions stand for seeds.
+    #[doc(hidden)]
+    pub fn of_runs(scenario: &dyn Runnable, options: &Options, runs: &[Run]) -> Part {
+        make_runs(&Campaign::open(scenario.tested(), options), runs)
     }
 }
 
@@ -57,7 +73,7 @@ impl<'r> Reporter<'r> {
 
     /// Writes a log for each failure that has none yet, without shrinking it.
     pub fn write_logs(&self, part: &Part) {
-        for (signature, hit) in &part.share.hits {
+        for (signature, hit) in &part.hits() {
             if !hit.is_known(signature, self.options)
                 && let Some(line) = self.journal.found(signature, hit)
                 && self.options.progress
@@ -76,7 +92,7 @@ impl<'r> Reporter<'r> {
     /// [`report`](Reporter::report) within a limit, and possibly with a page for each log.
     #[doc(hidden)]
     pub fn report_within(self, result: JobResult, limit: Limit, has_pages: bool) -> Report {
-        let JobResult { part, missing, deadly } = result;
+        let JobResult { mut part, missing, deadly } = result;
         let Reporter { scenario, options, journal } = self;
         let end = match part.ends_early() {
             true => End::Early,
@@ -88,9 +104,11 @@ impl<'r> Reporter<'r> {
             extras: Extras { has_pages, ..Extras::default() },
             ..Campaign::new(scenario, options, journal)
         };
-        let (mut failures, known) = triage(&campaign, &part.share.hits);
+        let recount = |swept| Searchers::new(scenario, options, Extras::default(), swept);
+        part.swept = part.swept.take().and_then(recount).map(|it| it.results());
+        let (mut failures, known) = triage(&campaign, &part.hits());
         failures.extend(deadly.ranges().first().map(|first| death(first.start, &deadly)));
-        let searched = Searched { part, next: options.seeds.end, end: Some(end), swept: None };
+        let searched = Searched { part, next: options.seeds.end, end: Some(end) };
         let report = Report::new(scenario, options, searched, failures, known);
         match end {
             End::Whole => Report { passed: report.passed && missing.is_empty(), missing, ..report },

@@ -19,7 +19,7 @@ use crate::check::run_check;
 use crate::explain::{Explanation, FailingLog};
 use crate::options::Options;
 use crate::report::Report;
-use crate::search::{Extras, Journal, ResumeError, search_all};
+use crate::search::{Extras, Journal, ResumeError, SweepSize, search_all, sweep_again};
 use crate::shrink::{
     Effort, Interim, Measured, Proving, Runs, ShrunkLog, Size, measure, prove_plan, shrink_plan,
 };
@@ -50,7 +50,7 @@ pub trait Runnable {
 
     /// Runs many seeds.
     fn campaign(&self, options: &Options) -> Report {
-        search_all(self.tested(), options, Extras::default())
+        search_all(self.tested(), options, SweepSize::default().extras(options))
     }
 
     /// [`campaign`](Runnable::campaign) as the command makes it.
@@ -79,7 +79,7 @@ pub trait Runnable {
     /// The plan of a seed of programs.
     #[doc(hidden)]
     fn seed_plan(&self, seed: u64) -> Option<SeedPlan> {
-        Some(self.tested().strategy()?.plan(seed))
+        Some(self.tested().hooks().strategy()?.plan(seed))
     }
 
     /// Runs one seed.
@@ -149,7 +149,7 @@ pub trait Runnable {
     /// Lets all runs that begin like a log share one start, until the result is dropped.
     #[doc(hidden)]
     fn keep_start(&self, log: &RawLog) -> Option<KeptStart> {
-        let scenario = Some(self.tested().scenario()).filter(|it| it.is_expensive())?;
+        let scenario = Some(self.tested().scenario()).filter(|it| it.hooks().is_expensive())?;
         KeptStart::of_log(scenario, &scenario.world(false).read(log).ok()?)
     }
 
@@ -354,7 +354,9 @@ pub trait Runnable {
         let world = &*tested.scenario().world(false);
         let log = read_finishing(tested, world, log, Launch::of_command())?;
         let RepairedLog { verdict, tried, exhausted, log: mut found } =
-            world.repair(&log, keep_going);
+            world.repair_after(&log, keep_going, &|may_run| {
+                sweep_again(world, &log, may_run).map(|it| (it.seed, it.plan))
+            });
         if let Some(found) = &mut found {
             found.planted = tested.planted.map(str::to_owned);
             write(world, out, found)?;

@@ -155,7 +155,7 @@ impl Report {
     pub(crate) fn new(
         scenario: Tested<'_>,
         options: &Options,
-        Searched { part: Part { share, elapsed }, end, swept, .. }: Searched,
+        Searched { part: Part { share, elapsed, swept }, end, .. }: Searched,
         failures: Vec<Found>,
         known: Vec<Found>,
     ) -> Report {
@@ -195,7 +195,7 @@ impl Report {
         report.keep_common_warnings();
         let seeds = report.seeds_run;
         report.facts.retain(|name, _| CounterKind::of(name).unjudged().is_none());
-        // A failure ends its run before the judges are done, and nothing needs to work beyond tolerance.
+        // A failure ends its run before the checkers are done, and nothing needs to work beyond tolerance.
         if report.failures.is_empty() && !report.beyond {
             let in_all = Tally { runs: seeds, total: seeds, most: 1 };
             report.facts.extend(share.facts.unjudged(seeds).into_iter().map(|name| (name, in_all)));
@@ -215,7 +215,7 @@ impl Report {
         self.has_learned_plan()
     }
 
-    /// The reasons why a judge has seen nothing in any seed: for example, no request has succeeded. They fail the
+    /// The reasons why a checker has seen nothing in any seed: for example, no request has succeeded. They fail the
     /// campaign at any number of seeds.
     pub fn unjudged(&self) -> impl Iterator<Item = &str> {
         self.kinds().filter_map(|(kind, _)| kind.unjudged())
@@ -255,7 +255,7 @@ impl Report {
         properties.chain(counters).filter(move |_| judged)
     }
 
-    /// Number of seeds whose client history could not be judged, if these are more than half and at
+    /// Number of seeds whose client history could not be checked, if these are more than half and at
     /// least ten. Then a search without a violation says little, and does not pass.
     pub fn mostly_undecided(&self) -> Option<u64> {
         // Fewer can be the rare hard seeds of a scenario, for example one that is run alone.

@@ -12,6 +12,7 @@ pub mod junit;
 mod last_words;
 mod novelty;
 mod recovery;
+mod reduction;
 mod scope;
 mod sweep;
 mod text;

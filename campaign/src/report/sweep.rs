@@ -11,7 +11,7 @@ use crate::results::SweptPart;
 use crate::words::{counted, rounded};
 
 impl Report {
-    fn of_sweep(&self, name: &str) -> Tally {
+    pub(super) fn of_sweep(&self, name: &str) -> Tally {
         self.tally(&CounterKind::Sweep(name).to_string())
     }
 
@@ -55,11 +55,14 @@ impl Report {
     }
 
     pub(super) fn write_sweep(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        if self.reduced_requests().next().is_some() {
+            return self.write_reduction(out);
+        }
         let [requests, unlisted, steps, broken, made, left, idle, millis, earlier] =
             SweptPart::FIGURES.map(|name| self.of_sweep(name).total);
         let (all, runs) = (counted(steps, "step"), counted(made, "run"));
         let owner = match requests {
-            0 => "the idle system".to_owned(),
+            0 => "a run without faults".to_owned(),
             _ => counted(requests, "request"),
         };
         let runs = if earlier > 0 { format!("{runs} ({earlier} in earlier nights)") } else { runs };

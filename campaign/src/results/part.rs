@@ -15,6 +15,8 @@ use super::swept::SweptPart;
 pub struct Part {
     pub(crate) elapsed: Duration,
     pub(crate) share: Share,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(crate) swept: Option<SweptPart>,
 }
 
 impl Part {
@@ -36,7 +38,10 @@ impl Part {
     /// The distinct failures, each with its lowest seed and its number of seeds. Leaves out known defects unless
     /// `strict`.
     pub fn failures(&self, strict: bool) -> impl Iterator<Item = (&Signature, u64, u64)> {
-        let hits = self.share.hits.iter().filter(move |(_, hit)| strict || !hit.known);
+        let of_sweep = self.swept.iter().flat_map(|it| &it.hits);
+        let of_sweep = of_sweep.filter(|(signature, _)| !self.share.hits.contains_key(signature));
+        let hits =
+            self.share.hits.iter().chain(of_sweep).filter(move |(_, hit)| strict || !hit.known);
         hits.map(|(signature, hit)| (signature, hit.seed, hit.count))
     }
 
@@ -54,14 +59,12 @@ pub(crate) struct Searched {
     pub(crate) next: u64,
     /// Set once the search has ended.
     pub(crate) end: Option<End>,
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) swept: Option<SweptPart>,
 }
 
-impl Searched {
+impl Part {
     /// The failures of its seeds and of its sweep. One that only the sweep has found counts as one seed.
     pub(crate) fn hits(&self) -> BTreeMap<Signature, Hit> {
-        let mut hits = self.part.share.hits.clone();
+        let mut hits = self.share.hits.clone();
         for (signature, hit) in self.swept.iter().flat_map(|it| it.hits.clone()) {
             let count = (!hits.contains_key(&signature)).into();
             Hit { count, ..hit }.add_to(&mut hits, signature);

@@ -2,10 +2,13 @@ use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::internal::as_list;
+use stormglass_replay::internal::{View, as_list};
 use stormglass_replay::{AnyWorld, Totals};
-use stormglass_simulator::internal::strategy::sweep::Turn;
-use stormglass_simulator::{Distribution, Facts, FatalStep, Outcome, Recorded, Seeds, Signature};
+use stormglass_searchers::Run;
+use stormglass_simulator::internal::execution::{End, Observed, RunSpec};
+use stormglass_simulator::{
+    Deviation, Distribution, Facts, FatalStep, Outcome, Recorded, Seeds, Signature,
+};
 
 use super::coverage::Coverage;
 use super::seed_set::SeedSet;
@@ -63,7 +66,7 @@ pub(crate) struct Hit {
     pub(crate) without_reset: Option<u64>,
     /// The first run of the sweep that fails so. It comes before all seeds, and the details are its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(crate) swept: Option<Turn>,
+    pub(crate) swept: Option<Run>,
 }
 
 /// Number of further seeds that are kept of a failure.
@@ -90,19 +93,27 @@ impl Hit {
 
     /// The flags of a short campaign that finds it again.
     pub(crate) fn flags(&self) -> String {
-        match self.swept {
-            Some(turn) => format!("--seeds 1 --sweep {}", turn.position + 1),
+        match &self.swept {
+            Some(run) => format!("--seeds 1 --sweep {}", run.position.saturating_add(1)),
             None => format!("--seeds {}..{}", self.seed, self.seed.saturating_add(1)),
         }
     }
 
     /// Records its run, up to a fatal step if there is one. That confirms the run, so the world takes no kept start from now on.
     pub(crate) fn record(&self, world: &dyn AnyWorld) -> Recorded {
-        world.avoid_kept_starts();
-        world.select_swept(self.swept.map(|turn| turn.run));
-        let recorded = world.record(self.seed, self.fatal.as_ref());
-        world.select_swept(None);
-        recorded
+        world.runs().avoid_kept_starts();
+        let spec = self.spec(world).ending(End::at(self.fatal.as_ref()));
+        let Observed { outcome, deviations, .. } =
+            world.runs().execute(&spec.borrowed(), &View::Recording).observed;
+        Recorded { outcome, deviations: deviations.or(spec.list().cloned()).unwrap_or_default() }
+    }
+
+    /// The description of its run.
+    pub(crate) fn spec(&self, world: &dyn AnyWorld) -> RunSpec<Vec<Deviation>> {
+        match &self.swept {
+            Some(run) => run.proposal.spec.with_list(|json| world.numbered(json)),
+            None => RunSpec::of_seed(self.seed),
+        }
     }
 
     /// The lowest seed that is known to have none of these faults.
@@ -133,8 +144,13 @@ impl Hit {
 
     /// Adds further seeds of the same failure.
     fn merge(&mut self, mut other: Hit) {
-        let order =
-            |it: &Hit| (it.follows_known, it.swept.map_or(u64::MAX, |it| it.position), it.seed);
+        let order = |it: &Hit| {
+            (
+                it.follows_known,
+                it.swept.as_ref().map_or((u64::MAX, 0), |it| (it.position, it.searcher)),
+                it.seed,
+            )
+        };
         if order(&other) < order(self) {
             std::mem::swap(self, &mut other);
         }

@@ -1,34 +1,44 @@
-//! The results of a sweep.
+//! The results of the searchers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::as_list;
+use stormglass_searchers::{Claim, Depth, Progress, Results};
 use stormglass_simulator::internal::CounterKind;
-use stormglass_simulator::internal::strategy::sweep::Sweep;
 use stormglass_simulator::{Signature, Tally};
 
 use super::share::{Hit, Share};
 
-/// A sweep with its results so far. Its runs do not count among the seeds.
-#[derive(Clone, Serialize, Deserialize)]
+/// The results of the searchers so far. Their runs do not count among the seeds.
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct SweptPart {
-    pub(crate) sweep: Sweep,
+    /// The other fields follow from these, apart from the times.
+    pub(crate) results: Results,
+    pub(crate) progress: Progress,
     #[serde(with = "as_list")]
     pub(crate) hits: BTreeMap<Signature, Hit>,
     pub(crate) elapsed: Duration,
-    /// Number of its runs that earlier nights have made.
+    /// Number of the runs that earlier nights have made.
     pub(crate) earlier_runs: u64,
-    /// The names of the counters of the [scope](crate::Scope) that its runs have raised.
-    #[serde(default)]
+    /// The names of the counters of the [scope](crate::Scope) that the runs have raised.
     pub(crate) scope: BTreeSet<String>,
+    pub(crate) depth: Depth,
+    /// The types of requests whose results are all from the cache.
+    pub(crate) skipped: BTreeSet<Option<u32>>,
+    /// The signatures of the failures that only runs have shown which the reduced sweep omits.
+    pub(crate) missed: BTreeSet<String>,
 }
 
 impl SweptPart {
-    pub(crate) fn new(sweep: Sweep) -> SweptPart {
-        let (hits, elapsed, earlier_runs, scope) = Default::default();
-        SweptPart { sweep, hits, elapsed, earlier_runs, scope }
+    /// Adds the results of another part. Only a scheduler can then count the runs, since parts share some.
+    pub(crate) fn merge(&mut self, other: SweptPart) {
+        self.results.merge(other.results);
+        self.depth = other.depth;
+        other.hits.into_iter().for_each(|(it, hit)| _ = self.hits.entry(it).or_insert(hit));
+        self.elapsed = self.elapsed.saturating_add(other.elapsed);
+        self.scope.extend(other.scope);
     }
 
     /// The names of the figures in a report.
@@ -44,12 +54,51 @@ impl SweptPart {
         "runs of earlier nights",
     ];
 
+    /// The further figures of a reduced sweep.
+    pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
+    /// The figures of each of its types of requests. The name of the type follows `of`.
+    pub(crate) const OF_REQUEST: [&str; 10] = [
+        "commits",
+        "writes",
+        "outside calls",
+        "files",
+        "errors",
+        "crashes",
+        "races",
+        "runs left",
+        "failing runs",
+        "skips",
+    ];
+    /// The beginning of the name of a failure that the reduction has missed.
+    pub(crate) const MISSED: &str = "missed by the reduction: ";
+
+    /// The figures of a reduced sweep, with their names.
+    fn figures_of_reduction(&self) -> Vec<(String, u64)> {
+        let Progress { coverage, probes, samples, weights: [made, left], unsettled, .. } =
+            &self.progress;
+        let time = (self.elapsed.as_millis() as u64).saturating_mul(*left) / made.max(&1);
+        let own = Self::OF_REDUCTION.map(str::to_owned).into_iter().zip([*probes, *samples, time]);
+        let of_request = |it: &Claim| {
+            let [left, failing] = unsettled.get(&it.request).copied().unwrap_or_default();
+            let (names, skips) = (
+                Self::OF_REQUEST.map(|figure| format!("{figure} of {}", it.name)),
+                self.skipped.contains(&Some(it.request)).into(),
+            );
+            let (effects, faults) =
+                ([it.commits, it.writes, it.calls, it.files], [it.errors, it.crashes, it.races]);
+            names.into_iter().zip(effects.into_iter().chain(faults).chain([left, failing, skips]))
+        };
+        let missed = self.missed.iter().map(|it| (format!("{}{it}", Self::MISSED), 1));
+        let all = own.chain(coverage.claims.iter().flat_map(of_request)).chain(missed);
+        all.filter(|_| !coverage.claims.is_empty()).collect()
+    }
+
     /// Its facts for a report. `seeds` are the results of the seeds beside it.
     pub(crate) fn facts(&self, seeds: &Share) -> Vec<(String, Tally)> {
-        let (it, millis) = (self.sweep.completeness(), self.elapsed.as_millis() as u64);
+        let (it, millis) = (&self.progress, self.elapsed.as_millis() as u64);
         let values = [
-            it.requests,
-            it.unlisted,
+            it.coverage.requests,
+            it.coverage.unlisted,
             it.steps,
             it.broken,
             it.made,
@@ -58,10 +107,10 @@ impl SweptPart {
             millis,
             self.earlier_runs,
         ];
-        let figures = Self::FIGURES
-            .into_iter()
-            .zip(values)
-            .map(|(name, total)| (CounterKind::Sweep(name).to_string(), 1, total));
+        let figures = Self::FIGURES.map(str::to_owned).into_iter().zip(values);
+        let figures = figures.chain(self.figures_of_reduction());
+        let figures =
+            figures.map(|(name, total)| (CounterKind::Sweep(&name).to_string(), 1, total));
         let failing = self.hits.iter().map(|(signature, hit)| {
             let seeds = seeds.hits.get(signature).map_or(0, |it| it.count);
             (CounterKind::SweptFailure(&signature.to_string()).to_string(), seeds, hit.count)

@@ -3,11 +3,12 @@
 //! A seed may need dozens of faults to set up a state that one well-aimed fault would reach. The faults that are left show
 //! which kinds matter, so those of the sweep's remaining runs are made first.
 
-use stormglass_replay::internal::sweep_for;
 use stormglass_replay::{AnyWorld, Log};
+use stormglass_searchers::{Proposal, Results};
 use stormglass_simulator::Deviation;
-use stormglass_simulator::internal::strategy::sweep::{Sweep, SweptRun, Way};
+use stormglass_simulator::internal::steps::Way;
 
+use super::resweep::sweep_for;
 use crate::needs::{Harsh, Severity, keeps_need};
 use crate::shrink::FailingRun;
 
@@ -18,7 +19,7 @@ const FEW_FAULTS: usize = 3;
 pub(super) fn search_anew(
     world: &dyn AnyWorld,
     log: &Log,
-    sweep: Sweep,
+    results: Results,
     may_run: &mut dyn FnMut() -> bool,
 ) -> Option<FailingRun> {
     let faults = |plan: &[Deviation]| {
@@ -26,8 +27,9 @@ pub(super) fn search_anew(
         Vec::from_iter(all.filter(|it| *it != Severity::NoFault))
     };
     let left = Some(faults(&log.deviations)).filter(|it| it.len() > FEW_FAULTS)?;
-    let is_wanted =
-        |run: &SweptRun| run.way().is_none_or(|way| left.iter().any(|it| resembles(way, *it)));
+    let is_wanted = |run: &Proposal| {
+        run.spec.faults.first().is_none_or(|fault| left.iter().any(|it| resembles(fault.way, *it)))
+    };
     // With other needs, the same violation may be another bug.
     let accepts = |plan: &[Deviation]| {
         faults(plan).len() < left.len()
@@ -36,18 +38,18 @@ pub(super) fn search_anew(
                 .iter()
                 .all(|it| !it.is_in(world, plan) || it.is_in(world, &log.deviations))
     };
-    let before_run = &mut || may_run().then_some(()).ok_or(());
-    let (seed, plan) = sweep_for(world, log, sweep, (&is_wanted, &accepts), before_run).ok()??;
-    Some(FailingRun { seed, plan })
+    sweep_for(world, log, results, (&is_wanted, &accepts), may_run)
 }
 
 fn resembles(way: Way, kind: Severity) -> bool {
     use Severity::{Crash, Noise, Outage, Preemption, Reset};
     match way {
         // One long silence breaks as many connections as a series of resets.
-        Way::Error | Way::Silence => matches!(kind, Reset | Outage),
+        Way::Error | Way::Victim | Way::Silence => matches!(kind, Reset | Outage),
         Way::Delay(_) => matches!(kind, Noise | Outage),
         Way::Hold(_) | Way::HoldBefore { .. } => matches!(kind, Noise | Preemption),
-        Way::Stop | Way::Crash => kind == Crash,
+        Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {
+            kind == Crash
+        }
     }
 }

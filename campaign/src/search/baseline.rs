@@ -1,4 +1,4 @@
-//! Judges the fault-free run before any seed. If that run fails, each seed would only repeat its failure.
+//! Checks the fault-free run before any seed. If that run fails, each seed would only repeat its failure.
 
 use stormglass_replay::internal::KeptStart;
 use stormglass_simulator::internal::cancel;
@@ -6,8 +6,8 @@ use stormglass_simulator::internal::strategy::Baseline;
 
 use super::context::Campaign;
 use super::reducer::Reducer;
-use super::seeds::judge;
 use super::triage::{complete, record_and_reduce};
+use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::limit::Limit;
 use crate::progress::note;
@@ -24,11 +24,11 @@ pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> R
     let run = || {
         scenario.begin_phase("makes the run without faults");
         KeptStart::run_baseline(scenario.scenario());
-        scenario.scenario().baseline()
+        scenario.scenario().hooks().baseline()
     };
     let baseline = (!options.beyond).then(|| cancel::catch(run));
     let Some(baseline) = baseline.flatten().flatten() else { return search() };
-    if let Some(report) = failure_of(campaign, baseline, watch) {
+    if let Some(report) = report_of(campaign, baseline, watch) {
         return report;
     }
     for warning in baseline.warnings.iter().chain(&baseline.hints).filter(|_| options.progress) {
@@ -40,11 +40,11 @@ pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> R
 }
 
 /// Prints a new failure at once, and then shrinks it. Returns nothing if a replay differs: the seeds explain that.
-fn failure_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) -> Option<Report> {
+fn report_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) -> Option<Report> {
     let Campaign { scenario, options, ref journal, .. } = *campaign;
     let plan = Some(Encoded::of_json(SEED, baseline.failing_plan.clone()?));
     let ended = Ended { plan, ..Ended::new(SEED, baseline.outcome.clone()) };
-    let (signature, hit) = judge(ended.clone(), None)?;
+    let (signature, hit) = failure_of(ended.clone(), None)?;
     if hit.known || options.known.contains(&signature) {
         return None;
     }

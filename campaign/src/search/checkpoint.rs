@@ -98,6 +98,9 @@ pub(crate) struct Checkpoint {
 /// The first word of a checkpoint, with the version of its format.
 const MAGIC: &str = "stormglass-checkpoint-1";
 
+/// Limit of the size of such a file, in bytes.
+const LARGEST: u64 = 256 << 20;
+
 impl Checkpoint {
     /// Finds the checkpoint of this campaign, or a free name for one: checkpoints of other campaigns
     /// and other files are not replaced.
@@ -173,7 +176,8 @@ pub(super) fn write_checked(
 pub(super) fn read_checked<H: DeserializeOwned, T: DeserializeOwned>(
     path: &Path,
 ) -> Option<(H, Option<T>)> {
-    let text = path.metadata().ok()?.is_file().then(|| std::fs::read_to_string(path).ok())??;
+    path.metadata().ok().filter(|it| it.is_file() && it.len() <= LARGEST)?;
+    let text = std::fs::read_to_string(path).ok()?;
     let (head, content) = text.strip_suffix('\n')?.split_once('\n')?;
     let checksum = head.strip_prefix(MAGIC)?.strip_prefix(' ')?;
     if checksum != format!("{:08x}", crc32fast::hash(content.as_bytes())) {

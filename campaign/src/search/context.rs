@@ -16,6 +16,12 @@ pub struct Extras<'e> {
     pub has_pages: bool,
     /// Most runs of the sweep.
     pub swept_runs: u64,
+    /// The sweep breaks each step in each way, also those of an application.
+    pub is_unreduced: bool,
+    /// The sweep takes the results of earlier commands from the cache, and leaves its own there.
+    pub keeps_sweep: bool,
+    /// The campaign is the part with the first number, from 0, of so many parts.
+    pub part: Option<(u64, u64)>,
     /// The folder of the ledger, which keeps the sweep for the next night.
     pub ledger: Option<&'e Path>,
 }
@@ -42,6 +48,16 @@ impl<'c> Campaign<'c> {
         let limit = step_limit_of(scenario).unwrap_or_else(|error| panic!("{error}"));
         let (task, launch) = (Task::of_campaign(scenario, options), Launch::of_command());
         let processes = Processes::new(task, launch, launch, limit);
+        Campaign::with_processes(scenario, options, journal, processes)
+    }
+
+    /// A campaign whose runs take place in these processes.
+    pub(crate) fn with_processes(
+        scenario: Tested<'c>,
+        options: &'c Options,
+        journal: Journal<'c>,
+        processes: Processes<'c>,
+    ) -> Self {
         let left = |time: Duration| time.saturating_sub(journal.searched().part.elapsed);
         let limit = Limit::new(options.stop, options.time_limit.map(left));
         Campaign {

@@ -24,7 +24,7 @@ use crate::needs::{Harsh, without_need};
 use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
-use crate::results::{Hit, Searched};
+use crate::results::{Hit, Searched, SweptPart};
 use crate::shrink::{ShrunkLog, ShrunkSize, Size};
 use crate::tested::Tested;
 use crate::words::file_name;
@@ -185,6 +185,15 @@ impl<'o> Journal<'o> {
         self.save(&state);
     }
 
+    /// Adds the latest results of the searchers to the last checkpoint.
+    pub(crate) fn keep_swept(&self, swept: Option<SweptPart>) {
+        if swept.is_some() {
+            let mut state = self.state();
+            state.search.part.swept = swept;
+            self.save(&state);
+        }
+    }
+
     fn save(&self, state: &State) {
         let Some(checkpoint) = &self.checkpoint else { return };
         if let Err(error) = checkpoint.write(state)
@@ -244,14 +253,15 @@ impl<'o> Journal<'o> {
         self.state().is_new(signature).then_some(())?;
         let one_less = |left: usize| left.checked_sub(1);
         self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
-        cancel::catch(|| self.options.world(self.scenario)).inspect(|it| it.avoid_kept_starts())
+        cancel::catch(|| self.options.world(self.scenario))
+            .inspect(|it| it.runs().avoid_kept_starts())
     }
 
     /// Writes the first log of a failure, and returns a line about it.
     fn write_first(
         &self,
         world: &dyn AnyWorld,
-        (signature, &Hit { seed, swept, .. }): (&Signature, &Hit),
+        (signature, &Hit { seed, ref swept, .. }): (&Signature, &Hit),
         log: Option<&Log>,
     ) -> String {
         let result = match log.map(|log| (log, self.write_new(world, log))) {

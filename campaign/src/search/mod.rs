@@ -1,4 +1,4 @@
-//! Runs a campaign. For executables, [`baseline`] first judges the fault-free run, and the [`sweep`] precedes the seeds.
+//! Runs a campaign. For executables, [`baseline`] first checks the fault-free run, and [`searchers`] share the work with the seeds.
 //! A failing seed passes through these files in order:
 //!
 //! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once.
@@ -12,15 +12,18 @@ mod checkpoint;
 mod context;
 mod deadline;
 mod journal;
+mod kept;
 mod nights;
 mod progress;
 mod ranking;
 mod reducer;
+mod resweep;
+mod searchers;
 mod seeds;
+mod stages;
 mod stalls;
-mod sweep;
 mod triage;
-mod turns;
+mod verdict;
 mod whole;
 
 pub(crate) use baseline::after_baseline;
@@ -30,10 +33,12 @@ pub use context::Extras;
 pub(crate) use deadline::{Deadline, USUAL_LIMIT};
 pub(crate) use journal::Journal;
 pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};
-pub(crate) use seeds::judge;
+pub(crate) use resweep::sweep_again;
+pub(crate) use searchers::make_runs;
+pub use searchers::{Searchers, SweepSize};
+pub(crate) use stages::search;
 pub(crate) use stalls::{POLL_EVERY, Stalls};
-pub use sweep::usual_swept_runs;
 pub(crate) use triage::triage;
-pub(crate) use turns::search;
-pub use whole::campaign;
+pub(crate) use verdict::failure_of;
 pub(crate) use whole::search_all;
+pub use whole::{campaign, campaign_with_sweep};

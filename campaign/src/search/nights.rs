@@ -28,8 +28,8 @@ impl KeptSweep {
         let Campaign { scenario, options, extras, .. } = *campaign;
         let ledger = extras.ledger?;
         scenario.begin_phase("compares the files with those of the last night");
-        let sources = scenario.scenario().hash_of_sources(&[ledger, &options.out])?;
-        let baseline = scenario.scenario().baseline()?.outcome.chain;
+        let sources = scenario.scenario().hooks().hash_of_sources(&[ledger, &options.out])?;
+        let baseline = scenario.scenario().hooks().baseline()?.outcome.chain;
         // A run continues after a known failure, and may then show another one.
         let rules = hash_of((
             options.strict,
@@ -52,12 +52,12 @@ impl KeptSweep {
             });
             return None;
         };
-        Some(SweptPart { earlier_runs: part.sweep.completeness().made, ..part })
+        Some(SweptPart { earlier_runs: part.results.count(), ..part })
     }
 
     pub(super) fn write(&self, part: &SweptPart) {
         let attributes = self.path.with_file_name(".gitattributes");
-        if part.sweep.completeness().made > part.earlier_runs
+        if part.results.count() > part.earlier_runs
             && let Err(error) = write_checked(&self.path, &self.build, part)
                 .and_then(|()| write_whole(&attributes, ATTRIBUTES))
         {

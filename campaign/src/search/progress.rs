@@ -6,8 +6,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use stormglass_replay::shown;
+use stormglass_searchers::Progress as Swept;
 use stormglass_simulator::Signature;
-use stormglass_simulator::internal::strategy::sweep::Completeness;
 
 use crate::clock::{Stopwatch, millis};
 use crate::options::Options;
@@ -37,8 +37,8 @@ pub(crate) struct Done<'o> {
     /// Number of these.
     distinct: AtomicUsize,
     pairs: Mutex<BTreeSet<String>>,
-    sweep: Mutex<Completeness>,
-    /// Number of the swept runs of this process, and their real time divided among the jobs.
+    sweep: Mutex<Swept>,
+    /// The weight of the swept runs of this process, and their real time divided among the jobs.
     swept: Mutex<(u64, Duration)>,
     bar: Option<Bar>,
 }
@@ -46,7 +46,7 @@ pub(crate) struct Done<'o> {
 impl<'o> Done<'o> {
     /// Continues the counters of an earlier search.
     pub(crate) fn new(scenario: &'o str, options: &'o Options, searched: &Searched) -> Self {
-        let (share, hits) = (&searched.part.share, searched.hits());
+        let (share, hits) = (&searched.part.share, searched.part.hits());
         let failing = || hits.iter().filter(|(signature, hit)| !hit.is_known(signature, options));
         let length = options.time_limit.map_or(options.seeds.end - options.seeds.start, millis);
         // The figures have a line of their own, cut off where the terminal ends.
@@ -64,9 +64,10 @@ impl<'o> Done<'o> {
             distinct: failing().count().into(),
             pairs: Mutex::new(share.coverage.pairs.keys().cloned().collect()),
             sweep: searched
+                .part
                 .swept
                 .as_ref()
-                .map(|it| it.sweep.completeness())
+                .map(|it| it.progress.clone())
                 .unwrap_or_default()
                 .into(),
             swept: Mutex::default(),
@@ -111,16 +112,18 @@ impl<'o> Done<'o> {
         is_new
     }
 
-    /// Notes the progress of the sweep, and prints its size once that is known.
-    pub(crate) fn note_sweep(&self, now: Completeness, took: Duration) {
-        let (count, time) = &mut *lock(&self.swept);
-        (*count, *time) = (*count + 1, *time + took / self.options.jobs.get() as u32);
-        let before = std::mem::replace(&mut *lock(&self.sweep), now);
+    /// Notes the progress of the sweep, and prints its size once that is known. The run `took` this share of the real time.
+    pub(crate) fn note_sweep(&self, now: Swept, took: Duration) {
+        let before = std::mem::replace(&mut *lock(&self.sweep), now.clone());
+        let (weight, time) = &mut *lock(&self.swept);
+        (*weight, *time) =
+            (*weight + now.weights[0].saturating_sub(before.weights[0]), *time + took);
         let (name, runs) = (self.scenario, counted(now.left, "run"));
-        let steps = counted(now.steps - before.steps, "step");
+        let steps = counted(now.steps.saturating_sub(before.steps), "step");
+        let time = rounded(time.as_secs_f64() * now.weights[1] as f64 / (*weight).max(1) as f64);
         match before.steps {
-            _ if now.steps == before.steps => {}
-            0 => self.say(&format!("{name}: sweeps {steps} in {runs}")),
+            _ if now.steps <= before.steps => {}
+            0 => self.say(&format!("{name}: sweeps {steps} in {runs}, which take about {time}")),
             _ => self.say(&format!("{name}: sweeps {steps} of retries and recoveries in {runs}")),
         }
     }
@@ -199,7 +202,7 @@ impl<'d> Progress<'d> {
         let (swept, of_sweep) = *lock(&done.swept);
         let (part, made, took, left) = match seeds - seeds_before {
             0 if lock(&done.sweep).steps == 0 => return None,
-            0 => ("the listed steps", swept, of_sweep, lock(&done.sweep).left),
+            0 => ("the sweep", swept, of_sweep, lock(&done.sweep).weights[1]),
             _ if wanted.end == u64::MAX => return None,
             made => {
                 let left = (wanted.end - wanted.start).saturating_sub(seeds);
@@ -226,8 +229,8 @@ impl<'d> Progress<'d> {
             let (failing, distinct) =
                 (counted(failing, "failing seed"), counted(distinct as u64, "distinct failure"));
             let swept = match *lock(&done.sweep) {
-                Completeness { made: 0, .. } => String::new(),
-                Completeness { made, left, .. } => {
+                Swept { made: 0, .. } => String::new(),
+                Swept { made, left, .. } => {
                     format!("{made} of {} swept runs, ", made + left)
                 }
             };

@@ -17,7 +17,8 @@ use crate::tested::Tested;
 /// Sorts failures: the worst damage first, then the mildest faults in their logs, then the most frequent. Those of
 /// scenarios without a learned plan keep their order.
 pub(super) fn rank<T>(scenario: Tested<'_>, failures: &mut [T], found: impl Fn(&T) -> &Found) {
-    let Some(strategy) = scenario.strategy().filter(|it| it.learns && failures.len() > 1) else {
+    let Some(strategy) = scenario.hooks().strategy().filter(|it| it.learns && failures.len() > 1)
+    else {
         return;
     };
     let world = &*scenario.scenario().world(false);

@@ -64,7 +64,7 @@ impl<'r> Reducer<'r> {
 
     /// A reducer for a search with so many failures. It makes few runs if they are expensive.
     pub(crate) fn of_search(campaign: &'r Campaign<'r>, failures: usize) -> Self {
-        let is_expensive = campaign.scenario.is_expensive();
+        let is_expensive = campaign.scenario.hooks().is_expensive();
         Reducer {
             only_removes: is_expensive,
             compares: failures > 1 || !is_expensive,
@@ -119,13 +119,14 @@ impl<'r> Reducer<'r> {
             }),
         };
         let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));
-        let Some((mut shrunk, trouble)) = shrunk else {
+        let Some((mut shrunk, mut trouble)) = shrunk else {
             cancel::check();
             found.log = journal.log(signature);
             return found.trouble = Some("its recording does not fail again".to_owned());
         };
         if self.only_removes && trouble.is_none() {
-            cancel::catch(|| self.replace_if_stalled(world, &mut shrunk, &keep_going, &interim));
+            let replace = || self.replace_if_stalled(world, &mut shrunk, &keep_going, &interim);
+            trouble = cancel::catch(replace).flatten();
         }
         scenario.begin_phase("writes the summary");
         let explaining = limit.map(|time| time - reserve(time) / 2);
@@ -143,32 +144,37 @@ impl<'r> Reducer<'r> {
         journal.finish(world, signature, (shrunk, reasons), found);
     }
 
-    /// [Searches anew](super::anew) with as many runs as the removals have had, and shrinks the result.
+    /// [Searches anew](super::anew) with as many runs as the removals have had, and shrinks the result. Returns the reason if
+    /// the log is replaced by one whose worker has ended early.
     fn replace_if_stalled(
         &mut self,
         world: &dyn AnyWorld,
         shrunk: &mut ShrunkLog,
         keep_going: &dyn Fn() -> bool,
         interim: &Interim<'_>,
-    ) -> Option<()> {
-        let (sweep, size) = (self.campaign.journal.searched().swept?.sweep, &mut shrunk.size);
+    ) -> Option<String> {
+        let (results, size) =
+            (self.campaign.journal.searched().part.swept?.results, &mut shrunk.size);
         let most = size.attempts.saturating_mul(2).min(self.campaign.options.shrink_attempts);
         let mut may_run = || {
             let may = size.attempts < most && keep_going();
             size.attempts += u64::from(may);
             may
         };
-        let run = search_anew(world, &shrunk.log, sweep, &mut may_run)?;
+        let run = search_anew(world, &shrunk.log, results, &mut may_run)?;
         let left = self.campaign.options.shrink_attempts - size.attempts;
         let new = cancel::catch(|| {
-            Some(self.shrink(world, (run, &[], size.before), (left, keep_going), interim)?.0)
+            self.shrink(world, (run, &[], size.before), (left, keep_going), interim)
         });
-        let new = new.unwrap_or_else(|| interim.best(None, size.before))?;
+        let (new, trouble) =
+            new.unwrap_or_else(|| Some((interim.best(None, size.before)?, None)))?;
         (size.attempts, size.elapsed_s) =
             (size.attempts + new.size.attempts.min(left), size.elapsed_s + new.size.elapsed_s);
-        (new.size.after.deviations < size.after.deviations).then(|| {
-            (size.after, size.minimal, shrunk.log) = (new.size.after, new.size.minimal, new.log);
-        })
+        if new.size.after.deviations >= size.after.deviations {
+            return None;
+        }
+        (size.after, size.minimal, shrunk.log) = (new.size.after, new.size.minimal, new.log);
+        trouble
     }
 
     fn keep_start(&mut self, seed: u64, plan: &[Deviation]) {

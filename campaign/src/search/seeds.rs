@@ -1,19 +1,22 @@
-//! Runs the seeds of a campaign on all threads, and counts their failures.
+//! Makes the runs of a campaign on all threads, and counts their failures.
 
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use stormglass_replay::internal::shown_lines;
 use stormglass_replay::shown;
+use stormglass_searchers::{Run, Target, Work};
 use stormglass_simulator::internal::cancel::Scope;
-use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, Violation, bounds_events};
+use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, bounds_events};
 
 use super::context::Campaign;
 use super::progress::{Done, Progress};
+use super::searchers::Searchers;
 use super::stalls::{NONE, POLL_EVERY, Stalls};
+use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::limit::LAST_RUN;
 use crate::needs::Harsh;
@@ -23,14 +26,14 @@ use crate::worker::{Ended, Runner};
 
 /// Most seeds that a thread takes at a time: enough that threads rarely meet. Towards the end of a
 /// campaign it takes fewer, so that all threads end together.
-pub(super) const BLOCK: u64 = 16;
-/// The same while the sweep waits for its next turn. A seed of an application may take as long as twenty swept runs.
-pub(super) const SHORT_BLOCK: u64 = 4;
+const BLOCK: u64 = 16;
+/// The same while searchers have runs left. A seed of an application may take as long as twenty swept runs.
+const SHORT_BLOCK: u64 = 4;
 /// Number of the first failing seeds that are printed, if seeds are expensive. One check may see several bugs.
 const MOST_NAMED: u64 = 20;
 
-/// The work of one thread, until its flag asks for a pause. It notes the seed that is under way.
-pub(super) type Work<'w> = dyn Fn(&AtomicBool, &AtomicU64) -> Share + Sync + 'w;
+/// Interval at which a thread looks whether the others have completed a wave.
+const POLL: Duration = Duration::from_millis(5);
 
 /// The part of a search between two checkpoints.
 pub(super) struct Stage<'a> {
@@ -40,8 +43,10 @@ pub(super) struct Stage<'a> {
     pub(super) done: &'a Done<'a>,
     /// The first seed that no thread has taken.
     pub(super) next: &'a AtomicU64,
-    /// Most seeds that a thread takes at a time.
-    pub(super) block: u64,
+    /// Without them, threads run only seeds.
+    pub(super) searchers: Option<&'a Mutex<Searchers>>,
+    /// No process can be started for their runs.
+    pub(super) has_given_up: &'a AtomicBool,
     /// Returns true if the search has to end, be it in the middle of a block of seeds.
     pub(super) over: &'a (dyn Fn() -> bool + Sync),
     /// The time since then.
@@ -49,18 +54,19 @@ pub(super) struct Stage<'a> {
 }
 
 impl Stage<'_> {
-    /// Lets all threads work, and pauses them after a time.
+    /// Lets all threads work. At each interval of checkpoints, `needs_pause` says whether they must end their blocks.
     pub(super) fn run(
         &self,
         (progress, stalled): (&mut Progress, &dyn Fn(u64)),
-        length: Option<Duration>,
-        work: &Work<'_>,
+        needs_pause: &mut dyn FnMut() -> bool,
     ) -> Share {
         let Campaign { options, processes, .. } = self.campaign;
-        let (watch, pause) = (Stopwatch::start(), AtomicBool::new(false));
-        let rest = || {
-            let due = length.is_some_and(|length| watch.elapsed() >= length);
-            pause.store(due, Ordering::Relaxed);
+        let (mut watch, pause) = (Stopwatch::start(), &AtomicBool::new(false));
+        let mut rest = || {
+            if options.checkpoint.is_some_and(|interval| watch.elapsed() >= interval) {
+                pause.fetch_or(needs_pause(), Ordering::Relaxed);
+                watch = Stopwatch::start();
+            }
             // Starts the clock of the last seeds, even if all threads are within one.
             (self.over)();
         };
@@ -71,9 +77,10 @@ impl Stage<'_> {
         let limits = &Scope::current();
         std::thread::scope(|scope| {
             for under_way in &under_way {
-                let (sender, pause) = (sender.clone(), &pause);
+                let sender = sender.clone();
                 scope.spawn(move || {
-                    let share = limits.run(|| work(pause, under_way)).unwrap_or_default();
+                    let share =
+                        limits.run(|| self.work_in_test(pause, under_way)).unwrap_or_default();
                     under_way.store(NONE, Ordering::Relaxed);
                     sender.send(share).unwrap_or_else(|_| unreachable!("this scope receives it"));
                 });
@@ -97,7 +104,7 @@ impl Stage<'_> {
     }
 
     /// [`work`](Stage::work), which names the seed that aborts a test.
-    pub(super) fn work_in_test(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
+    fn work_in_test(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
         let work = || self.work(pause, under_way);
         #[cfg(target_os = "linux")]
         if let Campaign { scenario, test: Some(test), .. } = *self.campaign
@@ -109,12 +116,12 @@ impl Stage<'_> {
     }
 
     /// The scope of this thread, which is also cancelled shortly after the end of the search.
-    pub(super) fn scope(&self) -> Scope {
+    fn scope(&self) -> Scope {
         let ended = Arc::clone(self.ended);
         Scope::current().until(move || ended.get().is_some_and(|it| it.elapsed() >= LAST_RUN))
     }
 
-    /// Runs blocks of seeds until none is left or a checkpoint is due, at least one.
+    /// Makes runs until none is left or a checkpoint is due, at least one block of seeds or one run of a searcher.
     fn work(&self, pause: &AtomicBool, under_way: &AtomicU64) -> Share {
         let Stage { campaign, done, over, .. } = *self;
         let Campaign { scenario, options, ref processes, .. } = *campaign;
@@ -123,18 +130,25 @@ impl Stage<'_> {
         let runners = scope.run(|| (runner(false), options.twice.then(|| runner(true))));
         let Some((mut runs, mut twin)) = runners else { return Share::default() };
         let (mut share, mut pairs) = (Share::default(), 0);
-        while !over()
-            && let Some(block) = self.claim()
-        {
-            runs.begin(block);
-            while let Some(ended) = runs.next(scope, over) {
-                // A second run of a step that never returns would not return either.
-                let twin = twin.as_mut().filter(|_| ended.fatal.is_none());
-                let again = twin.and_then(|twin| twin.run(scope, ended.seed));
-                self.add(&mut share, ended, again);
-            }
-            if let Some(reached) = runs.reached(&mut pairs) {
-                done.reached(reached);
+        while !over() {
+            match self.next_work() {
+                Work::Run(run) => self.make(&mut runs, scope, &run),
+                Work::Wait => std::thread::park_timeout(POLL),
+                Work::Done => break,
+                Work::Seeds => {
+                    let Some(block) = self.claim() else { continue };
+                    runs.begin(block);
+                    while let Some(ended) = runs.next(scope, over) {
+                        // A second run of a step that never returns would not return either.
+                        let twin = twin.as_mut().filter(|_| ended.fatal.is_none());
+                        let again = twin.and_then(|twin| twin.run(scope, ended.seed));
+                        self.searchers()
+                            .iter_mut()
+                            .for_each(|it| it.scheduler.charge_seeds(ended.cost));
+                        self.add(&mut share, ended, again);
+                    }
+                    runs.reached(&mut pairs).into_iter().for_each(|it| done.reached(it));
+                }
             }
             if pause.load(Ordering::Relaxed) {
                 break;
@@ -144,15 +158,61 @@ impl Stage<'_> {
         share
     }
 
+    /// The searchers, unless the campaign has none or has given them up.
+    pub(super) fn searchers(&self) -> Option<MutexGuard<'_, Searchers>> {
+        let searchers = self.searchers.filter(|_| !self.has_given_up.load(Ordering::Relaxed))?;
+        Some(searchers.lock().unwrap_or_else(PoisonError::into_inner))
+    }
+
+    /// True if a searcher has runs left that this campaign should make.
+    pub(super) fn is_searching(&self) -> bool {
+        self.searchers().is_some_and(|it| !it.scheduler.is_done())
+    }
+
+    fn next_work(&self) -> Work {
+        let has_seeds = self.next.load(Ordering::Relaxed) < self.campaign.options.seeds.end;
+        match self.searchers() {
+            Some(mut searchers) => searchers.scheduler.next(has_seeds),
+            None if has_seeds => Work::Seeds,
+            None => Work::Done,
+        }
+    }
+
+    /// Makes the run of a searcher.
+    fn make(&self, runner: &mut Runner<'_>, scope: &Scope, run: &Run) {
+        let Stage { campaign: &Campaign { scenario, options, ref journal, .. }, done, .. } = *self;
+        let watch = Stopwatch::start();
+        let ended = runner.execute(scope, &run.proposal.spec);
+        let (took, Some(mut searchers)) = (watch.elapsed(), self.searchers()) else { return };
+        let Some(ended) = ended else {
+            self.has_given_up.store(true, Ordering::Relaxed);
+            return searchers.scheduler.put_back(run);
+        };
+        let recorded = ended.plan.is_some().then(|| ended.clone());
+        let share = took / options.jobs.get() as u32;
+        let failure = searchers.add(run, ended.made(), share);
+        done.note_sweep(searchers.progress(), share);
+        drop(searchers);
+        let Some((signature, hit)) = failure else { return };
+        done.fatal.fetch_or(hit.fatal.is_some(), Ordering::Relaxed);
+        if !hit.is_known(&signature, options) && done.distinct(&signature) {
+            if let Some(Target { name, .. }) = &run.proposal.target {
+                done.say(&format!("{}: a fault at this step fails: {name}", scenario.name()));
+            }
+            self.announce(&signature, &hit, recorded);
+            journal.note_run_time(&signature, took);
+        }
+    }
+
     /// Claims the next block of seeds for a thread.
     fn claim(&self) -> Option<Range<u64>> {
         let options = self.campaign.options;
         let (end, jobs) = (options.seeds.end, options.jobs.get() as u64);
-        let sharing = u64::from(self.campaign.scenario.seeds_per_start());
+        let sharing = u64::from(self.campaign.scenario.hooks().seeds_per_start());
+        let block = if self.is_searching() { SHORT_BLOCK } else { BLOCK };
         let after = |start: u64| {
             // Two threads would each make the start that their blocks share.
-            let most =
-                if sharing > 1 { self.block.min(sharing - start % sharing) } else { self.block };
+            let most = if sharing > 1 { block.min(sharing - start % sharing) } else { block };
             start + ((end - start) / jobs.saturating_mul(4)).clamp(1, most)
         };
         let claim = |start: u64| (start < end).then(|| after(start));
@@ -171,7 +231,7 @@ impl Stage<'_> {
             share.compared.push((seed, outcome.clone()));
         }
         let recorded = ended.plan.is_some().then(|| ended.clone());
-        let Some((signature, hit)) = judge(ended, again) else { return };
+        let Some((signature, hit)) = failure_of(ended, again) else { return };
         if let Some(fatal) = &hit.fatal {
             done.fatal.store(true, Ordering::Relaxed);
             done.say(&format!("{}: seed {seed}: {}", scenario.name(), fatal.detail));
@@ -185,7 +245,7 @@ impl Stage<'_> {
         if counts && !share.hits.contains_key(&signature) && done.distinct(&signature) {
             self.announce(&signature, &hit, recorded);
         } else if counts && !options.fail_fast {
-            if earlier < MOST_NAMED && scenario.is_expensive() {
+            if earlier < MOST_NAMED && scenario.hooks().is_expensive() {
                 let (name, heading) = (scenario.name(), scenario.heading(&signature));
                 let detail = hit.detail.lines().next().unwrap_or_default();
                 done.say(&format!("{name}: seed {seed} fails, too: {heading}: {detail}"));
@@ -212,7 +272,7 @@ impl Stage<'_> {
     }
 
     /// Writes the log of a new failure, and prints it.
-    pub(super) fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
+    fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
         let deadline = self.campaign.deadline.inspect(|deadline| deadline.start());
         let print = |line: String| match deadline {
             None => self.done.say(&line),
@@ -227,31 +287,4 @@ impl Stage<'_> {
             None => journal.found(signature, hit).into_iter().for_each(print),
         }
     }
-}
-
-/// The failure of a seed, if there is one; `again` is the outcome of its second run.
-pub(crate) fn judge(ended: Ended, again: Option<Outcome>) -> Option<(Signature, Hit)> {
-    let signature = ended.signature();
-    let Ended { seed, outcome, fatal, lacks, .. } = ended;
-    if again.is_some_and(|again| !again.is_same_run(&outcome)) {
-        let property = NOT_DETERMINISTIC.to_owned();
-        let detail = "two runs of this seed differ".to_owned();
-        let hit = Hit::new(seed, outcome.chain, detail);
-        return Some((Signature { property, cause: String::new() }, hit));
-    }
-    let (signature, violation) = (signature?, outcome.failure?.violation);
-    let Violation { known, follows_known, mut detail, hint, .. } = violation;
-    detail.extend(hint.map(|hint| format!("\n{hint}")));
-    let [without_crash, without_reset] = lacks.map(|it| it.then_some(seed));
-    Some((
-        signature,
-        Hit {
-            known,
-            follows_known,
-            fatal,
-            without_crash,
-            without_reset,
-            ..Hit::new(seed, outcome.chain, detail)
-        },
-    ))
 }

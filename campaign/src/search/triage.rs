@@ -2,9 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use stormglass_replay::internal::View;
 use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
 use stormglass_simulator::internal::cancel;
-use stormglass_simulator::{NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Outcome, Signature};
+use stormglass_simulator::{
+    NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Outcome, Signature, first_difference_of,
+};
 
 use super::context::Campaign;
 use super::deadline::Deadline;
@@ -141,7 +144,7 @@ fn hidden_failure(
 ) -> Option<Found> {
     let Campaign { scenario, options, ref journal, .. } = *campaign;
     let hidden = faults.absent_from(signature)?;
-    if options.fail_fast || options.known.contains(&hidden) || !scenario.is_expensive() {
+    if options.fail_fast || options.known.contains(&hidden) || !scenario.hooks().is_expensive() {
         return None;
     }
     let world = &*options.world(scenario);
@@ -328,9 +331,9 @@ const TRIES: u32 = 8;
 fn not_deterministic(scenario: Tested<'_>, options: &Options, hit: &Hit, found: &mut Found) {
     NOT_DETERMINISTIC.clone_into(&mut found.property);
     NOT_DETERMINISTIC.clone_into(&mut found.signature);
-    let world = options.world(scenario);
-    world.select_swept(hit.swept.map(|turn| turn.run));
-    found.difference = world.first_difference(options.beyond, found.seed, TRIES);
+    let (world, view) = (&*options.world(scenario), &View::Transcript(options.beyond));
+    let transcript = || world.runs().execute(&hit.spec(world).borrowed(), view).transcript();
+    found.difference = first_difference_of(TRIES, &transcript);
     let advice = "look for hash maps, clocks, threads and shared state";
     let reason = scenario.isolation().and_then(|isolation| isolation.why_processes_differ());
     found.trouble = Some(match (&found.difference, reason) {

@@ -8,8 +8,9 @@ use stormglass_simulator::internal::cancel;
 
 use super::baseline::after_baseline;
 use super::context::{Campaign, Extras};
+use super::searchers::SweepSize;
+use super::stages::search;
 use super::triage::triage;
-use super::turns::search;
 use crate::options::Options;
 use crate::report::Report;
 use crate::tested::Tested;
@@ -17,7 +18,8 @@ use crate::tested::Tested;
 /// Runs every seed of a scenario. The log of each distinct failure is written when it is found, and
 /// replaced by a shrunk one at the end.
 ///
-/// Executables first make a run without faults. If that fails, the report has only its failure, and no seed is run.
+/// Executables first make a run without faults. If that fails, the report has only its failure, and no seed is run. With ten
+/// seeds or more, they also get a sweep of up to five runs for each seed.
 ///
 /// With [`Options::checkpoint`], the checkpoint is still there when this returns, for a program that
 /// runs several campaigns: see [`Runnable::discard_checkpoint`](crate::Runnable::discard_checkpoint).
@@ -29,7 +31,21 @@ use crate::tested::Tested;
 /// [prepared](Scenario::prepare).
 #[track_caller]
 pub fn campaign<S: Scenario>(scenario: &S, options: &Options) -> Report {
-    search_all(Tested::new(scenario), options, Extras::default())
+    search_all(Tested::new(scenario), options, SweepSize::default().extras(options))
+}
+
+/// [`campaign`] with another limit of the runs of the sweep, which breaks each step of executables once.
+///
+/// # Panics
+///
+/// As [`campaign`] does.
+#[track_caller]
+pub fn campaign_with_sweep<S: Scenario>(
+    scenario: &S,
+    options: &Options,
+    swept_runs: u64,
+) -> Report {
+    search_all(Tested::new(scenario), options, Extras { swept_runs, ..Extras::default() })
 }
 
 /// [`campaign`] without types.
@@ -45,7 +61,7 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
         let start = KeptStart::of_sweep(scenario.scenario(), &options.known);
         after_baseline(&campaign, || {
             // The first seeds may have that start, too.
-            let is_first = options.seeds.start < scenario.seeds_per_start().into();
+            let is_first = options.seeds.start < scenario.hooks().seeds_per_start().into();
             let start = start.filter(|_| extras.swept_runs > 0 || is_first);
             // After a cached fault-free run, the warm-up would count against the first swept run.
             if let Some(start) = start.as_ref().filter(|_| extras.swept_runs > 0 && !options.beyond)
@@ -54,7 +70,7 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
                 cancel::catch(|| start.warm_up(scenario.scenario()));
             }
             let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
-            let (failures, known) = triage(&campaign, &searched.hits());
+            let (failures, known) = triage(&campaign, &searched.part.hits());
             Report::new(scenario, options, searched, failures, known)
         })
     });

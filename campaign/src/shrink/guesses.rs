@@ -120,9 +120,9 @@ pub(super) fn cores(list: &List, end: Duration) -> Vec<List> {
     let mut wide = list.clone();
     wide.retain(|position, item| !item.is_last(end) || last.is_some_and(|it| it.0 == position));
     let mut narrow = wide.clone();
-    narrow.retain(|position, item| match &item.deviation {
-        Deviation::Knob(knob) => !knob.is_bound(),
-        _ => !item.is_request() || item.is_last(end) || touched.contains(position),
+    narrow.retain(|position, item| {
+        !item.deviation.is_bound()
+            && (!item.is_request() || item.is_last(end) || touched.contains(position))
     });
     vec![narrow, wide]
 }

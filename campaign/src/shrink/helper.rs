@@ -5,10 +5,14 @@ use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread::{Builder, Scope};
 
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::{Anchored, Anchors, cancel};
-use stormglass_simulator::{Deviation, Replayed, RequestNumber};
+use stormglass_simulator::internal::execution::{End, Observed, Plan, Spec};
+use stormglass_simulator::internal::{Anchors, cancel};
+use stormglass_simulator::{Deviation, RequestNumber};
 
 use crate::tested::Tested;
+
+/// The result of a run, without its list.
+pub(super) type Made = Observed<()>;
 
 /// The input of a run.
 #[derive(Debug)]
@@ -36,18 +40,21 @@ impl Mode {
         seed: u64,
         plan: &[Deviation],
         most_events: u64,
-    ) -> Anchored {
-        let replayed = match self {
-            Mode::Plain => world.replay(seed, plan, most_events),
+    ) -> Made {
+        match self {
+            Mode::Plain => {
+                let replayed = world.replay(seed, plan, most_events);
+                Made { matched: replayed.matched, ..Made::of(replayed.outcome) }
+            }
             Mode::Extended => {
                 let last = plan.last().expect("the plan extends another one");
-                Replayed { outcome: world.replay_with(last, most_events), matched: Vec::new() }
+                Made::of(world.replay_with(last, most_events))
             }
             Mode::Anchored(anchors) => {
-                return world.replay_anchored(seed, (plan, anchors), most_events);
+                let spec = Spec::new(seed, Plan::Listed(plan, anchors.clone()));
+                world.execute(&spec.ending(End::Within(most_events))).with_list(|_| None)
             }
-        };
-        Anchored { replayed, anchors: Anchors::new() }
+        }
     }
 }
 
@@ -55,7 +62,7 @@ impl Mode {
 pub(super) struct Helper {
     /// With requests in JSON, since their numbers are valid in one world only.
     attempts: Sender<Attempt<String>>,
-    results: Receiver<Option<Anchored>>,
+    results: Receiver<Option<Made>>,
 }
 
 impl Helper {
@@ -81,16 +88,12 @@ impl Helper {
     }
 
     /// Waits for the end of the run. Returns nothing if it could not be made.
-    pub(super) fn end(&self) -> Option<Anchored> {
+    pub(super) fn end(&self) -> Option<Made> {
         self.results.recv().ok()?
     }
 }
 
-fn serve(
-    scenario: Tested<'_>,
-    attempts: Receiver<Attempt<String>>,
-    results: Sender<Option<Anchored>>,
-) {
+fn serve(scenario: Tested<'_>, attempts: Receiver<Attempt<String>>, results: Sender<Option<Made>>) {
     let (mut world, mut kept) = (None, None);
     for Attempt { seed, plan, most_events, mode } in attempts {
         let world = &**world.get_or_insert_with(|| scenario.scenario().world(false));

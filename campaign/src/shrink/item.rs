@@ -29,7 +29,8 @@ const CLIENT: u64 = 3 << 32;
 
 impl Item for DeviationItem<'_> {
     fn is_stepwise(&self) -> bool {
-        matches!(self.deviation, Deviation::Request { .. }) && self.world.scenario().has_generator()
+        matches!(self.deviation, Deviation::Request { .. })
+            && self.world.scenario().hooks().has_generator()
     }
 
     fn labels(&self, labels: &mut Vec<u64>) {
@@ -80,7 +81,7 @@ pub(crate) fn simpler(deviation: &Deviation, world: &dyn AnyWorld) -> Vec<Deviat
             let simpler = world.simpler(request).into_iter();
             let simpler = simpler.map(|request| with(*at, *node, request));
             // A client that has a node of its own stays there.
-            let may_move = scenario.names().node_of(*client) != Some(*node);
+            let may_move = scenario.hooks().node_names().node_of(*client) != Some(*node);
             let first = fewer(node.0)
                 .filter(|_| may_move)
                 .map(|node| with(*at, NodeId(node), request.clone()));

@@ -80,7 +80,7 @@ pub(crate) fn shrink_plan(
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
-    world.scenario().prepare_shrinking(seed);
+    world.scenario().hooks().prepare_shrinking(seed);
     let original = world.replay(seed, &deviations, u64::MAX).outcome;
     let failure = original.failure.as_ref()?;
     let signature = failure.signature();

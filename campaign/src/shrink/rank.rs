@@ -62,7 +62,7 @@ fn measure(deviation: &Deviation, world: &dyn AnyWorld, size: &mut Size) {
 /// Those of a generator are never counted: each has a shorter text or one that sorts earlier, and listing them
 /// would change the generator's path.
 fn complexity(request: &RequestNumber, world: &dyn AnyWorld) -> usize {
-    if !world.scenario().has_generator() {
+    if !world.scenario().hooks().has_generator() {
         let mut versions = vec![request.clone()];
         closure(&mut versions, MOST_VERSIONS, |request| world.simpler(request));
         if versions.len() < MOST_VERSIONS {

@@ -11,12 +11,12 @@ use std::time::Duration;
 
 use stormglass_replay::most_events;
 use stormglass_shrinker::Budget;
-use stormglass_simulator::internal::{Anchored, Anchors};
-use stormglass_simulator::{Deviation, Replayed};
+use stormglass_simulator::Deviation;
+use stormglass_simulator::internal::Anchors;
 
 use super::candidates::Failing;
 use super::guesses::{Item, List, cores, guesses, touched_by};
-use super::helper::Mode;
+use super::helper::{Made, Mode};
 use super::observer::Observer;
 use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
@@ -51,9 +51,9 @@ pub(super) fn remove_only(
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
-    world.scenario().prepare_shrinking(seed);
-    let Anchored { replayed: Replayed { outcome, matched }, anchors } =
-        world.replay_anchored(seed, (&plan, &vec![None; plan.len()]), u64::MAX);
+    world.scenario().hooks().prepare_shrinking(seed);
+    let Made { outcome, matched, anchors, .. } =
+        Mode::Anchored(vec![None; plan.len()]).run(world, seed, &plan, u64::MAX);
     let (signature, events) = (outcome.failure?.signature(), outcome.events);
     let before = Size { deviations: plan.len(), events };
     let keep_going = || runs.is_below(100) && budget.allows(0);
@@ -277,7 +277,7 @@ impl Removal<'_> {
         let plan = plan_of(&list);
         observer.attempt(seed, &plan);
         let ahead = &mut ahead.map(|list| (plan_of(&list), most, mode_of(&list)));
-        let Anchored { replayed: Replayed { outcome, matched }, anchors } =
+        let Made { outcome, matched, anchors, .. } =
             runs.make(seed, (&plan, most, &mode_of(&list)), ahead);
         if !outcome.failure.as_ref().is_some_and(|it| self.failing.is_same(it, &plan)) {
             self.passing.push(list);

@@ -9,10 +9,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::Anchored;
 use stormglass_simulator::{Deviation, Outcome, Replayed};
 
-use super::helper::{Attempt, Helper, Mode};
+use super::helper::{Attempt, Helper, Made, Mode};
 use crate::clock::Stopwatch;
 use crate::tested::Tested;
 
@@ -42,7 +41,7 @@ pub(crate) struct Runs<'w> {
     /// The latest run of this thread took long enough to use the helpers.
     is_slow: Cell<bool>,
     /// The latest runs of the helpers.
-    ready: RefCell<Vec<(Attempt, Anchored)>>,
+    ready: RefCell<Vec<(Attempt, Made)>>,
 }
 
 impl<'w> Runs<'w> {
@@ -99,14 +98,14 @@ impl<'w> Runs<'w> {
         ahead: Ahead,
     ) -> Replayed {
         let ahead = &mut ahead.map(|(plan, most)| (plan, most, Mode::Plain));
-        self.make(seed, (plan, most, &Mode::Plain), ahead).replayed
+        self.make(seed, (plan, most, &Mode::Plain), ahead).replayed()
     }
 
     /// The outcome of a plan, if the world has snapshots of it without its last deviation. The plans ahead differ
     /// from it in their last deviation only.
     pub(crate) fn extend(&self, seed: u64, plan: &[Deviation], most: u64, ahead: Ahead) -> Outcome {
         let ahead = &mut ahead.map(|(plan, most)| (plan, most, Mode::Extended));
-        self.make(seed, (plan, most, &Mode::Extended), ahead).replayed.outcome
+        self.make(seed, (plan, most, &Mode::Extended), ahead).outcome
     }
 
     /// Makes the run of a plan with its limit of events.
@@ -115,10 +114,10 @@ impl<'w> Runs<'w> {
         seed: u64,
         wanted @ (plan, most, mode): (&[Deviation], u64, &Mode),
         ahead: &mut dyn Iterator<Item = (Vec<Deviation>, u64, Mode)>,
-    ) -> Anchored {
+    ) -> Made {
         let run = || mode.run(self.world, seed, plan, most);
         let mut ready = self.ready.borrow_mut();
-        let is_wanted = |(one, _): &(Attempt, Anchored)| {
+        let is_wanted = |(one, _): &(Attempt, Made)| {
             one.seed == seed && (&one.plan[..], one.most_events, &one.mode) == wanted
         };
         let made = match ready.iter().position(is_wanted) {
@@ -143,7 +142,7 @@ impl<'w> Runs<'w> {
                 made
             }
         };
-        self.count(made.replayed.outcome.events);
+        self.count(made.outcome.events);
         made
     }
 }

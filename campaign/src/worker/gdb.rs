@@ -15,6 +15,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{RawLog, shown};
 use stormglass_simulator::internal::Breakpoint;
+use stormglass_simulator::internal::execution::Spec;
 
 use super::launch::{Launch, Task};
 use super::protocol::Encoded;
@@ -147,7 +148,7 @@ pub(super) fn run(scenario: Tested<'_>, folder: &Path) {
     if let Some(run) = run.read(world) {
         let folder = folder.to_owned();
         let pause = move |breakpoint, after| wait_for_gdb(&folder, &breakpoint, after);
-        world.pause_at(run.seed, &run.plan, input, Arc::new(pause));
+        world.runs().pause_at(&Spec::of_list(run.seed, &run.plan), input, Arc::new(pause));
     }
     // A test would report that it has failed.
     std::process::exit(0);

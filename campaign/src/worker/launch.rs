@@ -8,7 +8,6 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::strategy::sweep::SweptRun;
 use stormglass_simulator::internal::{USUAL_STEP_LIMIT, measurements};
 use stormglass_simulator::{Failure, Signature};
 
@@ -37,8 +36,6 @@ pub(crate) struct Task {
     pub(crate) again: bool,
     /// The worker may postpone its preparation while a kept start makes its runs. If it fails there, its successor may not.
     pub(crate) is_lazy: bool,
-    /// The run of a sweep that takes the place of its seeds.
-    pub(crate) swept: Option<SweptRun>,
     /// The folder with a run that it makes for a debugger, in place of taking orders.
     pub(crate) debugged: Option<PathBuf>,
     /// The results of the parent's trial runs.
@@ -54,7 +51,10 @@ impl Task {
 
     /// A test passes none on, since several of its scenarios may have the same name.
     pub(super) fn with_measurements(self, tested: Tested<'_>) -> Task {
-        Task { measurements: Launch::of_command().and_then(|_| tested.measurements()), ..self }
+        Task {
+            measurements: Launch::of_command().and_then(|_| tested.hooks().measurements()),
+            ..self
+        }
     }
 
     pub(crate) fn of_campaign(tested: Tested<'_>, options: &Options) -> Task {
@@ -73,9 +73,8 @@ impl Task {
     pub(crate) fn world<'s>(&self, scenario: Tested<'s>) -> Box<dyn AnyWorld + 's> {
         let world = scenario.world_for_seeds(self.beyond, &self.known);
         world.use_snapshots();
-        world.select_swept(self.swept);
         if self.again {
-            world.avoid_kept_starts();
+            world.runs().avoid_kept_starts();
         }
         world
     }

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
+use stormglass_searchers::Made;
+use stormglass_simulator::internal::execution::{Observed, RunSpec};
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
 use crate::explain::{Content, Section};
@@ -17,8 +18,8 @@ use crate::shrink::{Effort, FailingRun, ShrunkSize};
 pub(crate) enum Order {
     /// Run these seeds.
     Run(Range<u64>),
-    /// Make this run of a sweep.
-    Sweep(SweptRun),
+    /// Make this run of a searcher.
+    Execute(Box<RunSpec>),
     /// Run no further seed of the last order.
     Stop,
     /// Return the counters.
@@ -49,6 +50,8 @@ pub(crate) enum Order {
 pub(crate) enum Subject {
     Seed(u64),
     Plan(Encoded),
+    /// The run of a searcher.
+    Proposed(Box<RunSpec>),
     /// A log, in JSON.
     Log(String),
 }
@@ -115,8 +118,10 @@ pub(crate) struct Ended {
     pub(crate) plan: Option<Encoded>,
     /// For each kind of [harsh faults](crate::needs::Harsh), true if that plan has none.
     pub(crate) lacks: [bool; 2],
-    /// The observations of a swept run.
-    pub(crate) swept: Option<Swept>,
+    /// See [`Observed::cost`].
+    pub(crate) cost: u64,
+    /// The whole result of a searcher's run.
+    pub(crate) observed: Option<Box<Observed>>,
 }
 
 impl Ended {
@@ -128,8 +133,15 @@ impl Ended {
             has_need: false,
             plan: None,
             lacks: [false; 2],
-            swept: None,
+            cost: 0,
+            observed: None,
         }
+    }
+
+    /// The result for the searcher that has proposed it.
+    pub(crate) fn made(self) -> Made {
+        let observed = self.observed.map_or_else(|| Observed::of(self.outcome), |it| *it);
+        Made { observed, fatal: self.fatal }
     }
 
     /// The signature under which its failure is counted.

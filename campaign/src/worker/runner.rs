@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use stormglass_replay::AnyWorld;
 use stormglass_simulator::internal::cancel::{self, Scope};
-use stormglass_simulator::internal::strategy::sweep::{SEED, SweptRun};
+use stormglass_simulator::internal::execution::{End, RunSpec};
 use stormglass_simulator::{FatalStep, Outcome};
 
 use super::examine::{Examined, examine};
@@ -13,7 +13,7 @@ use super::launch::{Launch, Task};
 use super::limit::SeedLimit;
 use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Ended, Order, Subject};
-use super::seed::{run_seed, run_swept};
+use super::seed::{run_proposed, run_seed};
 use super::setup::Processes;
 use crate::options::Options;
 use crate::progress::note;
@@ -60,16 +60,17 @@ impl<'s> Runner<'s> {
         again: bool,
     ) -> Self {
         // Learns once for all workers.
-        scenario.profile();
+        scenario.hooks().profile();
+        let task = Task { again, ..processes.task.clone() }.with_measurements(scenario);
         let mut runner = Runner {
             scenario,
             launch: processes.workers,
-            task: Task { again, ..processes.task.clone() }.with_measurements(scenario),
+            world: task.world(scenario),
+            task,
             step_limit: processes.limit,
             shared_limit: &processes.seed_limit,
             limit: processes.seed_limit.get(),
             shown: if options.progress { Shown::All } else { Shown::Nothing },
-            world: options.world(scenario),
             under_way,
             worker: None,
             seeds: 0..0,
@@ -77,10 +78,6 @@ impl<'s> Runner<'s> {
             tallies: Share::default(),
             uncounted: Vec::new(),
         };
-        runner.world.use_snapshots();
-        if again {
-            runner.world.avoid_kept_starts();
-        }
         runner.start(!again);
         runner
     }
@@ -175,43 +172,37 @@ impl<'s> Runner<'s> {
         Some(ended.outcome)
     }
 
-    /// Makes a run of a sweep. Returns nothing if the scope is cancelled, or if no process can be started.
-    pub(crate) fn sweep(&mut self, scope: &Scope, run: SweptRun) -> Option<Ended> {
-        scope.run(|| self.wait_for_swept(run)).unwrap_or_else(|| {
+    /// Makes the run of a searcher. Returns nothing if the scope is cancelled, or if no process can be started.
+    pub(crate) fn execute(&mut self, scope: &Scope, spec: &RunSpec) -> Option<Ended> {
+        scope.run(|| self.wait_for_run(spec)).unwrap_or_else(|| {
             self.worker.take()?.kill();
             None
         })
     }
 
-    fn wait_for_swept(&mut self, run: SweptRun) -> Option<Ended> {
+    fn wait_for_run(&mut self, spec: &RunSpec) -> Option<Ended> {
         let (Some(launch), Some(worker)) = (self.launch, &mut self.worker) else {
-            return Some(run_swept(&*self.world, run));
+            return Some(run_proposed(&*self.world, spec));
         };
-        worker.order(&Order::Sweep(run));
-        let mut ended = None;
-        loop {
-            match worker.poll() {
-                Polled::Answer(Answer::Ended(all)) => ended = all.into_iter().next(),
-                Polled::Answer(Answer::Done) => return ended,
-                Polled::Answer(_) => {}
-                Polled::Nothing if !worker.is_silent(self.shared_limit.get()) => {}
-                Polled::Nothing | Polled::End => break,
-            }
+        worker.order(&Order::Execute(Box::new(spec.clone())));
+        self.limit = self.shared_limit.get();
+        if let Some(ended) = self.wait() {
+            return ended.into_iter().next();
         }
-        let was_slow = worker.is_silent(self.shared_limit.get());
-        self.worker = None;
-        let task = &Task { swept: Some(run), ..self.task.clone() };
-        let examined = examine(launch, task, Subject::Seed(SEED), self.step_limit, &|| true);
+        let was_slow = self.worker.take().is_some_and(|it| it.is_silent(self.limit));
+        let subject = Subject::Proposed(Box::new(spec.clone()));
+        let examined = examine(launch, &self.task, subject, self.step_limit, &|| true);
         self.restart();
+        self.count_again();
         match examined {
             // The run takes longer than the limit, and comes to an end. Only an untraced run lists its steps.
             Examined::Ended(_) if was_slow => {
-                self.shared_limit.raise(self.shared_limit.get());
+                self.shared_limit.raise(self.limit);
                 self.worker.as_ref()?;
-                self.wait_for_swept(run)
+                self.wait_for_run(spec)
             }
             Examined::Ended(ended) => Some(*ended),
-            Examined::Fatal(step) => Some(up_to(self.scenario, task, SEED, step)),
+            Examined::Fatal(step) => Some(up_to(self.scenario, &self.task, spec.clone(), step)),
             Examined::Unknown => None,
         }
     }
@@ -240,19 +231,22 @@ impl<'s> Runner<'s> {
         self.uncounted.clear();
     }
 
-    /// Waits until an order is carried out, and takes only the counters of its seeds. Returns false if the worker is lost.
-    fn wait(&mut self) -> bool {
+    /// Waits until an order is carried out, and returns its runs. Returns nothing if the worker is lost.
+    fn wait(&mut self) -> Option<Vec<Ended>> {
+        let mut all = Vec::new();
         loop {
-            let Some(worker) = &mut self.worker else { return false };
+            let worker = self.worker.as_mut()?;
             match worker.poll() {
                 Polled::Answer(Answer::Counted(tallies)) => self.count(*tallies),
                 Polled::Answer(Answer::Ended(ended)) => {
-                    self.uncounted.extend(ended.iter().map(|ended| ended.seed..ended.seed + 1))
+                    let seeds = ended.iter().filter(|it| it.observed.is_none());
+                    self.uncounted.extend(seeds.map(|it| it.seed..it.seed + 1));
+                    all.extend(ended);
                 }
-                Polled::Answer(Answer::Done) => return true,
+                Polled::Answer(Answer::Done) => return Some(all),
                 Polled::Answer(_) => {}
                 Polled::Nothing if !worker.is_silent(self.limit) => {}
-                Polled::Nothing | Polled::End => return false,
+                Polled::Nothing | Polled::End => return None,
             }
         }
     }
@@ -274,7 +268,7 @@ impl<'s> Runner<'s> {
                 }
                 Examined::Fatal(step) => {
                     fatal = Some(seed);
-                    up_to(self.scenario, &self.task, seed, step)
+                    up_to(self.scenario, &self.task, RunSpec::of_seed(seed), step)
                 }
                 Examined::Unknown if over() => break,
                 Examined::Unknown if tries < TRIES => {
@@ -306,23 +300,28 @@ impl<'s> Runner<'s> {
             self.seeds.start = self.seeds.end;
         }
         self.restart();
+        self.count_again();
+        self.order_the_rest();
+    }
+
+    /// Lets a new worker run the seeds whose counters the lost one has not sent.
+    fn count_again(&mut self) {
         for seeds in std::mem::take(&mut self.uncounted) {
             if let Some(worker) = &mut self.worker {
                 worker.order(&Order::Run(seeds));
             }
-            if !self.wait() {
+            if self.wait().is_none() {
                 // The rest of the counters is not worth a third process.
                 self.uncounted.clear();
                 self.restart();
                 break;
             }
         }
-        self.order_the_rest();
     }
 }
 
-/// A seed up to its fatal step.
-fn up_to(scenario: Tested<'_>, task: &Task, seed: u64, fatal: FatalStep) -> Ended {
-    let outcome = task.world(scenario).record(seed, Some(&fatal)).outcome;
-    Ended { fatal: Some(fatal), ..Ended::new(seed, outcome) }
+/// A run up to its fatal step.
+fn up_to(scenario: Tested<'_>, task: &Task, spec: RunSpec, fatal: FatalStep) -> Ended {
+    let ended = run_proposed(&*task.world(scenario), &spec.ending(End::Fatal(fatal.clone())));
+    Ended { fatal: Some(fatal), ..Ended::new(ended.seed, ended.outcome) }
 }

@@ -1,5 +1,6 @@
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::strategy::sweep::{SEED, SweptRun};
+use stormglass_replay::internal::View;
+use stormglass_simulator::internal::execution::{Observed, RunSpec, Spec};
 use stormglass_simulator::{Failure, STEP_RETURNS, bounds_events};
 
 use super::launch::Task;
@@ -15,8 +16,10 @@ pub(super) fn run_seed(
     seed: u64,
     before_run: &dyn Fn(),
 ) -> Ended {
-    let outcome = world.search(seed);
-    let plan = world.failing_plan();
+    let Observed { outcome, deviations, cost, .. } =
+        world.runs().execute(&Spec::of_seed(seed), &View::Search).observed;
+    // The recording of a cheap run is another chance to find nondeterminism.
+    let plan = deviations.filter(|_| scenario.hooks().is_expensive());
     let lacks = Harsh::ALL.map(|faults| plan.as_ref().is_some_and(|it| !faults.is_in(world, it)));
     let plan = plan.map(|it| Encoded::new(world, seed, &it));
     let may_need = |failure: &&Failure| {
@@ -38,14 +41,16 @@ pub(super) fn run_seed(
             Forgotten::Suspected
         )
     });
-    Ended { has_need, plan, lacks, ..Ended::new(seed, outcome) }
+    Ended { has_need, plan, lacks, cost, ..Ended::new(seed, outcome) }
 }
 
-/// Makes a run of a sweep.
-pub(super) fn run_swept(world: &dyn AnyWorld, run: SweptRun) -> Ended {
-    world.select_swept(Some(run));
-    let outcome = world.search(SEED);
-    world.select_swept(None);
-    let plan = world.failing_plan().map(|it| Encoded::new(world, SEED, &it));
-    Ended { plan, swept: world.swept(), ..Ended::new(SEED, outcome) }
+/// Makes the run of a searcher.
+pub(super) fn run_proposed(world: &dyn AnyWorld, spec: &RunSpec) -> Ended {
+    let mut observed = world.execute(&spec.with_list(|json| world.numbered(json)).borrowed());
+    let plan = observed.deviations.take().filter(|_| world.scenario().hooks().is_expensive());
+    Ended {
+        plan: plan.map(|it| Encoded::new(world, spec.seed, &it)),
+        observed: Some(Box::new(observed.clone().with_list(|_| None))),
+        ..Ended::new(spec.seed, observed.outcome)
+    }
 }

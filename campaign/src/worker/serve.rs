@@ -10,7 +10,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
 use stormglass_replay::internal::child::{GRACE, receive_orders, send_answer, send_event};
-use stormglass_replay::{AnyWorld, Log, RawLog, RunOf};
+use stormglass_replay::{AnyWorld, Log, RawLog, Reported, RunOf};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::internal::measurements;
 use stormglass_simulator::{Deviation, Outcome};
@@ -18,7 +18,7 @@ use stormglass_simulator::{Deviation, Outcome};
 use super::gdb;
 use super::launch::Task;
 use super::protocol::{Answer, Encoded, Ended, Order, Subject};
-use super::seed::{run_seed, run_swept};
+use super::seed::{run_proposed, run_seed};
 use crate::clock::Stopwatch;
 use crate::explain::{Content, FailingLog, Section};
 use crate::results::Share;
@@ -83,7 +83,7 @@ pub(crate) fn serve_check(scenario: Tested<'_>, task: &Task, nth_check: u64, che
 }
 
 fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: RunCheck) {
-    let postpones = task.is_lazy && scenario.sharing().is_some();
+    let postpones = task.is_lazy && scenario.hooks().sharing().is_some();
     if !postpones && scenario.prepare().is_err() {
         // The files have changed since the command's own preparation. The command must not take that for a fatal step.
         if !measurements::inherited().is_empty() {
@@ -110,7 +110,9 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                 }
                 search.run(seeds);
             }
-            Order::Sweep(run) => answer(&Answer::Ended(vec![run_swept(&*search.world, run)])),
+            Order::Execute(spec) => {
+                answer(&Answer::Ended(vec![run_proposed(&*search.world, &spec)]))
+            }
             Order::Trace(subject) => {
                 if let Some((seed, outcome)) = trace(scenario, task, &subject) {
                     answer(&Answer::Ended(vec![Ended::new(seed, outcome)]));
@@ -135,7 +137,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                 };
                 let shrunk = shrunk(scenario, &run, &others, (attempts, effort), &observer);
                 answer(&Answer::Shrunk(shrunk));
-                shrunk_in.take_if(|_| !scenario.is_expensive());
+                shrunk_in.take_if(|_| !scenario.hooks().is_expensive());
             }
             Order::Explain(part, log, runs) => {
                 let new = scenario.scenario().world(false);
@@ -189,7 +191,7 @@ impl Search<'_> {
 
     fn count(&mut self) {
         answer(&Answer::Counted(Box::new(Share::of(self.world.totals(), self.task.beyond))));
-        if !self.world.reset_totals() {
+        if !self.world.runs().reset_totals() {
             self.world = self.task.world(self.scenario);
         }
         self.counted = Stopwatch::start();
@@ -203,10 +205,16 @@ fn read_log(world: &dyn AnyWorld, json: String) -> Option<Log> {
 /// Makes a run and reports each event. Returns nothing if the log makes no sense.
 fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, Outcome)> {
     let (world, witness, log);
+    let each = &mut |event: Reported<'_>| send_event(event, &mut stdout().lock());
     let (seed, run) = match subject {
         Subject::Seed(seed) => {
             world = task.world(scenario);
             (*seed, RunOf::Seed(*seed))
+        }
+        Subject::Proposed(spec) => {
+            world = task.world(scenario);
+            let numbered = spec.with_list(|json| world.numbered(json));
+            return Some((spec.seed, world.runs().follow(&numbered.borrowed(), each)));
         }
         Subject::Plan(run) => {
             world = scenario.scenario().world(false);
@@ -219,7 +227,7 @@ fn trace(scenario: Tested<'_>, task: &Task, subject: &Subject) -> Option<(u64, O
             (log.seed, RunOf::Log(&log))
         }
     };
-    Some((seed, world.report(run, &mut |event| send_event(event, &mut stdout().lock()))))
+    Some((seed, world.report(run, each)))
 }
 
 /// A part of the explanation of a log; none if the log makes no sense.

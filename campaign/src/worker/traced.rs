@@ -173,7 +173,7 @@ pub(crate) fn fatal_adaptation(
 /// Makes a run of an expensive scenario, whose process can be ended. Returns nothing for other scenarios, and if it takes so
 /// long that a step may never return.
 fn without_worker<T>(scenario: Tested<'_>, run: impl FnOnce() -> T) -> Option<T> {
-    let limit = step_limit_of(scenario).ok().filter(|_| scenario.is_expensive())?;
+    let limit = step_limit_of(scenario).ok().filter(|_| scenario.hooks().is_expensive())?;
     let watch = Stopwatch::start();
     Scope::current().until(move || watch.elapsed() >= limit).run(run)
 }
@@ -185,7 +185,7 @@ pub(crate) fn record_seed(
     seed: u64,
     launch: Option<&Launch>,
 ) -> (Recorded, Option<FatalStep>, Printed) {
-    scenario.profile();
+    scenario.hooks().profile();
     if let Some(recorded) = without_worker(scenario, || world.record(seed, None)) {
         return (recorded, None, Printed::default());
     }

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use clap::Args;
 use stormglass_campaign::SHRINK_ATTEMPTS;
+use stormglass_campaign::internal::SweepSize;
 
 use super::DEFAULT_OUT;
 use super::exchange::{Fraction, parse_lease};
@@ -59,17 +60,23 @@ pub(crate) struct Campaign {
     #[arg(required = true, value_name = "SCENARIO")]
     pub(crate) scenarios: Vec<String>,
     /// Seeds to run: 20 for the first twenty, 10..30 without its end, or 10.. with no end [default:
-    /// 1000; no end with --for; with --ledger, those after the last night].
+    /// 1000; 3 for flows; no end with --for; with --ledger, those after the last night].
     #[arg(long, value_name = "SEEDS", value_parser = Seeds::parse)]
     pub(crate) seeds: Option<Seeds>,
     /// Time limit of search and shrinking, such as 90s or 8h, divided equally among the scenarios.
     #[arg(long = "for", value_name = "TIME", value_parser = parse_time)]
     pub(crate) time_limit: Option<Duration>,
-    /// Most runs of the sweep, which breaks each step of a manifest's requests once: a number, or all
-    /// [default: 5 for each seed; 0 with fewer than 10 seeds].
+    /// Most runs of the sweep, which breaks the steps of a manifest's requests: a number, or all
+    /// [default: all for flows without --seeds; otherwise 5 for each seed, and 0 with fewer than 10 seeds].
     #[arg(long, value_name = "RUNS", value_parser = parse_runs)]
-    #[arg(conflicts_with_all = ["part", "exchange", "beyond"])]
+    #[arg(conflicts_with = "beyond")]
     pub(crate) sweep: Option<u64>,
+    /// Sweep each step with each fault, and not only the durable effects. That can take hours.
+    #[arg(long, conflicts_with = "beyond")]
+    pub(crate) unreduced: bool,
+    /// Sweep again, although the cache has the results of unchanged flows.
+    #[arg(long)]
+    pub(crate) anew: bool,
     /// Start no further seed or scenario after the first failure.
     #[arg(long, conflicts_with_all = ["part", "exchange", "ledger"])]
     pub(crate) fail_fast: bool,
@@ -153,4 +160,18 @@ pub(crate) struct Reporting {
     /// Also write annotations and a job summary for GitHub Actions.
     #[arg(long, requires = "ledger", help_heading = NIGHTS)]
     pub(crate) github: bool,
+}
+
+impl Campaign {
+    pub(crate) fn sweep_size(&self) -> SweepSize {
+        SweepSize { runs: self.sweep, is_unreduced: self.unreduced }
+    }
+
+    /// True if no flag limits the sweep, or says how many seeds to run and where.
+    pub(crate) fn has_usual_size(&self) -> bool {
+        let is_here =
+            self.part.is_none() && self.exchange.is_none() && self.reporting.ledger.is_none();
+        let is_whole = self.sweep.is_none_or(|it| it == u64::MAX) && !self.beyond;
+        is_here && is_whole && self.seeds.is_none() && self.time_limit.is_none()
+    }
 }

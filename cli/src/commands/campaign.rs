@@ -26,6 +26,9 @@ use crate::session::{Session, is_many};
 /// Number of seeds without `--seeds` and `--for`.
 const DEFAULT_SEEDS: u64 = 1_000;
 
+/// The same for flows. Their sweep comes first, and each seed costs as much as twenty of its runs.
+const SEEDS_OF_FLOWS: Range<u64> = 0..3;
+
 /// The seeds that must find a canary: those of the command `planted`.
 const CANARY_SEEDS: Range<u64> = 0..2_000;
 
@@ -49,20 +52,26 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
     let single = matches!(&arguments.scenarios[..], [one] if !is_many(one))
         && arguments.planted.as_deref() != Some(ALL);
     let output = Output::prepare(session, &arguments.reporting, &mut jobs, options, single)?;
-    let prepared = Prepared::all(session, &jobs, |job| Options {
-        seeds: arguments.part.map_or(job.seeds.clone(), |share| share.seeds(&job.seeds)),
+    let prepared = Prepared::all(session, &jobs, |job, scenario| Options {
+        seeds: match arguments.part {
+            Some(share) => share.seeds(&job.seeds),
+            None if search::sweeps_first(arguments, scenario) && !job.canary => SEEDS_OF_FLOWS,
+            None => job.seeds.clone(),
+        },
         time_limit: options.time_limit.filter(|_| !job.canary).map(|all| all / chosen.len() as u32),
         ..job.options(options)
     })?;
     let results = match (arguments.part, exchange.as_deref()) {
-        (Some(share), _) => return parts::write(session, &prepared, share, &options.out),
+        (Some(share), _) => {
+            return parts::write(session, &prepared, (share, arguments.sweep_size()), options);
+        }
         (None, None) => search::here(session, &output, &prepared, arguments),
         (None, Some(exchange)) => {
             let (registry, lease, works) =
                 (session.registry, arguments.lease, !arguments.coordinate_only);
             let coordinator =
                 Coordinator { exchange, registry, jobs: &jobs, options, lease, works };
-            search::distributed(session, &output, &prepared, coordinator)?
+            search::distributed(session, &output, &prepared, coordinator, arguments.sweep_size())?
         }
     };
     let is_whole = !session.interrupt.is_raised();

@@ -7,7 +7,7 @@ use stormglass_campaign::internal::phase;
 use crate::arguments::Explain;
 use crate::exit::Exit;
 use crate::log::Opened;
-use crate::manifests::CacheEntry;
+use crate::manifests::CachedText;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -27,7 +27,7 @@ pub(crate) fn explain(session: &mut Session, arguments: &Explain) -> Result<Exit
     let log = Opened::open(session, &arguments.log, false)?;
     phase::begin("replays the log");
     let cached = arguments.time_limit.is_none().then(|| cache_entry(session, &log)).flatten();
-    if let Some(text) = cached.as_ref().and_then(|it| String::from_utf8(it.read()?).ok()) {
+    if let Some(text) = cached.as_ref().and_then(CachedText::read) {
         session.screen.text(text);
         return Ok(Exit::Fine);
     }
@@ -47,7 +47,7 @@ pub(crate) fn explain(session: &mut Session, arguments: &Explain) -> Result<Exit
             if explanation.curve.is_empty() {
                 text = format!("{}\n\n{WITHOUT_CURVE}", text.trim_end());
             }
-            entry.write(text.as_bytes());
+            entry.write(&text);
         }
         text
     });
@@ -56,10 +56,10 @@ pub(crate) fn explain(session: &mut Session, arguments: &Explain) -> Result<Exit
 
 /// The place of the text for a large application, whose explanation takes minutes. It depends on today's run of the log,
 /// and on all files of the project, since similar runs may read others.
-fn cache_entry(session: &Session, log: &Opened) -> Option<CacheEntry> {
+fn cache_entry(session: &Session, log: &Opened) -> Option<CachedText> {
     let (_, manifest) = session.manifests.filter(|_| !session.json)?.all.first()?;
-    let scenario = Some(log.scenario.tested().scenario()).filter(|it| it.is_expensive())?;
-    let files = (manifest.fingerprint(), scenario.hash_of_sources(&[])?);
+    let scenario = Some(log.scenario.tested().scenario()).filter(|it| it.hooks().is_expensive())?;
+    let files = (manifest, scenario.hooks().hash_of_sources(&[])?);
     let run = (std::fs::read(log.raw.path()).ok()?, log.scenario.replay(&log.raw).ok()?.chain);
-    Some(CacheEntry::of("explained", &format!("{:?}", (files, run, session.form(false)))))
+    Some(CachedText::of("explained", (files, run, session.form(false))))
 }

@@ -76,17 +76,19 @@ pub(crate) fn history(session: &mut Session, arguments: &History) -> Result<Exit
     }
     transactions::check_flags(arguments)?;
     let text = read_text(&arguments.file, HISTORY, Limits::default().bytes as u64)?;
-    let judge = Judge { arguments, text: &text };
+    let checker = Checker { arguments, text: &text };
     match arguments.model {
-        Model::Register => judge.objects(session, Register { initial: arguments.initial.clone() }),
-        Model::Map => judge.objects(session, Map::<AnyValue, AnyValue>::new()),
-        Model::List => judge.objects(session, List::<AnyValue>::new()),
-        Model::Counter => judge.objects(session, Counter),
-        Model::Queue => judge.objects(session, Queue::<AnyValue>::new()),
-        Model::Set => judge.objects(session, Set::<AnyValue>::new()),
-        Model::Lock => judge.objects(session, Lock),
-        Model::ListAppend => judge.transactions(session, Data::Lists),
-        Model::RwRegister => judge.transactions(session, Data::Registers),
+        Model::Register => {
+            checker.objects(session, Register { initial: arguments.initial.clone() })
+        }
+        Model::Map => checker.objects(session, Map::<AnyValue, AnyValue>::new()),
+        Model::List => checker.objects(session, List::<AnyValue>::new()),
+        Model::Counter => checker.objects(session, Counter),
+        Model::Queue => checker.objects(session, Queue::<AnyValue>::new()),
+        Model::Set => checker.objects(session, Set::<AnyValue>::new()),
+        Model::Lock => checker.objects(session, Lock),
+        Model::ListAppend => checker.transactions(session, Data::Lists),
+        Model::RwRegister => checker.transactions(session, Data::Registers),
     }
 }
 
@@ -95,7 +97,7 @@ trait Readable: Notation<Operation: DeserializeOwned, Result: DeserializeOwned> 
 
 impl<M: Notation<Operation: DeserializeOwned, Result: DeserializeOwned>> Readable for M {}
 
-struct Judge<'a> {
+struct Checker<'a> {
     arguments: &'a History,
     text: &'a str,
 }
@@ -112,7 +114,7 @@ struct Reading<'r, M: Readable> {
     answer_by: &'r dyn Fn(&str) -> Option<Answer>,
 }
 
-impl Judge<'_> {
+impl Checker<'_> {
     /// Checks one object, or one per key.
     fn objects<M: Readable>(&self, session: &mut Session, model: M) -> Result<Exit, Problem> {
         let keyed = Keyed::<_, AnyValue>::new(model);

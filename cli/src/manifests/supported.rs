@@ -4,13 +4,13 @@ mod doctor;
 mod exec;
 mod images;
 
+use std::hash::Hash;
 use std::path::Path;
 
 use stormglass_campaign::Registry;
 use stormglass_campaign::internal::phase;
 pub(crate) use stormglass_manifest::Manifest;
-pub(crate) use stormglass_manifest::internal::CacheEntry;
-use stormglass_manifest::internal::{Pinned, computer};
+use stormglass_manifest::internal::{CacheEntry, Key, Pinned, Sources, computer};
 use stormglass_manifest::{Error, Source};
 use stormglass_replay::RawLog;
 
@@ -28,6 +28,23 @@ impl From<Error> for Problem {
         let text = error.to_string();
         let (line, details) = text.split_once('\n').unwrap_or((&text, ""));
         Problem::with_details(line, details)
+    }
+}
+
+/// A text in the cache, which depends on no files beyond its inputs.
+pub(crate) struct CachedText(CacheEntry);
+
+impl CachedText {
+    pub(crate) fn of(kind: &str, inputs: impl Hash) -> CachedText {
+        CachedText(CacheEntry::of(kind, Key::of(inputs)))
+    }
+
+    pub(crate) fn read(&self) -> Option<String> {
+        Some(self.0.read()?.0)
+    }
+
+    pub(crate) fn write(&self, text: &str) {
+        self.0.write(&text, &Sources::default());
     }
 }
 

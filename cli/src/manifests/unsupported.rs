@@ -1,5 +1,6 @@
 //! The errors of a build that cannot run executables.
 
+use std::hash::Hash;
 use std::path::{Path, PathBuf};
 
 use stormglass_campaign::{Registry, quoted};
@@ -14,14 +15,11 @@ use crate::problem::Problem;
 use crate::session::Session;
 
 /// There is none in this build.
+#[derive(Hash)]
 pub(crate) enum Manifest {}
 
 impl Manifest {
     pub(super) fn name(&self) -> &str {
-        match *self {}
-    }
-
-    pub(crate) fn fingerprint(&self) -> String {
         match *self {}
     }
 
@@ -49,18 +47,18 @@ impl Manifest {
 }
 
 /// This build has no cache.
-pub(crate) struct CacheEntry;
+pub(crate) struct CachedText;
 
-impl CacheEntry {
-    pub(crate) fn of(_: &str, _: &str) -> CacheEntry {
-        CacheEntry
+impl CachedText {
+    pub(crate) fn of(_: &str, _: impl Hash) -> CachedText {
+        CachedText
     }
 
-    pub(crate) fn read(&self) -> Option<Vec<u8>> {
+    pub(crate) fn read(&self) -> Option<String> {
         None
     }
 
-    pub(crate) fn write(&self, _: &[u8]) {}
+    pub(crate) fn write(&self, _: &str) {}
 }
 
 fn unsupported(subject: &Path) -> Problem {

@@ -10,6 +10,7 @@ mod compare;
 #[path = "../../examples/counter/scenario.rs"]
 mod counter;
 mod errors;
+mod executor;
 mod exhaust;
 mod fatal;
 mod flags;

@@ -11,14 +11,11 @@ use std::fs;
 use std::process::Command;
 
 use serde_json::Value;
-use stormglass_manifest::Manifest;
-use stormglass_replay::Simulate as _;
-use stormglass_simulator::internal::strategy::sweep::{SEED, Sweep};
 use tempfile::TempDir;
 
 use crate::manifests::{project, stormglass};
 
-fn counter(bug: &str) -> TempDir {
+pub fn counter(bug: &str) -> TempDir {
     let folder = project("");
     build(&folder, bug, 81);
     folder
@@ -128,27 +125,6 @@ fn a_correct_system_passes_a_whole_sweep_on_any_number_of_threads() {
     for key in ["seeds_run", "chains", "events", "coverage"] {
         assert_eq!(one[key], alone[key], "{key}");
     }
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_run_from_a_snapshot_before_its_fault_is_the_run_from_the_start() {
-    let folder = counter("work");
-    let manifest = Manifest::open(&folder.path().join("stormglass.toml")).expect("it is valid");
-    let scenario = manifest.scenario().expect("its nodes start");
-    let (world, mut sweep) = (scenario.world(false), Sweep::new(&scenario).expect("it has one"));
-    let mut skips = Vec::new();
-    while let Some(turn) = sweep.take(u64::MAX) {
-        let earlier = world.skipped_events();
-        world.select_swept(Some(turn.run));
-        let (outcome, swept) = (world.search(SEED), world.swept().expect("it is a swept run"));
-        skips.push(world.skipped_events() - earlier);
-        assert_eq!(outcome, world.record(SEED, None).outcome, "{turn:?}");
-        sweep.add(&scenario, turn, swept, outcome.failure.is_some());
-    }
-    // The second run only lists steps, so it begins at the end of the warm-up.
-    let later = skips.iter().filter(|events| **events > skips[1]).count();
-    assert!(later > skips.len() / 3, "{skips:?}");
 }
 
 #[test]

@@ -127,7 +127,7 @@ const fn placeholders(description: &str) -> usize {
 }
 
 /// Allows or forbids a [`FaultFamily`] in the searches of a scenario. Replays and scripts ignore it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct FaultSwitch {
     pub(crate) family: &'static str,
     pub(crate) is_on: bool,

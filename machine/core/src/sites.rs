@@ -53,6 +53,8 @@ pub struct Sites {
     is_closed: bool,
     /// Only choices fire and count.
     is_paused: bool,
+    /// The next aimed point fires, although the run follows a list.
+    is_forced: bool,
     /// See [`passes`](Sites::passes).
     passes: BTreeMap<NodeId, BTreeMap<u64, u32>>,
     search: Option<Box<dyn SearchState>>,
@@ -311,6 +313,9 @@ impl Sites {
             Rule::Drawn(_) | Rule::Choices(_) => {
                 let fires = site.odds > 0 && site.rng.per_million(site.odds);
                 fires.then(|| point.draw(&mut site.rng))?
+            }
+            Rule::Listed(_) if point.is_aimed && core::mem::take(&mut self.is_forced) => {
+                point.draw(&mut site.rng)
             }
             Rule::Listed(_) => *site.listed.get(&(node, nth))?,
         };

@@ -28,8 +28,8 @@ pub fn briefly(bytes: &[u8]) -> String {
     }
 }
 
-/// The text among some bytes on one line, with `·` for each run of other bytes.
-pub(crate) fn text_of(bytes: &[u8]) -> String {
+/// The text among some bytes on one line, with `·` for each run of other bytes. The words in replay logs depend on it.
+pub fn text_of(bytes: &[u8]) -> String {
     let is_binary = |letter: char| {
         letter == char::REPLACEMENT_CHARACTER
             || letter.is_control() && !letter.is_ascii_whitespace()

@@ -1,10 +1,21 @@
 //! An entry of a recording, with the slots of its body.
 
 use stormglass_http::body::text;
-use stormglass_http::har::{Entry, Pair};
+use stormglass_http::har::{Entries, Entry, Pair};
 
 use crate::template::{Encoding, Place, Template};
 use crate::{header, multipart, url};
+
+/// The parsed entries of a recording. A damaged one has its problem.
+#[derive(Debug)]
+pub struct Exchanges(pub(crate) Vec<Result<Exchange, String>>);
+
+impl Exchanges {
+    /// Parses the URLs and bodies.
+    pub fn of(entries: Entries) -> Self {
+        Self(entries.into_iter().map(|it| it.map(Exchange::of)).collect())
+    }
+}
 
 /// A recorded request with its answer.
 #[derive(Debug)]
@@ -28,7 +39,7 @@ pub(crate) struct Exchange {
 }
 
 impl Exchange {
-    pub(crate) fn of(entry: Entry) -> Exchange {
+    fn of(entry: Entry) -> Exchange {
         let url = entry.url.strip_prefix("ws").map_or(entry.url.clone(), |it| format!("http{it}"));
         let (body, (origin, target)) = (body(&entry), url::split_origin(&url));
         let destination = header(&entry.headers, "sec-fetch-dest").map(Into::into);

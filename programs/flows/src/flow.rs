@@ -1,10 +1,10 @@
 use std::sync::Arc;
 
-use stormglass_http::har::{self, Entries};
+use stormglass_http::har;
 
 use crate::Error;
 use crate::bind::{self, Guess, Plan};
-use crate::exchange::Exchange;
+use crate::exchange::Exchanges;
 use crate::expected::Expected;
 use crate::recording::{Dropped, Recording};
 use crate::secrets::{self, Secret};
@@ -38,13 +38,12 @@ pub struct Step {
 impl Flow {
     /// Reads a HAR file without attachments.
     pub fn from_har(name: &str, text: &str) -> Result<Self, Error> {
-        Self::recorded(name, har::read(text).map_err(Error)?)
+        Self::recorded(name, Exchanges::of(har::read(text).map_err(Error)?))
     }
 
     /// Makes a flow of a recording. Static files and preflights are left out, and so are the [dropped](Self::dropped) requests.
-    pub fn recorded(name: &str, entries: Entries) -> Result<Self, Error> {
-        let exchanges = entries.into_iter().map(|it| it.map(Exchange::of).map_err(Error));
-        let exchanges = exchanges.collect::<Result<Vec<_>, _>>()?;
+    pub fn recorded(name: &str, exchanges: Exchanges) -> Result<Self, Error> {
+        let exchanges = exchanges.0.into_iter().collect::<Result<Vec<_>, _>>().map_err(Error)?;
         let secrets = secrets::find(&exchanges);
         let recording = Recording::of(exchanges)?;
         let plan = bind::plan(&recording, &recording.documents(), Guess::ALL[0]);

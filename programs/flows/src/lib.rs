@@ -35,6 +35,7 @@ use stormglass_http::{Headers, header};
 #[doc(hidden)]
 pub use {
     error::Error,
+    exchange::Exchanges,
     expected::Difference,
     flow::{Flow, Step},
     form::Form,

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use stormglass_machine::internal::{Numbers, without_numbers};
 
 use crate::document::header_links;
 use crate::{Headers, html, url};
@@ -37,7 +38,7 @@ impl Marks {
             _ => {}
         }
         // The class `row-17` is no news after `row-16`.
-        Self(marks.iter().map(|it| it.replace(|c: char| c.is_ascii_digit(), "")).collect())
+        Self(marks.iter().map(|it| without_numbers(it.as_bytes(), Numbers::Digits)).collect())
     }
 
     /// Adds the marks of another answer.

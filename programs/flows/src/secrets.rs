@@ -5,10 +5,9 @@ use std::fmt;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
-use stormglass_http::har::Entry;
 
 use crate::cookies::{self, Jar};
-use crate::exchange::Exchange;
+use crate::exchange::{Exchange, Exchanges};
 use crate::recording::is_incidental;
 use crate::words::{ends_with_any, is_distinctive, is_password_key, mentions};
 use crate::{csrf, json, url};
@@ -88,14 +87,14 @@ pub(crate) fn find(exchanges: &[Exchange]) -> Vec<Secret> {
 }
 
 /// The passwords and tokens of a recording, in the forms in which programs send and print them.
-pub fn secret_values<'e>(entries: impl Iterator<Item = &'e Entry>) -> BTreeSet<String> {
+pub fn secret_values(exchanges: &Exchanges) -> BTreeSet<String> {
     let mut all = BTreeSet::new();
-    for exchange in entries.cloned().map(Exchange::of).filter(|it| !is_incidental(it)) {
+    for exchange in exchanges.0.iter().flatten().filter(|it| !is_incidental(it)) {
         let segments = url::segments(&exchange.target).into_iter();
         all.extend(segments.filter(|it| looks_random(it)));
         let slots = Vec::from_iter(exchange.body.iter().flat_map(|body| body.slots()));
         let raw_query = url::split_query(&exchange.target).1.split(['&', '=']);
-        visit(&exchange, &mut |_, name, value| {
+        visit(exchange, &mut |_, name, value| {
             let token =
                 value.split_once(' ').filter(|_| mentions(name, &["authorization"])).map(|it| it.1);
             let login =

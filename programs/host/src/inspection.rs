@@ -1,5 +1,6 @@
 //! Looks into the threads of executables, for summaries and debuggers.
 
+use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use gimli::{
@@ -37,11 +38,12 @@ impl Processes {
     /// Like [`stacks`](Self::stacks), for the threads that have frames of Python or JavaScript, and the tasks of asyncio.
     #[doc(hidden)]
     pub fn interpreted_stacks(&self) -> Vec<(String, Vec<String>)> {
-        let mut all = Vec::new();
+        let (mut all, mut interpreters) = (Vec::new(), BTreeMap::new());
         for thread in self.threads.values() {
             let (space, pid) =
                 (&mut *thread.space.borrow_mut(), self.kernel.pid_of_thread(thread.id));
-            let stacks = Interpreter::of(space).map(|it| it.stacks(space, &thread.registers, pid));
+            let interpreter = *interpreters.entry(pid).or_insert_with(|| Interpreter::of(space));
+            let stacks = interpreter.map(|it| it.stacks(space, &thread.registers, pid));
             all.extend(stacks.into_iter().flatten().map(|it| match it.task {
                 Some(name) => (format!("the task {name} waits"), it.frames),
                 None => (self.kernel.describe_thread(thread.id), it.frames),

@@ -56,8 +56,8 @@ pub mod internal {
     pub use crate::probe::{Interception, probe};
     pub use crate::processor::visits::{allow_visits, can_protect_visits, end_visits};
     pub use crate::real::{
-        Fallback, VisitCounts, count_visit, move_to_free_core, release_core, renew_memory_file,
-        visit_counts,
+        Fallback, VisitCounts, count_visit, move_to_free_core, private_memory, release_core,
+        renew_memory_file, visit_counts,
     };
 
     /// The shared library that the SDKs of Antithesis look for.

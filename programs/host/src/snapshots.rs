@@ -32,8 +32,10 @@ impl Processes {
         }
     }
 
-    /// Copies the real processes, in a copy of the simulator's process.
-    pub fn thaw(&mut self) -> Result<(), Error> {
+    /// Copies the real processes, in a copy of the simulator's process. Copies that exist at the same time need different
+    /// `lanes` from 1 on.
+    pub fn thaw(&mut self, lane: u32) -> Result<(), Error> {
+        self.channels.move_to(lane);
         self.each_stub(Stub::thaw)
     }
 

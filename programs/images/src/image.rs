@@ -1,4 +1,5 @@
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
@@ -85,6 +86,14 @@ impl Image {
     pub fn owners(&self) -> impl Iterator<Item = (&str, u32, u32, u32)> {
         let owners = self.unpacked.summary.owners.iter();
         owners.map(|(path, &Access(user, group, mode))| (&**path, user, group, mode))
+    }
+}
+
+/// Its ID stands for its content, wherever that has come from.
+impl Hash for Image {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        let Image { name, version: _, unpacked: _, engine: _ } = self;
+        (name, self.id()).hash(into);
     }
 }
 

@@ -4,7 +4,7 @@ use stormglass_machine::NodeId;
 use stormglass_replay::RawLog;
 use stormglass_simulator::{Cluster, Event, Watch, World};
 
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::logs::Replay;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};

@@ -1,8 +1,8 @@
 //! Runs a command inside a node, at a step of a log.
 
-use stormglass_process::internal::{Console, Exec};
+use stormglass_process::internal::{Console, Exec, Key};
 use stormglass_replay::RawLog;
-use stormglass_simulator::internal::Branch;
+use stormglass_simulator::internal::execution::Branch;
 
 use crate::logs::{END, Replay, failing_end, read};
 use crate::scenario::Simulated;
@@ -20,9 +20,10 @@ impl Manifest {
         console: &mut dyn Console,
     ) -> Result<i32, Error> {
         let (node, scenario) = (self.node_called(node)?, &self.prepared(self.programs())?);
-        let key = format!("{:?}", (self.fingerprint(), read(scenario, log)?, step));
+        let content = serde_json::to_vec(&read(scenario, log)?).expect("a log can be encoded");
+        let key = Key::of((self, content, step));
         let make = || branch(scenario, log, step).ok();
-        let status = match scenario.exec_in_kept((&key, &make), (command, node), console) {
+        let status = match scenario.exec_in_kept((key, &make), (command, node), console) {
             Some(status) => status,
             None => {
                 let (branch, note) = branch(scenario, log, step)?;

@@ -12,8 +12,8 @@ use stormglass_machine::NodeId;
 use stormglass_replay::{RawLog, Timeline};
 use stormglass_simulator::{Cluster, Event, Watch};
 
+use crate::checkers::Node;
 use crate::error::{excerpt, remedy};
-use crate::judges::Node;
 use crate::logs::Replay;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};

@@ -7,7 +7,7 @@ use stormglass_machine::{Effect, NodeId};
 use stormglass_simulator::internal::{CounterKind, ScopePart};
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event};
 
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::manifest::{Manifest, Role};
 use crate::protocol::body;
 use crate::requests::Request;

@@ -14,7 +14,7 @@ use stormglass_simulator::{
 
 use crate::antithesis::SUCCEED;
 use crate::automatic::watch::{ANSWERED, NO_LEAK};
-use crate::judges::{ASSERTIONS, CHECKS, CHECKS_END, Judges, Node};
+use crate::checkers::{ASSERTIONS, CHECKS, CHECKS_END, Checkers, Node};
 use crate::manifest::{Manifest, Role};
 use crate::operators::FINISH;
 use crate::work;
@@ -27,7 +27,7 @@ const SINGLE_CHECKS: [&str; 8] =
     [ANSWERED, NO_LEAK, CHECKS, CHECKS_END, FINISH, SUCCEED, work::DONE, work::READABLE];
 
 /// A table `[[known]]`. Each of its lists of texts or faults needs one match, unless it is empty.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Defect {
     pub(crate) name: String,
     /// Parts of signatures.
@@ -49,7 +49,7 @@ impl Defect {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Fault {
     Crash,
     /// A cut that has lost a packet.
@@ -212,14 +212,14 @@ impl Manifest {
     /// outage that the defect has caused.
     pub(crate) fn defect_of(
         &self,
-        judges: &Judges,
+        checkers: &Checkers,
         cluster: &Cluster<Node>,
         failure: &Failure,
     ) -> Option<usize> {
-        judges.signs.shown(&self.known, cluster, failure).or_else(|| {
-            let (until, defect) = judges.signs.outage?;
+        checkers.signs.shown(&self.known, cluster, failure).or_else(|| {
+            let (until, defect) = checkers.signs.outage?;
             let needed_from = match &*failure.property {
-                CHECKS => judges.start_of_finally(self, cluster.now())?,
+                CHECKS => checkers.start_of_finally(self, cluster.now())?,
                 property if self.needs_recovery(property) => {
                     Time::ZERO + cluster.now().since(Time::ZERO + cluster.time_in_recovery()?)
                 }
@@ -239,12 +239,12 @@ impl Manifest {
     /// stays down.
     pub(crate) fn meet(
         &self,
-        judges: &mut Judges,
+        checkers: &mut Checkers,
         cluster: &Cluster<Node>,
         failure: &Failure,
     ) -> Option<Duration> {
-        let (defect, now) = (self.defect_of(judges, cluster, failure)?, cluster.now());
-        let (signs, property) = (&mut judges.signs, &*failure.property);
+        let (defect, now) = (self.defect_of(checkers, cluster, failure)?, cluster.now());
+        let (signs, property) = (&mut checkers.signs, &*failure.property);
         let node = signs.culprit(failure);
         let is_repeated = signs.met.iter().any(|met| met.node == node);
         let met = Met { defect, signature: failure.signature(), node };
@@ -274,7 +274,7 @@ impl Manifest {
         Some(if cannot_start { LONGEST_SPAN } else { RESTART })
     }
 
-    /// Counts a run in which a defect has left nothing to judge, or has failed a judge itself.
+    /// Counts a run in which a defect has left nothing to judge, or has failed a checker itself.
     pub(crate) fn count_defects(&self, signs: &Signs, counters: &mut Counters) {
         let is_judged = (self.clients.is_some() || self.has_finally() || self.set_up.is_some())
             && signs.met.iter().all(|met| met.node.is_some())

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use stormglass_process::internal::{Last, LastWorkload, Tries};
 use stormglass_simulator::{Asked, Verdict};
 
-use crate::judges::PROGRESS;
+use crate::checkers::PROGRESS;
 use crate::manifest::{Clients, Manifest};
 use crate::protocol::body;
 use crate::requests::{Answer, Request};

@@ -1,6 +1,6 @@
 //! Tests executables without Rust: reads a file `stormglass.toml` or a Compose file, and turns it into a scenario.
 //!
-//! The manifest names groups of nodes with their commands, and three kinds of judges: clients that speak lines of
+//! The manifest names groups of nodes with their commands, and three kinds of checkers: clients that speak lines of
 //! JSON, commands that must succeed, and the assertions of Antithesis' SDKs. The command `stormglass` uses this crate,
 //! and so can a test:
 //!
@@ -24,6 +24,7 @@ mod audit;
 mod automatic;
 mod calls;
 mod change;
+mod checkers;
 mod compose;
 mod draft;
 mod error;
@@ -35,7 +36,7 @@ mod gaps;
 mod http;
 mod images;
 mod json;
-mod judges;
+mod key;
 mod known;
 mod last;
 mod logs;
@@ -63,7 +64,7 @@ pub use manifest::Manifest;
 #[doc(hidden)]
 pub mod internal {
     pub use stormglass_process::internal::{
-        CacheEntry, Console, Exec, computer, observe_activities,
+        CacheEntry, Console, Exec, Key, Sources, computer, observe_activities,
     };
 
     pub use crate::draft::{Draft, draft, try_out};

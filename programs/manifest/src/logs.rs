@@ -9,13 +9,14 @@ use std::io::Read as _;
 use std::path::{Path, PathBuf};
 
 use stormglass_machine::Time;
+use stormglass_process::internal::Key;
 use stormglass_replay::{Comparison, LogOf, RawLog, Timeline, Verdict};
-use stormglass_simulator::internal::Branch;
+use stormglass_simulator::internal::execution::Branch;
 use stormglass_simulator::{Cluster, Deviation, Outcome, Watch, World};
 
+use crate::checkers::Node;
 use crate::error::excerpt;
 use crate::images::{Images, Pinned};
-use crate::judges::Node;
 use crate::manifest::Content;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};
@@ -94,7 +95,7 @@ impl Manifest {
 
     /// Text that differs if the manifest does, or a file in its folder that it names.
     pub fn fingerprint(&self) -> String {
-        format!("{:?}", (&self.text, &self.named_files))
+        Key::of((&self.text, &self.named_files)).to_string()
     }
 
     /// The checksums of the files in its folder that are words of commands, such as scripts, or are given to nodes.

@@ -71,14 +71,14 @@ pub struct Manifest {
 }
 
 /// Nodes that have the same job. Their hosts are `NAME-0`, `NAME-1` and so on.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Group {
     pub(crate) name: String,
     pub(crate) role: Role,
     pub(crate) nodes: Vec<Node>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Role {
     Server,
     Client,
@@ -92,7 +92,7 @@ pub(crate) enum Role {
     Outside,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Node {
     /// It has no words if the node only sends HTTP requests.
     pub(crate) run: Command,
@@ -116,7 +116,7 @@ pub(crate) struct Node {
 }
 
 /// The variables that come from an `env_file`.
-#[derive(Clone)]
+#[derive(Clone, Hash)]
 pub(crate) struct Secrets(pub(crate) Vec<(String, String)>);
 
 impl std::fmt::Debug for Secrets {
@@ -157,14 +157,14 @@ impl Command {
     }
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) enum Content {
     /// A file or folder of this computer.
     Path(PathBuf),
     Text(String),
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Clients {
     pub(crate) workload: Workload,
     /// Most requests in the fault phase.
@@ -182,7 +182,7 @@ pub(crate) struct Clients {
     pub(crate) without_declined: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Checks {
     /// Number of times that each `anytime` command runs.
     pub(crate) times: u32,
@@ -198,7 +198,7 @@ pub(crate) struct Checks {
 }
 
 /// The durations of a run.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 pub(crate) struct Phases {
     pub(crate) latency: Duration,
     /// The sum of the keys `warm_up` and `age`.

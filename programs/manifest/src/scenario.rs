@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::RANDOM_CHOICE;
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_process::internal::{Agent, Driver, Duty, Study, Unprepared};
+use stormglass_process::internal::{Agent, Driver, Duty, Key, Study, Unprepared};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
@@ -17,13 +17,12 @@ use crate::audit::Audit;
 use crate::automatic::footprint::{self, checker::Checker};
 use crate::automatic::timers::TIMERS;
 use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
+use crate::checkers::{self, CHECKS, CHECKS_END, Checkers, PROGRESS, PROTOCOL};
 use crate::http::client::Client;
-use crate::judges::{self, CHECKS, CHECKS_END, Judges, PROGRESS, PROTOCOL};
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
 use crate::operators::{EQUAL, FINISH, HEALTHY, UP};
 use crate::protocol::Session;
 use crate::requests::{Answer, Request, Text};
-use crate::work::judge::Judge;
 use crate::workload::numbered;
 use crate::{Error, Manifest, flows, platform, work};
 
@@ -56,7 +55,7 @@ const VARIABLES: [(&str, &str); 3] = [
     ("PYTHONUNBUFFERED", "1"),
 ];
 
-pub(crate) type Simulated = Programs<Request, Answer, Judges>;
+pub(crate) type Simulated = Programs<Request, Answer, Checkers>;
 
 /// Scenarios and properties have names that live for ever.
 fn leaked(name: &str) -> &'static str {
@@ -151,8 +150,8 @@ impl Manifest {
         let of_work = work::PROPERTIES.into_iter().filter(|_| !self.work.is_empty());
         let of_data = footprint::PROPERTIES.into_iter().filter(|_| self.data_checker().is_some());
         for property in of_work.chain(of_data) {
-            programs =
-                programs.always(property, move |world, _| Judges::verdict(world.ghost(), property));
+            programs = programs
+                .always(property, move |world, _| Checkers::verdict(world.ghost(), property));
         }
         programs = self.with_outside(self.with_timers(self.with_watch(self.with_uptime(programs))));
         for message in self.checks.sometimes.iter().map(|message| leaked(message)) {
@@ -235,7 +234,7 @@ impl Manifest {
     /// The code of the test that answers the requests of a node.
     fn agent(&self, node: NodeId) -> Option<Box<RefCell<dyn Agent<Request, Answer>>>> {
         Some(match (self.node(node).0, self.work_of(node)) {
-            (_, Some(work)) => Box::new(RefCell::new(Judge::new(work.clone()))),
+            (_, Some(work)) => Box::new(RefCell::new(work::checker::Checker::new(work.clone()))),
             (Role::Finally, _) if self.data_checker() == Some(node) => {
                 Box::new(RefCell::new(Checker::new(self, self.flows.clone()?)))
             }
@@ -278,7 +277,7 @@ impl Manifest {
     }
 }
 
-impl Driver<Request, Answer, Judges> for Manifest {
+impl Driver<Request, Answer, Checkers> for Manifest {
     fn duty(&self, node: NodeId) -> Option<Duty<Request, Answer>> {
         if let Some(agent) = self.agent(node) {
             return Some(Duty::Agent(agent));
@@ -298,7 +297,7 @@ impl Driver<Request, Answer, Judges> for Manifest {
     }
 
     /// The commands of a test template depend on each other.
-    fn is_swept(&self) -> bool {
+    fn has_optional_requests(&self) -> bool {
         self.set_up.is_none()
     }
 
@@ -316,19 +315,19 @@ impl Driver<Request, Answer, Judges> for Manifest {
 
     fn observe(
         &self,
-        judges: &mut Judges,
+        checkers: &mut Checkers,
         warm_up: Duration,
-        cluster: &Cluster<judges::Node>,
-        event: Event<'_, judges::Node>,
+        cluster: &Cluster<checkers::Node>,
+        event: Event<'_, checkers::Node>,
     ) {
-        judges.operators.observe(self, warm_up, cluster, event);
-        judges.timeline.observe(self, warm_up, cluster, event);
-        self.watch(judges, warm_up, cluster, event);
-        judges.timers.observe(self, cluster, event);
-        judges.signs.observe(&self.known, warm_up, cluster, event);
-        judges.usage.observe(self, cluster, event);
+        checkers.operators.observe(self, warm_up, cluster, event);
+        checkers.timeline.observe(self, warm_up, cluster, event);
+        self.watch(checkers, warm_up, cluster, event);
+        checkers.timers.observe(self, cluster, event);
+        checkers.signs.observe(&self.known, warm_up, cluster, event);
+        checkers.usage.observe(self, cluster, event);
         self.observe_outside(cluster, event);
-        judges.judge(self, warm_up, cluster, event);
+        checkers.check(self, warm_up, cluster, event);
     }
 
     fn properties_of_recovery(&self) -> &'static [&'static str] {
@@ -366,8 +365,8 @@ impl Driver<Request, Answer, Judges> for Manifest {
         ]
     }
 
-    fn bounds(&self, judges: &Judges, cluster: &Cluster<judges::Node>) -> Vec<Tuned> {
-        [self.lifetimes(cluster), judges.watch.bounds(self)].concat()
+    fn bounds(&self, checkers: &Checkers, cluster: &Cluster<checkers::Node>) -> Vec<Tuned> {
+        [self.lifetimes(cluster), checkers.watch.bounds(self)].concat()
     }
 
     fn aims_requests(&self) -> bool {
@@ -380,31 +379,31 @@ impl Driver<Request, Answer, Judges> for Manifest {
 
     fn known_defect(
         &self,
-        judges: &Judges,
-        cluster: &Cluster<judges::Node>,
+        checkers: &Checkers,
+        cluster: &Cluster<checkers::Node>,
         failure: &Failure,
     ) -> Option<&str> {
-        Some(&self.known[self.defect_of(judges, cluster, failure)?].name)
+        Some(&self.known[self.defect_of(checkers, cluster, failure)?].name)
     }
 
     fn meet_defect(
         &self,
-        judges: &mut Judges,
-        cluster: &Cluster<judges::Node>,
+        checkers: &mut Checkers,
+        cluster: &Cluster<checkers::Node>,
         failure: &Failure,
     ) -> Option<Duration> {
-        self.meet(judges, cluster, failure)
+        self.meet(checkers, cluster, failure)
     }
 
-    fn delays(&self, judges: &Judges, now: Time, next: Option<&Request>) -> bool {
+    fn delays(&self, checkers: &Checkers, now: Time, next: Option<&Request>) -> bool {
         // Commands inside a server that never starts again would be awaited for ever.
-        let has_commands = || judges.operators.delays(now, next) || judges.timeline.is_busy();
-        judges.delay(now, next)
-            || next.is_none() && judges.watch.delays(self, now)
-            || !judges.signs.is_out_for_good() && has_commands()
+        let has_commands = || checkers.operators.delays(now, next) || checkers.timeline.is_busy();
+        checkers.delay(now, next)
+            || next.is_none() && checkers.watch.delays(self, now)
+            || !checkers.signs.is_out_for_good() && has_commands()
     }
 
-    fn pacing(&self) -> Option<&dyn Pacing<judges::Node, Judges>> {
+    fn pacing(&self) -> Option<&dyn Pacing<checkers::Node, Checkers>> {
         Some(self)
     }
 
@@ -416,26 +415,34 @@ impl Driver<Request, Answer, Judges> for Manifest {
         self.starts_of_procedures()
     }
 
-    fn count(&self, judges: &Judges, cluster: &Cluster<judges::Node>, counters: &mut Counters) {
+    fn count(
+        &self,
+        checkers: &Checkers,
+        cluster: &Cluster<checkers::Node>,
+        counters: &mut Counters,
+    ) {
         crate::outside::count(cluster, counters);
-        judges.assertions.count(counters);
-        judges.operators.count(self, counters);
-        judges.watch.count(self, counters);
-        judges.timeline.count(self, counters);
-        judges.count_scope(self, cluster, counters);
-        self.operators.platform.count(&judges.operators.rollout, counters);
-        judges.count_unjudged(self, counters);
-        judges.usage.count(self, counters);
-        judges.warnings.count(counters);
-        self.count_defects(&judges.signs, counters);
+        checkers.assertions.count(counters);
+        checkers.operators.count(self, counters);
+        checkers.watch.count(self, counters);
+        checkers.timeline.count(self, counters);
+        checkers.count_scope(self, cluster, counters);
+        self.operators.platform.count(&checkers.operators.rollout, counters);
+        checkers.count_unjudged(self, counters);
+        checkers.usage.count(self, counters);
+        checkers.warnings.count(counters);
+        self.count_defects(&checkers.signs, counters);
     }
 
     fn inputs(&self) -> Vec<(String, String)> {
         self.log_inputs()
     }
 
-    /// Its text would lack the variables of a Compose file.
-    fn description(&self) -> Option<String> {
-        Some(format!("{self:?}"))
+    fn key(&self) -> Option<Key> {
+        Some(Key::of(self))
+    }
+
+    fn key_and_accepted(&self) -> Option<(Key, Vec<String>)> {
+        Some((self.key_without_accepted(), self.checks.automatic.accepted.clone()))
     }
 }

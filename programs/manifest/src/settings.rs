@@ -3,7 +3,7 @@
 use stormglass_process::{Executable, Node};
 use stormglass_simulator::Knob;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Setting {
     /// Such as `{settings.sync}`.
     pub(crate) placeholder: String,

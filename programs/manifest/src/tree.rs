@@ -1,5 +1,6 @@
 //! The values of a file of TOML or YAML, with their places.
 
+use std::hash::{Hash, Hasher};
 use std::path::Path;
 use std::rc::Rc;
 
@@ -21,7 +22,15 @@ pub(crate) struct Tree {
     pub(crate) merge: Merge,
 }
 
-#[derive(Clone)]
+/// The places of its values do not count.
+impl Hash for Tree {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        let Tree { data, merge, origin: _ } = self;
+        (data, merge).hash(into);
+    }
+}
+
+#[derive(Clone, Hash)]
 pub(crate) enum Data {
     Null,
     Text(String),
@@ -57,7 +66,7 @@ pub(crate) enum Syntax {
 }
 
 /// The effect of a value on the one that an earlier file has for its key.
-#[derive(Clone, Copy, PartialEq, Eq)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Merge {
     Extend,
     Replace,

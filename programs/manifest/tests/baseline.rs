@@ -1,6 +1,7 @@
 //! The verdict on the fault-free run, and the gaps of a test.
 
 use stormglass_campaign::Runnable as _;
+use stormglass_manifest::internal::try_out;
 use stormglass_replay::RawLog;
 use stormglass_simulator::Scenario as _;
 
@@ -39,11 +40,21 @@ fn a_start_that_fails_says_that_there_was_no_fault() {
 }
 
 #[test]
+fn a_trial_passes_only_with_a_run() {
+    let problems = |keys| {
+        let project = Project::new(&format!("name = 'test'\nnodes.db.run = 'sleep 999'\n{keys}"));
+        try_out(&project.0.path().join("stormglass.toml")).unwrap().concat()
+    };
+    assert_eq!(problems(""), "");
+    assert!(problems("faults.learned_plan = false").contains("has no result"));
+}
+
+#[test]
 fn seeds_learn_the_same_from_a_run_that_is_judged() {
     let project = with_clients("POST /jobs", "");
     let [judged, plain] = [(); 2].map(|()| project.open().unwrap().scenario().unwrap());
-    assert!(judged.baseline().is_some_and(|it| it.outcome.failure.is_none()));
-    assert_eq!(format!("{:?}", judged.profile()), format!("{:?}", plain.profile()));
+    assert!(judged.hooks().baseline().is_some_and(|it| it.outcome.failure.is_none()));
+    assert_eq!(format!("{:?}", judged.hooks().profile()), format!("{:?}", plain.hooks().profile()));
 }
 
 #[test]

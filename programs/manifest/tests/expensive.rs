@@ -4,6 +4,7 @@ use std::process::Command;
 
 use stormglass_campaign::{Found, Options, Report, campaign};
 use stormglass_replay::{RawLog, Simulate as _};
+use stormglass_simulator::internal::execution::{Plan, Spec};
 
 use crate::Project;
 
@@ -164,9 +165,9 @@ fn a_search_records_the_same_deviations_as_a_second_run() {
     campaign_of(&project, "frail", Options::new(0..1));
     let scenario = project.open().unwrap().scenario().unwrap();
     let world = scenario.world(false);
-    let failing = (6..12).filter(|seed| world.search(*seed).failure.is_some());
-    let same =
-        failing.map(|seed| world.failing_plan() == Some(world.record(seed, None).deviations));
+    let failing =
+        (6..12).filter_map(|seed| Some((seed, world.execute(&Spec::of_seed(seed)).deviations?)));
+    let same = failing.map(|(seed, list)| list == world.record(seed, None).deviations);
     assert_eq!(same.min(), Some(true));
 }
 
@@ -213,9 +214,9 @@ fn faults_that_follow_their_anchors_make_the_same_run() {
     let (world, mut anchored) = (scenario.world(false), String::new());
     for seed in 0..12 {
         let plan = world.record(seed, None).deviations;
-        let first = world.replay_anchored(seed, (&plan, &vec![None; plan.len()]), u64::MAX);
-        let second = world.replay_anchored(seed, (&plan, &first.anchors), u64::MAX);
-        assert_eq!((&first.replayed, &first.anchors), (&second.replayed, &second.anchors));
+        let run = |anchors| world.execute(&Spec::new(seed, Plan::Listed(&plan, anchors)));
+        let first = run(vec![None; plan.len()]);
+        assert_eq!(first, run(first.anchors.clone()));
         let faults = plan.iter().zip(first.anchors).filter(|it| it.1.is_some());
         anchored.extend(faults.filter_map(|it| it.0.fault_in_words()));
     }

@@ -62,8 +62,9 @@ fn a_failover_is_swept_and_told_unless_it_is_off() {
     let text = text.replacen("only = []", "off = ['failover', 'kill']", 1);
     let project = project.with("stormglass.toml", text);
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let strategy = stormglass_simulator::Scenario::strategy(&scenario).expect("programs have one");
-    assert!(strategy.swept.as_ref().expect("it is swept").procedures.is_empty());
+    let strategy =
+        stormglass_simulator::Scenario::hooks(&scenario).strategy().expect("programs have one");
+    assert!(strategy.workload.as_ref().expect("it is swept").procedures.is_empty());
 }
 
 #[test]

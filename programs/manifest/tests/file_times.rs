@@ -7,7 +7,7 @@ use std::time::{Duration, UNIX_EPOCH};
 use stormglass_campaign::Runnable as _;
 
 use crate::Project;
-use crate::judges::project;
+use crate::checkers::project;
 
 impl Project {
     /// Sets the time of a file to so many milliseconds after a date that is later than that of runs.

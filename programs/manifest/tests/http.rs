@@ -206,7 +206,7 @@ fn a_stream_must_not_deliver_a_refused_value() {
 #[test]
 fn long_identifiers_of_a_client_program_stay_different() {
     let answer = r#"echo '{"type":"generate_ok","id":1267650600228229401496703205'$id',"in_reply_to":'$id'}'"#;
-    crate::judges::client("count = 1\nchecker = 'identifiers'", answer).assert_passes(1);
+    crate::checkers::client("count = 1\nchecker = 'identifiers'", answer).assert_passes(1);
 }
 
 #[test]

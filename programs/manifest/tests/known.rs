@@ -3,7 +3,7 @@
 use stormglass_campaign::Runnable as _;
 
 use crate::Project;
-use crate::judges::assertion;
+use crate::checkers::assertion;
 use crate::summaries::shop;
 
 fn project(keys: &str, script: &str, signs: &str) -> Project {

@@ -5,7 +5,7 @@ use std::process::Command;
 use stormglass_campaign::{Options, campaign};
 
 use crate::Project;
-use crate::judges::{assertion, client, project};
+use crate::checkers::{assertion, client, project};
 
 const READS: &str = "reads complete after the faults";
 const CHANGES: &str = "changes complete after the faults";

@@ -27,6 +27,21 @@ fn a_missing_feature_is_counted_and_named_in_a_failure() {
 }
 
 #[test]
+fn a_start_that_fails_names_a_missing_feature_once() {
+    let flow = "[clients]\nurl = 'http://db'\nflow.add = ['PUT /item']";
+    for keys in [
+        "run = 'mknod /tmp/null c 1 3'\nready.port = 80".to_owned(),
+        "run = 'sleep 99'\nprepare = 'mknod /tmp/null c 1 3'".to_owned(),
+        format!(
+            "run = \"sh -c 'sleep 1; exec mknod /tmp/null c 1 3'\"\nready.command = 'true'\n{flow}"
+        ),
+    ] {
+        let error = server(&keys).open().unwrap().scenario().err().expect("it fails").to_string();
+        assert_eq!(error.matches("nodes lack (mknod of a device: EPERM)").count(), 1, "{error}");
+    }
+}
+
+#[test]
 #[ignore = "needs Python"]
 fn a_refused_call_is_no_panic_and_names_its_key() {
     let cork = "import _socket, sys, time\ntry: _socket.socket(2, 2).setsockopt(17, 1, 1)\nexcept OSError: time.sleep(99)";

@@ -1,4 +1,4 @@
-//! Operators, settings and the judge of equal output each catch a planted bug, and pass without it.
+//! Operators, settings and the checker of equal output each catch a planted bug, and pass without it.
 
 use stormglass_campaign::{Options, Runnable as _, campaign};
 use stormglass_replay::{Form, Simulate as _};
@@ -70,11 +70,11 @@ fn an_operator_beside_the_servers_has_a_node_of_its_own() {
         cluster("", "[operators.backup]\nrun = \"sh backup.sh\"").with("backup.sh", script)
     };
     beside("exit 1").assert_passes(3);
-    let project = crate::judges::project("[operators.backup]\nrun = 'false'");
+    let project = crate::checkers::project("[operators.backup]\nrun = 'false'");
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     let report = campaign(&scenario, &Options::new(0..3));
     assert!(report.passed && report.to_string().contains("the operator `backup`"), "{report}");
-    beside(&crate::judges::assertion("always", "false")).assert_fails(
+    beside(&crate::checkers::assertion("always", "false")).assert_fails(
         6,
         "assertions hold",
         "backup-0",

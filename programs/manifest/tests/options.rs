@@ -32,7 +32,7 @@ fn keys_reach_the_scenario() {
     let project = project(keys, "");
     let scenario = &scenario(&project);
     assert_eq!(
-        (Scenario::warm_up(scenario), Scenario::seeds_per_start(scenario)),
+        (Scenario::warm_up(scenario), Scenario::hooks(scenario).seeds_per_start()),
         (Duration::from_secs(7), 4)
     );
     assert_eq!(scenario.machine_info().planes, ["port 80", "port 443"]);

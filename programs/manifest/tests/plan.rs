@@ -9,7 +9,7 @@ use stormglass_replay::{RawLog, Simulate as _};
 use stormglass_simulator::{Crash, Deviation, Recorded, Scenario};
 
 use crate::Project;
-use crate::judges::project;
+use crate::checkers::project;
 
 /// A server, a node that does nothing, and a client of `caller.c`. Further keys come first.
 fn caller(mode: &str, keys: &str) -> Project {
@@ -67,7 +67,7 @@ fn long_outages_leave_time_for_back_offs_and_replay_from_shared_starts() {
     let keys = "warm_up = \"1s\"\nfaults.only = [\"cut\", \"power failure\"]";
     let project = caller("back-off", keys);
     let scenario = scenario(&project);
-    assert_eq!(scenario.seeds_per_start(), 16);
+    assert_eq!(scenario.hooks().seeds_per_start(), 16);
     let (world, mut extended) = (scenario.world(false), 0);
     for seed in 20..50 {
         let Recorded { outcome, deviations } = world.record(seed, None);

@@ -6,7 +6,7 @@ use stormglass_machine::Rng;
 use stormglass_simulator::Scenario as _;
 
 use crate::Project;
-use crate::judges::project;
+use crate::checkers::project;
 use crate::last::compiled;
 
 const CONSISTENT: &str = "results are consistent";

@@ -58,7 +58,7 @@ fn assert_has(text: &str, present: &[&str], absent: &[&str]) {
 
 #[test]
 #[ignore = "slow"]
-fn a_summary_begins_with_unusual_output_follows_the_request_and_folds_the_judge() {
+fn a_summary_begins_with_unusual_output_follows_the_request_and_folds_the_check() {
     let [summary, stored, full, page] = texts("worker");
     let printed = Vec::from_iter(summary.lines().skip(2).take(4).map(|line| &line[14..]));
     assert_eq!(printed, ["Stapel:", "  in <poll>", "    in main", "Aufgegeben"], "{summary}");

@@ -59,7 +59,7 @@ fn clock(keys: &str, rule: &str, file: &str, end: i64) -> Project {
 /// The occasions before which its seeds start.
 fn occasions(project: &Project) -> Vec<String> {
     let scenario = project.open().unwrap().scenario().unwrap();
-    scenario.profile().unwrap().occasions.iter().map(|it| it.name.clone()).collect()
+    scenario.hooks().profile().unwrap().occasions.iter().map(|it| it.name.clone()).collect()
 }
 
 #[test]
@@ -107,7 +107,10 @@ fn certificates_are_explained_and_expire_only_on_request() {
     let hint =
         "the certificate in /project/certificate.pem is not valid before 2026-12-31T15:50:33Z";
     let early = clock("", "UTC0", "certificate.pem", NEVER);
-    assert!(early.open().unwrap().scenario().unwrap().baseline().unwrap().hints[0].contains(hint));
+    assert!(
+        early.open().unwrap().scenario().unwrap().hooks().baseline().unwrap().hints[0]
+            .contains(hint)
+    );
     let unready =
         weekly("nodes.web = { run = './weekly clock certificate.pem 0', ready.port = 80 }");
     let unready = unready.with("certificate.pem", include_str!("certificate.pem"));

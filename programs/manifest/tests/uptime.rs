@@ -1,4 +1,4 @@
-//! The judge of servers that stay down or keep dying.
+//! The checker of servers that stay down or keep dying.
 
 use stormglass_campaign::Runnable as _;
 use stormglass_replay::{Form, RawLog, Simulate as _};

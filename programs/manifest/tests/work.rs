@@ -1,4 +1,4 @@
-//! The judge of work that is done later finds lost, duplicated and invented work.
+//! The checker of work that is done later finds lost, duplicated and invented work.
 
 use stormglass_campaign::Runnable as _;
 

@@ -6,7 +6,7 @@ use stormglass_machine::Rng;
 use stormglass_simulator::Scenario as _;
 
 use crate::Project;
-use crate::judges::{assertion, client, project};
+use crate::checkers::{assertion, client, project};
 
 #[test]
 fn some_seeds_leave_out_a_type_of_request() {

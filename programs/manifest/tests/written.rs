@@ -76,7 +76,7 @@ impl Project {
     fn assert_run(&self, events: &[Event], is_expected: &dyn Fn(Option<&Failure>) -> bool) {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
         let (world, names, count) =
-            (scenario.world(false), scenario.node_names(), *scenario.nodes().start());
+            (scenario.world(false), scenario.hooks().node_names(), *scenario.nodes().start());
         let id = |name| (0..count).map(NodeId).find(|it| names.get(*it) == Some(name)).expect(name);
         let time = |at| READY + Duration::from_millis(at);
         let sent = |client, node, at, request: Value| {

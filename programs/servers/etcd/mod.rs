@@ -25,6 +25,6 @@ fn a_seed_that_continues_from_a_ready_cluster_has_the_run_of_its_recording() {
     let etcd = etcd().seeds_per_start(2);
     let world = etcd.world(false);
     let [_, second] = [0, 1].map(|seed| world.search(seed));
-    assert!(world.skipped_events() > 0);
+    assert!(world.runs().skipped_events() > 0);
     assert_eq!(second, world.record(1, None).outcome);
 }

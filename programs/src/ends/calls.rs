@@ -20,7 +20,7 @@ pub(crate) fn missing_features(kernel: &Kernel) -> String {
 impl Ends {
     #[cold]
     pub(crate) fn count_missing(&mut self, feature: &(String, Errno)) {
-        self.caught.push_back(CaughtPanic::MissingFeature(describe(feature)));
+        self.add(CaughtPanic::MissingFeature(describe(feature)));
     }
 
     /// Ends the run at a call that is not simulated.
@@ -35,6 +35,6 @@ impl Ends {
             "This is a limit of Stormglass, and no bug of the program. {switch} lets the call fail with an error instead{exception}."
         );
         self.has_failed = true;
-        self.caught.push_back(CaughtPanic::Unsimulated { place, message, hint });
+        self.add(CaughtPanic::Unsimulated { place, message, hint });
     }
 }

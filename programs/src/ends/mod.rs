@@ -25,7 +25,24 @@ const DISK_ERROR: &str = "caused by a disk error";
 /// Number of lines that a failure shows of the last output of a function, and of an executable.
 const LAST_LINES: [usize; 2] = [3, 8];
 
-/// The judge of the ends of a node's threads and processes.
+/// A verdict of a step, for the simulator.
+pub(crate) struct Verdict {
+    pub(crate) caught: CaughtPanic,
+    /// A further line for its hint. See [`missing_features`].
+    pub(crate) missing_features: String,
+}
+
+impl Verdict {
+    #[cold]
+    pub(crate) fn with_whole_hint(mut self) -> CaughtPanic {
+        if let CaughtPanic::Avoidable { hint, .. } = &mut self.caught {
+            *hint += &self.missing_features;
+        }
+        self.caught
+    }
+}
+
+/// The checker of the ends of a node's threads and processes.
 #[derive(Default)]
 pub(crate) struct Ends {
     pub(crate) rules: Rules,
@@ -35,8 +52,8 @@ pub(crate) struct Ends {
     pub(crate) is_of_test: bool,
     /// It has failed the run.
     pub(crate) has_failed: bool,
-    /// The verdicts of this step, for the simulator.
-    caught: VecDeque<CaughtPanic>,
+    /// Those of this step.
+    verdicts: VecDeque<Verdict>,
     /// The last panic, if it was tolerated.
     tolerated: Option<Panic>,
     /// The reason for which a panic of this step was tolerated.
@@ -54,15 +71,19 @@ impl Ends {
 
     /// Returns the next verdict of a step that has ended.
     #[inline]
-    pub(crate) fn take(&mut self) -> Option<CaughtPanic> {
+    pub(crate) fn take(&mut self) -> Option<Verdict> {
         self.reason_of_step = None;
-        self.caught.pop_front()
+        self.verdicts.pop_front()
+    }
+
+    fn add(&mut self, caught: CaughtPanic) {
+        self.verdicts.push_back(Verdict { caught, missing_features: String::new() });
     }
 
     /// Fails the run at the end of the step.
     pub(crate) fn fail(&mut self, place: String, message: String) {
         self.has_failed = true;
-        self.caught.push_back(CaughtPanic::Fatal { place, message: masked(&message) });
+        self.add(CaughtPanic::Fatal { place, message: masked(&message) });
     }
 
     /// The same, with the last output, and with a hint at the switch that changes the verdict.
@@ -70,13 +91,20 @@ impl Ends {
         let lines = LAST_LINES[usize::from(self.executable.is_some())];
         let message = with_output(message, &masked(output), lines);
         self.has_failed = true;
-        self.caught.push_back(CaughtPanic::Avoidable { place, message, hint });
+        self.add(CaughtPanic::Avoidable { place, message, hint });
+    }
+
+    /// Adds the features that the node has lacked to its latest failure.
+    fn name_missing_features(&mut self, kernel: &Kernel) {
+        if let Some(verdict) = self.verdicts.back_mut() {
+            verdict.missing_features = missing_features(kernel);
+        }
     }
 
     /// Counts an end in the report, which also shows its message.
     fn count(&mut self, place: String, reason: &'static str, message: String) {
-        self.caught.push_back(CaughtPanic::Tolerated { place: place.clone(), reason });
-        self.caught.push_back(CaughtPanic::LastWords { place, message });
+        self.add(CaughtPanic::Tolerated { place: place.clone(), reason });
+        self.add(CaughtPanic::LastWords { place, message });
     }
 
     /// Fails the run if the node has printed a forbidden text. Returns true if it has not.

@@ -3,7 +3,7 @@
 use stormglass_kernel::Kernel;
 use stormglass_symbols::Panic;
 
-use super::{ALLOWED, DISK_ERROR, Ends, LAST_LINES, missing_features};
+use super::{ALLOWED, DISK_ERROR, Ends, LAST_LINES};
 use crate::output::{gist, with_output};
 use crate::running::file_name;
 
@@ -61,7 +61,8 @@ impl Ends {
             );
             self.with_disk(hint, kernel.stops_for_disk(true), kernel)
         };
-        self.fail_with(place, &message, &others, hint + &missing_features(kernel));
+        self.fail_with(place, &message, &others, hint);
+        self.name_missing_features(kernel);
     }
 
     /// True if the test allows this deadlock. Otherwise fails the run.

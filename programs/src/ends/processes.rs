@@ -8,7 +8,7 @@ use stormglass_kernel::{Kernel, ProcessId};
 use stormglass_machine::{CaughtPanic, Time};
 
 use super::rules::ANY_PROGRAM;
-use super::{ALLOWED, DISK_ERROR, Ends, missing_features};
+use super::{ALLOWED, DISK_ERROR, Ends};
 use crate::output::gist;
 use crate::running::{End, file_name};
 
@@ -175,12 +175,8 @@ impl Ends {
             Err(ref hint) => {
                 let hint =
                     hint.clone() + &self.rules.hidden_paths(kernel, case.output).replace('\n', " ");
-                self.fail_with(
-                    place,
-                    &case.message(),
-                    case.output,
-                    hint + &missing_features(kernel),
-                );
+                self.fail_with(place, &case.message(), case.output, hint);
+                self.name_missing_features(kernel);
             }
         }
         verdict.ok()
@@ -246,7 +242,7 @@ impl Ends {
             self.fail_with(case.place("crash loop"), &message, case.output, hint);
         } else {
             let place = case.place(&case.end.kind());
-            self.caught.push_back(CaughtPanic::Tolerated { place, reason: IN_LOOP });
+            self.add(CaughtPanic::Tolerated { place, reason: IN_LOOP });
         }
     }
 }

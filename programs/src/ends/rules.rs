@@ -15,7 +15,7 @@ use crate::{Executable, Program, Programs};
 pub(super) const ANY_PROGRAM: &str = "*";
 
 /// The ends of a node's threads and processes that a test tolerates. Not a stable API.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Rules {
     /// The table of a manifest that has these rules, such as `nodes.db`.
     pub table: Option<String>,

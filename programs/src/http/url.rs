@@ -9,7 +9,7 @@ use stormglass_http::url::Absolute;
 const FORBIDDEN: &AsciiSet = &CONTROLS.add(b' ').add(b'"').add(b'<').add(b'>');
 
 /// A URL with the scheme `http`.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct Url {
     /// The name or address of a node.
     pub host: String,

@@ -16,7 +16,7 @@ use std::{env, fs};
 use stormglass_kernel::files::Layout;
 use stormglass_kernel::internal::Installed;
 
-use crate::cache::stamp;
+use crate::cache::{Key, stamp};
 use crate::installed::bytes;
 
 /// The entries beside a folder `bin` from which its programs load their parts.
@@ -29,7 +29,7 @@ const MARKS: [&str; 3] = ["conda-meta", "Cellar", "specifications"];
 const MOVED: &str = "/installed";
 
 /// The programs and packages that nodes find on this computer.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct Installations {
     pub(crate) places: Arc<Installed>,
     /// The system folders, and the installations that keep their paths.
@@ -121,10 +121,10 @@ impl Installations {
         all.layout.installed(all.places)
     }
 
-    /// A text that changes if a name may stand for another program.
-    pub(crate) fn stamp(&self) -> String {
+    /// A key that changes if a name may stand for another program.
+    pub(crate) fn stamp(&self) -> Key {
         let folders = Vec::from_iter(self.places.search.iter().map(|it| stamp(it, true)));
-        format!("{:?}", (&self.places, folders))
+        Key::of((&self.places, folders))
     }
 
     fn places_mut(&mut self) -> &mut Installed {

@@ -12,7 +12,8 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::internal::strategy::sweep::Workload;
+use stormglass_simulator::internal::execution::Example;
+use stormglass_simulator::internal::strategy::Workload;
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Verdict};
 
@@ -180,17 +181,20 @@ where
         self.used_numbers() + (planned + calls) as u64
     }
 
-    /// The types of requests that a sweep can send.
-    pub(crate) fn swept_workload(&self) -> Workload {
+    /// The types of requests that a searcher can send.
+    pub(crate) fn typed_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
-        let mut workload =
-            Workload::new(examples.map(|(name, _)| name).collect(), self.client_nodes().len());
         let procedures = self.driver.iter().flat_map(|it| it.procedures());
-        workload.procedures = procedures.map(|(.., request)| format!("{request:?}")).collect();
-        workload.is_self_contained = self.last.iter().any(|it| it.workload.is_self_contained());
-        let needed = self.last.as_ref().and_then(|it| it.swept_clients);
-        workload.redundant_clients = needed.map_or(0..0, |it| it..self.client_nodes().len() as u32);
-        workload
+        let (needed, clients) =
+            (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
+        Workload {
+            requests: examples.map(|(name, _)| name).collect(),
+            is_drawn: false,
+            has_second_client: clients > 1,
+            is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
+            redundant_clients: needed.map_or(0..0, |it| it..clients),
+            procedures: procedures.map(|(.., request)| format!("{request:?}")).collect(),
+        }
     }
 
     pub(crate) fn plan_last(&self, asked: &mut Vec<Asked<Q>>) {
@@ -248,7 +252,7 @@ where
         workload.is_declined(answer) || may_fail()
     }
 
-    fn example(&self, (round, kind): (u32, u32), client: u32, at: Duration) -> Option<Asked<Q>> {
+    fn example(&self, Example { kind, round, client, at }: Example) -> Option<Asked<Q>> {
         let has_room = round == 0 && self.used_numbers() >= NUMBERS_OF_ROUND;
         let first =
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };

@@ -1,4 +1,4 @@
-//! The faults that fit each kind of place. One that a list has twice is drawn twice as often. Trials take them from the end.
+//! The faults that fit each kind of place. One that a list has twice is drawn twice as often.
 
 use stormglass_kernel::internal::Family::{self, *};
 use stormglass_kernel::internal::FileOperation;

@@ -3,11 +3,10 @@
 use std::fmt::{self, Write as _};
 use std::hash::{Hash, Hasher};
 
-use stormglass_decoders::protocols::first_statement;
 use stormglass_decoders::secrets::piece_without_secrets;
 use stormglass_kernel::internal::{FileOperation, is_unclassified};
 use stormglass_kernel::{Packet, Segment};
-use stormglass_machine::internal::{hash_of, is_number};
+use stormglass_machine::internal::is_number;
 
 /// Number of the first words that make the kind of a line.
 const WORDS: usize = 12;
@@ -27,13 +26,6 @@ fn is_separator(byte: &u8) -> bool {
 
 fn words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     text.split(is_separator).filter(|word| !word.is_empty() && !varies(word))
-}
-
-/// The hash of a packet's SQL statement without its values, or 0. So two statements of one kind can be told apart.
-pub(super) fn wording_of(packet: &Packet) -> u64 {
-    let Segment::Data { bytes, .. } = &packet.segment else { return 0 };
-    let unquoted = first_statement(bytes).unwrap_or_default().split(|it| *it == b'\'').step_by(2);
-    unquoted.flat_map(words).fold(0, |hash, word| hash_of((hash, word)))
 }
 
 /// A path with `#` for each word that varies.

@@ -3,11 +3,14 @@
 //! A place is a distinct action of a group of nodes: an operation on a kind of file, a kind of message, a call that can
 //! fail, or a kind of printed line. A seed finds them while it runs, so those of recoveries count, too. It asks the
 //! search for ordinary deviations, and replays know nothing of places.
+//!
+//! One pass of a place is a step. A run that names its steps takes the same way, and `steps` chooses its faults.
 
 mod aim;
 mod faults;
+mod files;
 mod kinds;
-mod sweep;
+mod steps;
 mod syncs;
 
 use std::collections::BTreeMap;
@@ -19,20 +22,22 @@ use stormglass_kernel::files::Change;
 use stormglass_kernel::internal::{Families, Family};
 use stormglass_kernel::{Action, Kernel, Packet, Segment};
 use stormglass_machine::internal::{Point, hash_of};
-use stormglass_machine::{Env, Machine, NodeId, Sites};
+use stormglass_machine::{Env, Machine, NodeId, Sites, Time};
+use stormglass_simulator::internal::steps::Actor;
 use stormglass_simulator::internal::strategy::Class;
 use stormglass_simulator::internal::strategy::places::{
-    Aiming, Aims, Chosen, Harm, MOST_TRIES, Moment, Pass, Strike, choose, distinct, list, reach,
-    recovery,
+    Aiming, Aims, Harm, MOST_TRIES, Moment, Pass, Strike, choose, reach, recovery,
 };
 
 pub use self::aim::Aim;
 use self::aim::Lookout;
 use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
-use self::kinds::{FileKind, MessageKind, Words, verb, wording_of};
+use self::files::Databases;
+use self::kinds::{FileKind, MessageKind, Words, verb};
 use self::syncs::{Call, Syncs, is_constant};
 use crate::output::{without_colours, without_flood};
 use crate::running::Running;
+use crate::wiretap::Tap;
 
 /// An executable that has made no more system calls than this starts quickly.
 const CHEAP: u64 = 500;
@@ -42,15 +47,17 @@ const CHEAP: u64 = 500;
 pub(crate) struct Places {
     /// `None` for a node that is not tried, such as that of a check.
     group: Option<&'static str>,
+    actor: Actor,
     families: Families,
     lookouts: Vec<Lookout>,
     /// The true times of its start and of the current step.
     started: Option<Duration>,
     now: Duration,
-    /// The current step belongs to the fault phase of a seed that tries places, or of a swept run.
-    is_active: bool,
-    is_swept: bool,
-    /// It has changed a file since places became active.
+    /// The current input belongs to the fault phase of a seed that tries places.
+    tries_places: bool,
+    /// The same for a run that names its steps.
+    names_steps: bool,
+    /// It has changed a file since then.
     has_written: bool,
     /// A restart costs little.
     is_cheap: bool,
@@ -58,15 +65,28 @@ pub(crate) struct Places {
     passes: Vec<(Pass, Act, usize)>,
     /// The place of the message that has caused the step, or 0.
     cause: u64,
-    /// In a swept run, the [wording](wording_of) of that message. Seeds do not tell statements of one kind apart.
-    wording: u64,
-    /// The place and wording of the last message to each node. The next one from there probably answers it.
+    /// The place of the last message to each node. The next one from there probably answers it.
     sent: BTreeMap<NodeId, u64>,
     /// The family that is aimed at the arriving packet.
     at_arrival: Option<Family>,
-    /// A place whose change stays in the page cache, and the most further steps with actions before the power fails.
-    cached: Option<(u64, u64)>,
+    /// A change that stays in the page cache, and the most further inputs with actions before the power fails.
+    cached: Option<(Choice, u64)>,
     syncs: Syncs,
+    databases: Databases,
+    /// The deadlines of the node after its previous input, if the run names its steps.
+    deadlines: Vec<Time>,
+    pub(crate) tap: Tap,
+}
+
+/// A fault at one of the actions of an input.
+#[derive(Clone, Copy)]
+struct Choice {
+    place: u64,
+    /// The position of the action.
+    position: usize,
+    fault: Fault,
+    /// Its duration, unless the seed draws that.
+    lasts: Option<Duration>,
 }
 
 impl Places {
@@ -80,16 +100,28 @@ impl Places {
     }
 
     pub(crate) fn of_client(families: Families) -> Places {
-        Places::new("client", families, &[])
+        Places {
+            actor: Actor::Client,
+            tap: Tap::of_client(),
+            ..Places::new("client", families, &[])
+        }
+    }
+
+    pub(crate) fn of_outside(families: Families) -> Places {
+        Places { actor: Actor::Outside, ..Places::new("outside", families, &[]) }
     }
 
     #[inline]
     pub(crate) fn begin_step(&mut self, now: Duration, sites: Option<&mut Sites>) {
         self.started.get_or_insert(now);
-        (self.now, self.cause, self.wording, self.at_arrival) = (now, 0, 0, None);
+        (self.now, self.cause, self.at_arrival) = (now, 0, None);
         let aims = sites.and_then(Sites::aims).filter(|_| self.group.is_some());
-        self.is_swept = aims.as_ref().is_some_and(|aims| aims.sweep.is_some());
-        self.is_active = self.is_swept || aims.is_some_and(|aims| aims.plan.is_some());
+        (self.tries_places, self.names_steps) =
+            aims.map_or((false, false), |aims| (aims.plan.is_some(), aims.tracker.is_some()));
+    }
+
+    fn is_active(&self) -> bool {
+        self.tries_places || self.names_steps
     }
 
     /// Names a pass. The places just after a restart count apart, since the node then recovers.
@@ -115,11 +147,7 @@ impl Places {
         }
     }
 
-    fn choose(
-        &self,
-        aims: &mut Aims,
-        passes: impl Iterator<Item = Pass> + Clone,
-    ) -> Option<Chosen> {
+    fn choose(&self, aims: &mut Aims, passes: impl Iterator<Item = Pass> + Clone) -> Option<usize> {
         choose(aims, self.now, passes).filter(|_| !self.syncs.awaits_retry())
     }
 
@@ -127,18 +155,25 @@ impl Places {
         self.families.has(family) && sites.allows_on(node, family.row().point)
     }
 
-    /// Passes the place of a packet before it arrives.
+    /// Passes the place of a packet before it arrives. Its statement may become the victim of a deadlock.
     #[inline]
     pub(crate) fn arrives<M: Machine>(
         &mut self,
         from: NodeId,
-        packet: &Packet,
-        kernel: &Kernel,
+        packet: &mut Packet,
+        kernel: &mut Kernel,
         env: &mut Env<'_, M>,
     ) {
         let link = (from, env.node());
-        if let Some(sites) = env.sites().filter(|_| self.is_active) {
+        if let Some(sites) = env.sites().filter(|_| self.is_active()) {
             self.at_arrival = self.fault_of_arrival(link, packet, kernel, sites);
+        }
+        if self.tap.is_always_on
+            && env.sites().is_some_and(|it| it.is_open())
+            && let Some(victim) = self.tap.victim(packet)
+            && kernel.decide_victim(packet, &mut |point| self.decide_arrival(point, env))
+        {
+            self.tap.refuse(packet, victim);
         }
     }
 
@@ -150,23 +185,19 @@ impl Places {
         sites: &mut Sites,
     ) -> Option<Family> {
         let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
-        self.wording = if self.is_swept { wording_of(packet) } else { 0 };
-        let action = ("receives", MessageKind::of(packet)?);
-        let pass = self.pass(aims, Class::Arrival, action, request.wrapping_add(self.wording));
+        let pass = self.pass(aims, Class::Arrival, ("receives", MessageKind::of(packet)?), request);
         self.cause = pass.place;
-        let is_stream = matches!(packet.segment, Segment::Data { .. });
-        if self.is_swept {
-            return self.sweep_arrival((node, pass), is_stream, kernel, sites);
+        if self.names_steps
+            && let Some(family) = self.break_arrival((from, packet), kernel, sites)
+        {
+            return Some(family);
         }
-        let chosen = self.choose(aims, [pass].into_iter());
-        if chosen.is_none() && aims.list.is_none() {
-            return None;
-        }
-        let mut families = AT_ARRIVAL.to_vec();
+        self.choose(sites.aims()?, [pass].into_iter())?;
+        let (is_stream, mut families) =
+            (matches!(packet.segment, Segment::Data { .. }), AT_ARRIVAL.to_vec());
         families
             .retain(|it| self.allows(node, *it, sites) && (is_stream || *it == Family::LATE_WAKE));
-        list(sites.aims()?, self.now, pass, distinct(&families).len());
-        chosen?.fault(sites.aims()?, &families)
+        draw(sites.aims()?, &families)
     }
 
     /// Decides a fault of the packet that [arrives](Places::arrives).
@@ -193,7 +224,7 @@ impl Places {
         kernel: &mut Kernel,
         env: &mut Env<'_, M>,
     ) -> bool {
-        if !self.is_active {
+        if !self.is_active() {
             return kernel.decide_call(&mut |point| env.fires(point));
         }
         let file = kernel.undecided_file();
@@ -207,7 +238,7 @@ impl Places {
         file: Option<&[u8]>,
         env: &mut Env<'_, M>,
     ) -> Option<[u64; 4]> {
-        if !self.is_active {
+        if !self.is_active() {
             return env.fires(point);
         }
         let chosen = self.choose_call((env.node(), point), file, env.sites()?);
@@ -240,24 +271,28 @@ impl Places {
         if point.is_choice || !sites.allows(point) {
             return None;
         }
-        let (aims, fault) = (sites.aims()?, point.description);
-        let context = hash_of((fault, self.cause));
-        let pass = match file {
+        match file {
             Some(file) => {
-                self.pass(aims, Class::Call, ("waits for the disk at", FileKind(file)), context)
+                self.try_call((node, point), ("waits for the disk at", FileKind(file)), sites)
             }
-            None => self.pass(
-                aims,
-                Class::Call,
-                ("makes a call that may meet", Words::of_line(fault)),
-                context,
-            ),
-        };
-        if self.is_swept {
-            return Some((pass.place, self.sweep_call((node, pass), point, sites)?));
+            None => {
+                let fault = Words::of_line(point.description);
+                self.try_call((node, point), ("makes a call that may meet", fault), sites)
+            }
         }
-        list(aims, self.now, pass, 1);
-        self.choose(aims, [pass].into_iter()).map(|_| (pass.place, *point))
+    }
+
+    fn try_call(
+        &self,
+        call @ (_, point): (NodeId, &Point),
+        (verb, object): (&str, impl Hash + Display),
+        sites: &mut Sites,
+    ) -> Option<(u64, Point)> {
+        let context = hash_of((point.description, self.cause));
+        let pass = self.pass(sites.aims()?, Class::Call, (verb, &object), context);
+        let named = self.names_steps.then(|| self.break_call(call, (verb, &object), sites));
+        let drawn = || self.choose(sites.aims()?, [pass].into_iter()).map(|_| *point);
+        Some((pass.place, named.flatten().or_else(drawn)?))
     }
 
     fn fire<M: Machine>(
@@ -273,12 +308,12 @@ impl Places {
 
     /// Passes the places of printed lines.
     pub(crate) fn prints(&mut self, printed: &str, sites: Option<&mut Sites>) {
-        if self.is_swept || self.lookouts.is_empty() && !self.is_active {
+        if self.lookouts.is_empty() && !self.tries_places {
             return;
         }
         let printed = without_colours(printed);
         self.lookouts.iter_mut().for_each(|lookout| lookout.read(&printed, self.now));
-        let Some(aims) = sites.and_then(Sites::aims).filter(|_| self.is_active) else { return };
+        let Some(aims) = sites.and_then(Sites::aims).filter(|_| self.tries_places) else { return };
         // Indented lines continue a message, as the frames of a stack trace do.
         for line in without_flood(&printed)
             .lines()
@@ -289,25 +324,43 @@ impl Places {
         }
     }
 
-    /// Makes the write-back at the end of a step, and aims faults at its actions.
+    /// Makes the write-back at the end of an input, and aims faults at its actions.
     #[inline]
-    pub(crate) fn end_step<M: Machine>(&mut self, running: &mut Running, env: &mut Env<'_, M>) {
-        self.is_cheap = !matches!(running, Running::Executable(it) if it.call_count() > CHEAP);
+    pub(crate) fn end_step<M: Machine>(
+        &mut self,
+        running: &mut Running,
+        warm_up: Duration,
+        env: &mut Env<'_, M>,
+    ) {
+        let calls = if let Running::Executable(it) = running { it.call_count() } else { 0 };
+        self.is_cheap = calls <= CHEAP;
         let kernel = running.kernel();
-        if let Some(sites) = env.sites().filter(|_| self.is_active) {
+        self.tap.end_input(kernel.pending_actions(), calls, self.now >= warm_up);
+        if let Some(sites) = env.sites().filter(|_| self.is_active()) {
             self.try_actions(kernel, sites);
-            if self.is_swept {
-                self.list_calls(kernel.node(), sites);
-            } else {
-                self.follow_syncs(kernel, sites);
-            }
-            self.passes.clear();
         }
         kernel.write_back(&mut |point| env.fires(point));
         if let Some(aims) = env.sites().and_then(Sites::aims) {
             self.lose_cached(kernel, aims);
-            let lookouts = self.lookouts.iter_mut().filter(|_| !self.is_swept);
-            lookouts.for_each(|lookout| lookout.strike(aims, self.now));
+            if aims.follows_test {
+                self.lookouts.iter_mut().for_each(|lookout| lookout.strike(aims, self.now));
+            }
+        }
+    }
+
+    fn try_actions(&mut self, kernel: &mut Kernel, sites: &mut Sites) {
+        let mut choice = None;
+        if self.names_steps {
+            choice = self.break_actions(kernel, sites);
+            self.list_calls(kernel, sites);
+        }
+        if self.tries_places {
+            choice = choice.or(self.choose_action(kernel, sites));
+        }
+        choice.and_then(|choice| self.strike(choice, kernel, sites));
+        if self.tries_places {
+            self.follow_syncs(kernel, sites);
+            self.passes.clear();
         }
     }
 
@@ -315,16 +368,13 @@ impl Places {
         kernel.visit_file_operations(&mut |position, operation, path| {
             let pass = self.pass(aims, Class::File, (verb(operation), FileKind(path)), 0);
             self.passes.push((pass, Act::File(operation), position));
-            self.has_written = true;
         });
         for (position, action) in kernel.pending_actions().iter().enumerate() {
             if let Action::Send { to, packet } = action
                 && let Some(kind) = MessageKind::of(packet)
             {
-                let wording = if self.is_swept { wording_of(packet) } else { 0 };
-                let context = self.cause ^ self.wording.wrapping_add(wording);
-                let pass = self.pass(aims, Class::Sending, ("sends", kind), context);
-                self.sent.insert(*to, pass.place ^ wording);
+                let pass = self.pass(aims, Class::Sending, ("sends", kind), self.cause);
+                self.sent.insert(*to, pass.place);
                 self.passes.push((pass, Act::Sending, position));
             }
         }
@@ -348,28 +398,18 @@ impl Places {
         faults
     }
 
-    /// Returns the pass of the step that a seed gives a fault, by its position, and that fault.
-    fn choose_action(&self, kernel: &Kernel, sites: &mut Sites) -> Option<(usize, Fault)> {
-        if sites.aims()?.list.is_some() {
-            for &(pass, act, position) in &self.passes {
-                let faults = distinct(&self.faults(kernel, (act, position), sites));
-                list(sites.aims()?, self.now, pass, faults.len());
-            }
-        }
+    /// The fault that a seed gives to one of the actions of an input.
+    fn choose_action(&mut self, kernel: &Kernel, sites: &mut Sites) -> Option<Choice> {
+        self.pass_actions(kernel, sites.aims()?);
         let chosen = self.choose(sites.aims()?, self.passes.iter().map(|(pass, ..)| *pass));
-        let chosen = chosen.filter(|_| self.cached.is_none())?;
-        let (_, act, position) = self.passes[chosen.position];
+        let (Pass { place, .. }, act, position) =
+            self.passes[chosen.filter(|_| self.cached.is_none())?];
         let faults = self.faults(kernel, (act, position), sites);
-        Some((chosen.position, chosen.fault(sites.aims()?, &faults)?))
+        Some(Choice { place, position, fault: draw(sites.aims()?, &faults)?, lasts: None })
     }
 
-    fn try_actions(&mut self, kernel: &mut Kernel, sites: &mut Sites) -> Option<()> {
-        self.pass_actions(kernel, sites.aims()?);
-        let (nth, fault) = match self.is_swept {
-            true => self.sweep_actions(kernel, sites)?,
-            false => self.choose_action(kernel, sites)?,
-        };
-        let (Pass { place, .. }, _, position) = self.passes[nth];
+    fn strike(&mut self, choice: Choice, kernel: &mut Kernel, sites: &mut Sites) -> Option<()> {
+        let Choice { place, position, fault, lasts } = choice;
         let (aims, actions) = (sites.aims()?, kernel.pending_actions());
         let moment = match fault {
             Fault::Before(_) => after_actions(actions, position),
@@ -383,12 +423,13 @@ impl Places {
                     aims.rng.within(1..=unsynced(actions, position)) as usize
                 };
                 kernel.aim_write_back(position - back, family);
-                let steps = if self.is_swept { 0 } else { *aims.rng.pick(&[0, 0, 1, 4, 16]) };
-                self.cached = Some((place, steps));
+                let inputs = lasts.map_or_else(|| *aims.rng.pick(&[0, 0, 1, 4, 16]), |_| 0);
+                self.cached = Some((choice, inputs));
+                sites.force();
                 return Some(());
             }
         };
-        aims.strikes.push(Strike { place, harm: fault.harm(), moment, lasts: None });
+        aims.strikes.push(Strike { place, harm: fault.harm(), moment, lasts });
         Some(())
     }
 
@@ -400,9 +441,7 @@ impl Places {
         }
         let (place, delay) = self.syncs.take_failed(self.now, aims).or_else(|| {
             let (pass, ..) = self.passes.iter().find(|it| it.0.class == Class::Sending)?;
-            let is_free = aims.tries < MOST_TRIES
-                && (aims.tries > 0 || aims.trial.is_none())
-                && !self.syncs.awaits_retry();
+            let is_free = aims.tries < MOST_TRIES && !self.syncs.awaits_retry();
             (is_free && self.syncs.is_pending(self.now) && aims.rng.below(2) == 0)
                 .then_some((pass.place, Duration::ZERO))
         })?;
@@ -413,18 +452,25 @@ impl Places {
     /// Lets the power fail while a change is in the page cache, at the latest when a sync begins to write it. That
     /// loses only the newest record, so the disk keeps all changes that have overtaken it.
     fn lose_cached(&mut self, kernel: &Kernel, aims: &mut Aims) {
-        let (Some((place, steps)), actions) = (self.cached.take(), kernel.pending_actions()) else {
+        let (Some((choice, inputs)), actions) = (self.cached.take(), kernel.pending_actions())
+        else {
             return;
         };
         let moment = match kernel.first_late_action() {
             Some(position) => after_actions(actions, position + 1),
             // A write within one sector cannot be torn.
             None if kernel.cached_writes(0).next().is_none() => return,
-            None if steps == 0 => Moment::After(Duration::ZERO),
-            None => return self.cached = Some((place, steps - u64::from(!actions.is_empty()))),
+            None if inputs == 0 => Moment::After(Duration::ZERO),
+            None => return self.cached = Some((choice, inputs - u64::from(!actions.is_empty()))),
         };
-        aims.strikes.push(Strike { place, harm: Harm::Crash(1), moment, lasts: None });
+        let Choice { place, lasts, .. } = choice;
+        aims.strikes.push(Strike { place, harm: Harm::Crash(1), moment, lasts });
     }
+}
+
+/// Draws one of the faults that fit a place.
+fn draw<T: Copy>(aims: &mut Aims, faults: &[T]) -> Option<T> {
+    (!faults.is_empty()).then(|| *aims.rng.pick(faults))
 }
 
 /// Number of the actions between the last flush and a position.

@@ -56,15 +56,15 @@ pub(crate) struct Preemptor {
     planned: Option<(Option<u64>, Option<Arc<Plan>>)>,
     /// See [`Anchor::changes`].
     changes: u32,
-    /// The [hold of a swept run](Preemptor::swept) that the plan has.
-    swept: Option<Hold>,
+    /// The [hold at a step](Preemptor::hold_at_step) that the plan has.
+    named: Option<Hold>,
     /// The kernel has the counts of passes.
     is_active: bool,
 }
 
 impl Preemptor {
     pub(crate) fn new(node: NodeId, limits: Limits, tables: Arc<Tables>) -> Self {
-        Preemptor { node, limits, tables, planned: None, changes: 0, swept: None, is_active: false }
+        Preemptor { node, limits, tables, planned: None, changes: 0, named: None, is_active: false }
     }
 
     /// Lets the kernel preempt threads until the [end](Preemptor::end). `elapsed` is the true time of `now`.
@@ -80,9 +80,9 @@ impl Preemptor {
         }
         let places = sites.aims().and_then(|aims| Some((aims.seed, aims.plan?)));
         let seed = sites.seed().or(places.map(|(seed, _)| seed));
-        let (changes, swept) = (Anchor::changes(sites), self.swept(sites));
-        let has_changed = (self.changes, self.swept) != (changes, swept);
-        (self.changes, self.swept) = (changes, swept);
+        let (changes, named) = (Anchor::changes(sites), self.hold_at_step(sites));
+        let has_changed = (self.changes, self.named) != (changes, named);
+        (self.changes, self.named) = (changes, named);
         if has_changed || self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
             let plan = match (places, sites.seed()) {
                 (Some((seed, places)), None) => self.aimed(seed, places, sites),
@@ -91,12 +91,10 @@ impl Preemptor {
                     Plan { by_caller, at_calls: None, ..self.drawn(seed, sites) }
                 }
                 (None, Some(seed)) => self.drawn(seed, sites),
-                (None, None) if swept.is_some() => {
-                    Plan { listed: swept.into_iter().collect(), ..Plan::default() }
-                }
                 (None, None) => self.listed(sites),
             };
-            let plan = Plan { helpers: self.limits.helpers, ..plan };
+            let mut plan = Plan { helpers: self.limits.helpers, ..plan };
+            plan.listed.extend(named);
             let odds = plan.at_calls.or(plan.in_code).or(plan.by_caller);
             let is_empty = plan.listed.is_empty() && odds.is_none();
             self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
@@ -131,15 +129,17 @@ impl Preemptor {
         point.description = description.leak();
         let values = [hold.unwrap_or(0), 0, 0, 0];
         sites.report((family, point), (self.node, nth), values, Box::leak(Box::new(account)));
-        if let Some(aims) = sites.aims().filter(|_| self.swept.is_some()) {
+        if let Some(aims) =
+            sites.aims().filter(|_| self.named.is_some_and(|((_, named), _)| named == nth))
+        {
             aims.note_try(0, aims.outage.clone());
         }
         true
     }
 
-    /// The hold of a swept run. The kernel counts calls only for a hold, so a run that lists them has one that never comes.
-    fn swept(&self, sites: &mut Sites) -> Option<Hold> {
-        let tracker = sites.aims()?.sweep.as_ref().filter(|it| it.counts_calls())?;
+    /// The hold at a named step. The kernel counts calls only for a hold, so a run that lists them has one that never comes.
+    fn hold_at_step(&self, sites: &mut Sites) -> Option<Hold> {
+        let tracker = sites.aims()?.tracker.as_ref().filter(|it| it.counts_calls())?;
         let (call, nth, lasts) = tracker.hold(self.node).unwrap_or((0, u32::MAX, Duration::ZERO));
         let hold = ((PreemptionPoint::before(call.into()), nth), Some(lasts.as_millis() as u64));
         self.limits.holds[0].then_some(hold)

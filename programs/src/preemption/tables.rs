@@ -2,14 +2,16 @@
 
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use serde_bytes::ByteBuf;
 use stormglass_host::internal::Sites;
 use stormglass_kernel::internal::preemption::PreemptionPoint;
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
-use crate::cache::{Entry, stamp};
+use crate::cache::{Entry, Key, Sources, stamp};
 
 /// The sites of the files that a scenario has needed in this process.
 #[derive(Default)]
@@ -49,15 +51,8 @@ fn load(path: &Path) -> Sites {
     let find = || Sites::find(path, is_own);
     // A test that is built again while it runs has lost its name.
     let Ok(file) = path.canonicalize() else { return find() };
-    let entry = Entry::of("sites", &format!("{} {is_own}", file.display()));
-    let build = stamp(&file, false) + "\n";
-    let read = || Some(Sites(entry.read()?.strip_prefix(build.as_bytes())?.to_vec()));
-    read().unwrap_or_else(|| {
-        let _lock = entry.lock();
-        read().unwrap_or_else(|| {
-            let sites = find();
-            entry.write(&[build.as_bytes(), &sites.0].concat());
-            sites
-        })
-    })
+    let entry = Entry::of_owner("sites", Key::of((&file, is_own)), stamp(&file, false));
+    let compute = || Ok::<_, Infallible>((ByteBuf::from(find().0), Sources::default()));
+    let Ok((sites, _)) = entry.read_or_compute(compute);
+    Sites(sites.into_vec())
 }

@@ -9,10 +9,9 @@ use stormglass_machine::{Rng, Time};
 
 use super::archive::Archive;
 use super::rehearsal::{Actor, Rehearsal, elsewhere};
-use super::sources::{Moment, Sources};
-use super::{Unprepared, decode, encode, state_of};
+use super::{Inputs, Unprepared, state_of};
 use crate::boot::{Boot, Common};
-use crate::cache::Entry;
+use crate::cache::{Moment, Sources};
 use crate::ends::Rules;
 use crate::groups::Names;
 use crate::installed::reason;
@@ -27,13 +26,9 @@ const LIMIT: Duration = Duration::from_secs(600);
 /// Latency of the packets of a preparation.
 pub(super) const LATENCY: Duration = Duration::from_millis(1);
 
-/// Version of the stored [`Product`]. All builds of a test share their cache.
-const FORMAT: u32 = 4;
-
 /// The result of the commands of a node.
 #[derive(Serialize, Deserialize)]
 struct Product {
-    sources: Sources,
     files: Archive,
     /// The lines of their SDKs.
     reports: String,
@@ -54,25 +49,12 @@ impl Commands<'_> {
         if self.program.commands.is_empty() {
             return Ok((layout, String::new()));
         }
-        let entry = Entry::of("prepared", &self.description(&layout.files()));
-        let (lock, given) = (entry.lock(), layout.clone().preparing());
-        let cached = entry.read().and_then(|bytes| decode::<Product>(&bytes));
-        let renewed = |mut product: Product| {
-            if product.sources.renew()? {
-                entry.write(&encode(&product));
-            }
-            Some(product)
-        };
-        let product = match cached.and_then(renewed) {
-            Some(product) => product,
-            None => {
-                let activity = format!("prepares the files of {}", self.node.name());
-                let product = elsewhere(Mix::Executables, activity, |_| self.produce(&given))?;
-                entry.write(&encode(&product));
-                product
-            }
-        };
-        drop(lock);
+        let (entry, given) =
+            (Inputs::entry_of_commands(self, &layout.files()), layout.clone().preparing());
+        let (product, _) = entry.read_or_compute(|| {
+            let activity = format!("prepares the files of {}", self.node.name());
+            elsewhere(Mix::Executables, activity, |_| self.produce(&given))
+        })?;
         // Also new files take this way, so that no run depends on the state of the cache.
         let mut files = given.files();
         match product.files.unpack(&mut files) {
@@ -83,43 +65,14 @@ impl Commands<'_> {
         }
     }
 
-    /// All that they depend on, except for the contents of real files.
-    fn description(&self, files: &Files) -> String {
-        let Commands { node, program, date, limits, .. } = *self;
-        let Executable { commands, environment, working_folder, host_name, mounts, root, .. } =
-            program;
-        // A command that an earlier one creates is not found yet.
-        let launch = |command: &Vec<OsString>| program.launch_command(command, node, files).ok();
-        let launches = Vec::from_iter(commands.iter().map(launch));
-        let hashed = |(path, _): (Vec<u8>, _)| {
-            (files.load((&path).into()).map(|it| blake3::hash(&it)), path)
-        };
-        let given = Vec::from_iter(files.all().into_iter().map(hashed));
-        let process =
-            (commands, launches, environment, working_folder, host_name, program.has_sdk_library);
-        let limits = (limits, self.rules().allows_unsimulated_calls);
-        let real = (
-            mounts,
-            root,
-            &program.disks,
-            &program.user,
-            &program.owners,
-            program.installations().map(|it| it.stamp()),
-        );
-        format!(
-            "{FORMAT} {:?}",
-            (node, date, limits, process, given, real, std::env::current_dir().ok())
-        )
-    }
-
     /// The rules of the node that also hold for its commands.
-    fn rules(&self) -> Rules {
+    pub(super) fn rules(&self) -> Rules {
         let Rules { table, allows_unsimulated_calls, .. } =
             self.program.rules.as_ref().unwrap_or(&self.common.rules).clone();
         Rules { table, allows_unsimulated_calls, ..Rules::default() }
     }
 
-    fn produce(&self, given: &Layout) -> Result<Product, Unprepared> {
+    fn produce(&self, given: &Layout) -> Result<(Product, Sources), Unprepared> {
         let (mut layout, mut reports, began) = (given.clone(), String::new(), Moment::now());
         for (command, nth) in self.program.commands.iter().zip(0..) {
             let rng = Rng::new(self.node.id().into(), "preparation", nth);
@@ -133,7 +86,7 @@ impl Commands<'_> {
         }
         let sources = Sources::of(std::slice::from_ref(&layout), began);
         match Archive::of(&given.files(), &layout.files()) {
-            Ok(files) => Ok(Product { sources, files, reports }),
+            Ok(files) => Ok((Product { files, reports }, sources)),
             Err(error) => {
                 Err(format!("the prepared files cannot be read: {}", reason(error)).into())
             }
@@ -163,7 +116,7 @@ impl Commands<'_> {
         let mut rehearsal = Rehearsal::new([(id, actor)].into(), self.date, LATENCY, rng);
         loop {
             let stepped =
-                rehearsal.step(LIMIT).map_err(|(_, message)| rehearsal.trace.add_to(message))?;
+                rehearsal.step(LIMIT).map_err(|it| rehearsal.trace.add_to(it.to_string()))?;
             reports.extend(rehearsal.reports.remove(&id));
             let actor = rehearsal.actor(id);
             let problem = match actor.end.clone() {

@@ -4,15 +4,13 @@
 mod activity;
 mod archive;
 mod commands;
-mod contents;
 mod error;
+mod inputs;
 mod measurements;
 mod readiness;
 mod rehearsal;
-mod remembered;
 mod scenario;
 mod setup;
-mod sources;
 mod study;
 mod trace;
 
@@ -21,7 +19,6 @@ use std::hash::{BuildHasher as _, RandomState};
 use std::sync::Arc;
 use std::time::Duration;
 
-use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_decoders::secrets::masked;
 use stormglass_host::{Scans, reuse_scans};
@@ -32,17 +29,15 @@ use stormglass_simulator::internal::strategy::Profile;
 
 pub use self::activity::observe_activities;
 use self::commands::Commands;
-use self::contents::Contents;
 pub use self::error::Unprepared;
+pub(crate) use self::inputs::Inputs;
 pub(crate) use self::measurements::{Measurements, StartFacts};
 use self::readiness::{failed_start, time_until_ready};
 use self::rehearsal::{Actor, Rehearsal};
 pub(crate) use self::rehearsal::{Steps, elsewhere};
-pub(crate) use self::remembered::Remembered;
-pub(crate) use self::sources::{Moment, Sources};
 pub use self::study::{Commits, Laboratory, Study};
 use crate::boot::{Boot, Common};
-use crate::cache::hash_of_build;
+use crate::cache::{Moment, Sources};
 use crate::ends::missing_features;
 use crate::executable::Code as Source;
 use crate::groups::{Group, Names, nodes_of};
@@ -80,10 +75,7 @@ pub(crate) struct Prepared {
     scans: Scans,
     /// The result of the [`Study`].
     pub(crate) studied: Option<String>,
-    /// Only a process that has the result of a rehearsal knows them.
-    pub(crate) contents: Option<Contents>,
-    /// The place of that result in the cache.
-    remembered: Option<Remembered>,
+    inputs: Inputs,
 }
 
 /// The result of a rehearsal in which all nodes have started.
@@ -93,6 +85,19 @@ struct Rehearsed {
     calls: u64,
     scans: Scans,
     studied: Option<String>,
+}
+
+/// The reason why a rehearsal has no result.
+enum Unrehearsed {
+    Failed(Unprepared),
+    /// The seeds need no warm-up, and show the step that loops or crashes.
+    LeftToSeeds,
+}
+
+impl From<Unprepared> for Unrehearsed {
+    fn from(error: Unprepared) -> Self {
+        Unrehearsed::Failed(error)
+    }
 }
 
 /// The files of a node before its first start.
@@ -143,42 +148,23 @@ impl Prepared {
         all.iter().try_for_each(|(node, programs)| names.add(*node, programs))?;
         crate::topology::make_room(Arc::make_mut(&mut names.zone), stage.nodes);
         let dependencies = dependencies(&all)?;
-        let mounts = all.iter().flat_map(|(_, programs)| programs).flat_map(|it| &it.mounts);
-        let bound = all.iter().flat_map(|(_, programs)| programs[0].disks.bound());
-        let mounted = Vec::from_iter(mounts.map(|(_, real)| real.as_path()).chain(bound));
-        let order = FileOrder::of(mounted.iter().copied());
+        let inputs = Inputs::new(&all, stage);
+        let order = FileOrder::of(inputs.mounted());
         let early = &Stage { date: setup::date_of_preparation(&all, stage), ..*stage };
         let bases = Base::of_all(&all, &dependencies, &order, early)?;
         let temporary = all.last().map(|(_, programs)| programs[0].temporary.clone());
         let of_clients = temporary.unwrap_or_default().mount(Layout::system().package("."));
-        let (scans, studied, contents, remembered) = Default::default();
+        let (scans, studied) = Default::default();
         let instance = RandomState::new().hash_one(std::process::id());
         let start = StartFacts { instance, ..StartFacts::default() };
-        let mut prepared = Prepared {
-            names,
-            bases,
-            dependencies,
-            of_clients,
-            start,
-            scans,
-            studied,
-            contents,
-            remembered,
-        };
+        let mut prepared =
+            Prepared { names, bases, dependencies, of_clients, start, scans, studied, inputs };
         let read_by_setup = prepared.set_up(&all, stage)?;
         if let Some(Measurements { start, scans, studied, .. }) = stage.inherited {
             let (scans, studied) = (Scans::from_iter(scans.clone()), studied.clone());
             return Ok(Prepared { start: *start, scans, studied, ..prepared });
         }
-        if let Some((Rehearsed { warm_up, calls, scans, studied }, mut read)) =
-            prepared.rehearsed(&all, stage)?
-        {
-            read.extend(read_by_setup);
-            let mounted = mounted.into_iter().map(Into::into).collect();
-            let contents = Some(Contents { launches: format!("{all:?}"), mounted, read });
-            let start = StartFacts { instance, warm_up, calls };
-            prepared = Prepared { start, scans, studied, contents, ..prepared };
-        }
+        prepared.measure(&all, stage, read_by_setup)?;
         Ok(prepared)
     }
 
@@ -187,54 +173,36 @@ impl Prepared {
         Measurements { scenario, start: self.start, scans, studied, profile }
     }
 
-    /// The place in the cache for the result of a run, which depends on further `inputs`.
-    pub(crate) fn place_of_run(&self, kind: &str, inputs: &str) -> Option<Remembered> {
-        let own = (self.start.warm_up, self.start.calls, &self.studied, self.fingerprints());
-        Some(self.remembered.as_ref()?.followed_by(kind, &format!("{own:?} {inputs}")))
-    }
-
-    fn fingerprints(&self) -> Vec<u64> {
-        self.bases.iter().map(|it| it.layout.fingerprint()).collect()
-    }
-
-    /// A text that changes with the build, the nodes' commands, and the files that they mount or read at their start.
-    pub(crate) fn stamp(&self) -> Option<String> {
-        Some(format!(
-            "{:?}",
-            (hash_of_build()?, self.contents.as_ref()?.stamp()?, self.fingerprints())
-        ))
-    }
-
-    /// The result of a new rehearsal, or of an earlier one. `None` if the nodes need none.
-    fn rehearsed(
+    /// Adds the result of a new rehearsal, or of an earlier one, if the nodes need any.
+    fn measure(
         &mut self,
         all: &[Versions],
         stage: &Stage<'_>,
-    ) -> Result<Option<(Rehearsed, Sources)>, Unprepared> {
+        read_by_setup: Sources,
+    ) -> Result<(), Unprepared> {
         let is_awaited = stage.study.is_some()
             || all.iter().any(|(_, it)| it[0].is_awaited() || it[0].is_of_antithesis);
         if !is_awaited && !all.iter().any(|(_, programs)| programs[0].restarts) {
-            return Ok(None);
+            return Ok(());
         }
-        let Settings { latency, flush, .. } = stage.settings;
-        let inputs = format!(
-            "{:?}",
-            (latency, flush, stage.study.map(|it| (it.inputs(), stage.least_warm_up)))
-        );
-        self.remembered = Remembered::of(("rehearsed", inputs), self, all.iter(), stage);
-        if let Some(rehearsed) = self.remembered.as_ref().and_then(Remembered::read) {
-            return Ok(Some(rehearsed));
-        }
-        let rehearsed = self.rehearse(all, stage, is_awaited).map_err(|mut error| {
-            if setup::has_cached_jobs(all) {
-                error.problem += ADVICE_ON_CACHE;
-            }
-            error
-        })?;
-        if let (Some(remembered), Some(rehearsed)) = (&self.remembered, &rehearsed) {
-            remembered.write(rehearsed);
-        }
-        Ok(rehearsed)
+        let key = self.inputs.key_of_rehearsal(self, stage);
+        let entry = self.inputs.entry("rehearsed", key);
+        let (Rehearsed { warm_up, calls, scans, studied }, mut read) =
+            match entry.read_or_compute(|| self.rehearse(all, stage, is_awaited)) {
+                Ok(result) => result,
+                Err(Unrehearsed::LeftToSeeds) => return Ok(()),
+                Err(Unrehearsed::Failed(mut error)) => {
+                    error.problem.extend(setup::has_cached_jobs(all).then_some(ADVICE_ON_CACHE));
+                    return Err(error);
+                }
+            };
+        read.extend(read_by_setup);
+        // Unlike the key of the rehearsal, these have the order of the mounted files.
+        let files = Vec::from_iter(self.bases.iter().map(|it| it.layout.fingerprint()));
+        self.inputs.add_rehearsal(key, (warm_up, calls, &studied, files), read);
+        self.start = StartFacts { warm_up, calls, ..self.start };
+        (self.scans, self.studied) = (scans, studied);
+        Ok(())
     }
 
     /// Checks that the nodes start, and measures the warm-up.
@@ -243,7 +211,7 @@ impl Prepared {
         all: &[Versions],
         stage: &Stage<'_>,
         is_awaited: bool,
-    ) -> Result<Option<(Rehearsed, Sources)>, Unprepared> {
+    ) -> Result<(Rehearsed, Sources), Unrehearsed> {
         let began = Moment::now();
         let rehearsed = elsewhere(stage.mix, "starts the nodes".to_owned(), |steps| {
             let (rehearsal, layouts) = &mut self.rehearsal(all, stage)?;
@@ -264,9 +232,8 @@ impl Prepared {
         });
         let ((ready, calls), (scans, studied, mut sources)) = match rehearsed {
             Ok((ready, None, files)) => (ready, files),
-            // The seeds need no warm-up, and show the step that loops or crashes.
-            Err(_) if !is_awaited => return Ok(None),
-            Ok((_, Some(problem), _)) | Err(problem) => return Err(problem),
+            Err(_) if !is_awaited => return Err(Unrehearsed::LeftToSeeds),
+            Ok((_, Some(problem), _)) | Err(problem) => return Err(problem.into()),
         };
         let mut warm_up = Duration::ZERO;
         if is_awaited {
@@ -288,7 +255,7 @@ impl Prepared {
             let units = (ready + margin).as_nanos() / WARM_UP_UNIT.as_nanos() + 1;
             warm_up = WARM_UP_UNIT * units as u32;
         }
-        Ok(Some((Rehearsed { warm_up, calls, scans, studied }, sources)))
+        Ok((Rehearsed { warm_up, calls, scans, studied }, sources))
     }
 
     /// The settings for a start of a node with one of its `programs`.
@@ -430,13 +397,4 @@ fn state_of(actor: &mut Actor) -> String {
         text.extend(actor.kernel().describe_threads().iter().map(|line| indented(line)));
     }
     text
-}
-
-pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
-    bincode::serde::encode_to_vec(value, bincode::config::standard())
-        .expect("plain data can be encoded")
-}
-
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<T> {
-    Some(bincode::serde::decode_from_slice(bytes, bincode::config::standard()).ok()?.0)
 }

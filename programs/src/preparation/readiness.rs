@@ -5,9 +5,8 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
-use super::rehearsal::{Actor, Rehearsal, Steps};
+use super::rehearsal::{Actor, FailedStep, Rehearsal, Steps};
 use super::{Stage, Unprepared, Versions, state_of};
-use crate::ends::missing_features;
 use crate::output::with_output;
 use crate::program::LONGEST_DELAY;
 use crate::startup::Progress;
@@ -41,79 +40,106 @@ pub(super) fn await_nodes(
     steps: &mut Steps<'_>,
 ) -> Result<(), Unprepared> {
     let name = |node: NodeId| all[node.index()].0.name();
-    let awaited = all.iter().filter(|(node, it)| it[0].is_awaited() && rehearsal.has(node.id));
-    let mut awaited = BTreeSet::from_iter(awaited.map(|(node, _)| node.id));
-    let (mut waiting, mut latest_start) = (awaited.clone(), Duration::ZERO);
-    // A back-off delays each node that waits for another one.
-    let mut slack = LONGEST_DELAY;
-    let mut shown = None;
-    while !awaited.is_empty() {
+    let (mut awaited, mut shown) = (Awaited::new(all, rehearsal), None);
+    while !awaited.nodes.is_empty() {
         if let Some(node) = rehearsal.next_node() {
             steps.begin(name(node), stage.step_limit);
-            if awaited.contains(&node) && shown.replace(node) != Some(node) {
+            if awaited.nodes.contains(&node) && shown.replace(node) != Some(node) {
                 steps.show(format!("starts the nodes, and waits for {}", name(node)));
             }
         }
-        let has_step = awaited.difference(&waiting).any(|node| {
-            let actor = rehearsal.actor(*node);
-            actor.startup().runs_once && !actor.restarts.has_backed_off()
-        });
-        let within =
-            if has_step || all[0].1[0].is_of_antithesis { DONE_WITHIN } else { READY_WITHIN };
-        let own = awaited.difference(&waiting).map(|node| all[node.index()].1[0].startup.within);
-        let within = own.fold(within, Duration::max);
-        let limit = latest_start + if rehearsal.has_backed_off() { within + slack } else { within };
-        match rehearsal.step(limit) {
-            Ok(Some(node)) => {
-                let (now, actor) = (rehearsal.now, rehearsal.actor(node));
-                let progress = actor.startup().progress();
-                let is_done = progress == Progress::Ready && awaited.remove(&node);
-                if progress != Progress::Waiting && waiting.remove(&node)
-                    || is_done && within > READY_WITHIN
-                {
-                    latest_start = now.since(Time::ZERO);
-                }
-                if is_done && actor.restarts.has_backed_off() {
-                    slack += LONGEST_DELAY;
-                }
-            }
-            Ok(None) => {
-                // The first node may only wait for one that keeps ending.
-                let first = awaited.difference(&waiting).next().copied();
-                let problems = all.iter().filter_map(|(node, programs)| {
-                    let now = rehearsal.now;
-                    let takes_part = !programs[0].is_driven && rehearsal.has(node.id);
-                    let actor = takes_part.then(|| rehearsal.actor(node.id))?;
-                    let is_cause = first == Some(node.id) || actor.restarts.has_backed_off();
-                    let problem = match awaited.get(&node.id) {
-                        Some(_) => is_cause.then(|| not_ready(actor, within)),
-                        None => (is_cause && !actor.restarts.has_started(now))
-                            .then(|| cannot_start(actor)),
-                    };
-                    Some(Unprepared::of(node.name(), problem?))
-                });
-                let all = problems.take(MOST_NAMED).reduce(|first, next| Unprepared {
-                    problem: format!("{first}\n{next}"),
-                    ..first
-                });
-                return Err(
-                    all.unwrap_or_else(|| "the nodes wait for each other".to_owned().into())
-                );
-            }
-            Err((node, message)) => {
-                let (name, state) = (name(node), state_of(rehearsal.actor(node)));
-                // The state names the missing features, too.
-                let running = rehearsal.actor(node).running.as_mut();
-                let missing = running.map(|it| missing_features(it.kernel())).unwrap_or_default();
-                let message = message.strip_suffix(&missing).unwrap_or(&message);
-                return Err(Unprepared::of(
-                    name,
-                    format!("has failed before all nodes were ready: {message}{state}"),
-                ));
-            }
+        let within = awaited.time_to_get_ready(rehearsal);
+        let slack = if rehearsal.has_backed_off() { awaited.slack } else { Duration::ZERO };
+        match rehearsal.step(awaited.latest_start + within + slack) {
+            Ok(Some(node)) => awaited.note_step(node, rehearsal, within),
+            Ok(None) => return Err(awaited.problems(rehearsal, within)),
+            Err(failed) => return Err(failure(all, rehearsal, &failed, "all nodes were ready")),
         }
     }
     Ok(())
+}
+
+/// The nodes that are not ready yet.
+struct Awaited<'a> {
+    all: &'a [Versions],
+    nodes: BTreeSet<NodeId>,
+    /// Those that wait for other nodes, and have not started.
+    waiting: BTreeSet<NodeId>,
+    /// The time from which the limit counts.
+    latest_start: Duration,
+    /// A back-off delays each node that waits for another one.
+    slack: Duration,
+}
+
+impl<'a> Awaited<'a> {
+    fn new(all: &'a [Versions], rehearsal: &Rehearsal) -> Self {
+        let nodes = all.iter().filter(|(node, it)| it[0].is_awaited() && rehearsal.has(node.id));
+        let nodes = BTreeSet::from_iter(nodes.map(|(node, _)| node.id));
+        let (latest_start, slack) = (Duration::ZERO, LONGEST_DELAY);
+        Awaited { all, waiting: nodes.clone(), nodes, latest_start, slack }
+    }
+
+    fn started(&self) -> impl Iterator<Item = NodeId> {
+        self.nodes.difference(&self.waiting).copied()
+    }
+
+    /// The longest time that any of the started nodes may take.
+    fn time_to_get_ready(&self, rehearsal: &mut Rehearsal) -> Duration {
+        let has_job = self.started().any(|node| {
+            let actor = rehearsal.actor(node);
+            actor.startup().runs_once && !actor.restarts.has_backed_off()
+        });
+        let usual =
+            if has_job || self.all[0].1[0].is_of_antithesis { DONE_WITHIN } else { READY_WITHIN };
+        self.started().map(|it| self.all[it.index()].1[0].startup.within).fold(usual, Duration::max)
+    }
+
+    fn note_step(&mut self, node: NodeId, rehearsal: &mut Rehearsal, within: Duration) {
+        let (now, actor) = (rehearsal.now, rehearsal.actor(node));
+        let progress = actor.startup().progress();
+        let is_done = progress == Progress::Ready && self.nodes.remove(&node);
+        if progress != Progress::Waiting && self.waiting.remove(&node)
+            || is_done && within > READY_WITHIN
+        {
+            self.latest_start = now.since(Time::ZERO);
+        }
+        if is_done && actor.restarts.has_backed_off() {
+            self.slack += LONGEST_DELAY;
+        }
+    }
+
+    /// Describes the nodes that are to blame when the time is up.
+    fn problems(&self, rehearsal: &mut Rehearsal, within: Duration) -> Unprepared {
+        // The first node may only wait for one that keeps ending.
+        let (first, now) = (self.started().next(), rehearsal.now);
+        let problems = self.all.iter().filter_map(|(node, programs)| {
+            let takes_part = !programs[0].is_driven && rehearsal.has(node.id);
+            let actor = takes_part.then(|| rehearsal.actor(node.id))?;
+            let is_cause = first == Some(node.id) || actor.restarts.has_backed_off();
+            let problem = match self.nodes.contains(&node.id) {
+                true => is_cause.then(|| not_ready(actor, within)),
+                false => {
+                    (is_cause && !actor.restarts.has_started(now)).then(|| cannot_start(actor))
+                }
+            };
+            Some(Unprepared::of(node.name(), problem?))
+        });
+        let joined = problems
+            .take(MOST_NAMED)
+            .reduce(|first, next| Unprepared { problem: format!("{first}\n{next}"), ..first });
+        joined.unwrap_or_else(|| "the nodes wait for each other".to_owned().into())
+    }
+}
+
+/// The problem of a step that has failed before this goal.
+fn failure(
+    all: &[Versions],
+    rehearsal: &mut Rehearsal,
+    failed: &FailedStep,
+    goal: &str,
+) -> Unprepared {
+    let problem = format!("has failed before {goal}: {}", failed.with_state(rehearsal));
+    Unprepared::of(all[failed.node.index()].0.name(), problem)
 }
 
 /// Runs the nodes of a set-up for Antithesis until one reports that it is complete.
@@ -130,13 +156,9 @@ fn await_set_up(
         if let Some(node) = rehearsal.next_node() {
             steps.begin(name(node), stage.step_limit);
         }
-        let stepped = rehearsal.step(DONE_WITHIN).map_err(|(node, message)| {
-            let (name, state) = (name(node), state_of(rehearsal.actor(node)));
-            Unprepared::of(
-                name,
-                format!("has failed before the set-up was complete: {message}{state}"),
-            )
-        })?;
+        let stepped = rehearsal
+            .step(DONE_WITHIN)
+            .map_err(|it| failure(all, rehearsal, &it, "the set-up was complete"))?;
         if stepped.is_none() {
             let outputs = nodes.iter().map(|node| {
                 with_output(

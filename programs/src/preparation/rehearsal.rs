@@ -2,6 +2,7 @@
 
 use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
 use std::io::{BufReader, Write};
 use std::iter::from_fn;
 use std::os::unix::process::ExitStatusExt as _;
@@ -13,7 +14,6 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::Packet;
 use stormglass_kernel::files::Files;
-use stormglass_kernel::internal::SharedVolumes;
 use stormglass_machine::{
     CaughtPanic, Effect, Env, Input, Kind as _, Machine as _, NodeId, Rng, Time,
 };
@@ -21,9 +21,12 @@ use stormglass_simulator::internal::cancel;
 use stormglass_simulator::internal::quotes::without_quotes;
 
 use super::trace::Trace;
-use super::{Unprepared, activity, encode};
+use super::{Unprepared, activity, state_of};
 use crate::agent::Peers;
+use crate::cache::encode;
+use crate::ends::Verdict;
 use crate::isolation::{Mix, fork};
+use crate::program::Shared;
 use crate::running::Running;
 use crate::{NoRequest, Program, Wake};
 
@@ -36,6 +39,27 @@ const LIMIT: Duration = Duration::from_secs(600);
 const MOST_AT_ONCE: u32 = 1_000_000;
 
 type Queue = BTreeMap<(Time, u64), (NodeId, Input<Actor>)>;
+
+/// A step that would fail a run.
+pub(super) struct FailedStep {
+    pub(super) node: NodeId,
+    message: String,
+    /// A further line, if features of Linux may be the cause.
+    missing_features: String,
+}
+
+impl FailedStep {
+    /// The message and the state of the node, which has its missing features.
+    pub(super) fn with_state(&self, rehearsal: &mut Rehearsal) -> String {
+        self.message.clone() + &state_of(rehearsal.actor(self.node))
+    }
+}
+
+impl fmt::Display for FailedStep {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(formatter, "{}{}", self.message, self.missing_features)
+    }
+}
 
 /// Nodes, and the events that they wait for.
 pub(super) struct Rehearsal {
@@ -67,8 +91,8 @@ impl Rehearsal {
         latency: Duration,
         rng: Rng,
     ) -> Self {
-        let volumes = SharedVolumes::default();
-        nodes.values().for_each(|actor| actor.join(|| volumes.clone()));
+        let shared = Shared::default();
+        nodes.values().for_each(|actor| actor.join(&shared));
         nodes.values().for_each(|actor| actor.inspection.dated_files.set(Some(Vec::new())));
         let starts =
             nodes.keys().zip(0..).map(|(node, nth)| ((Time::ZERO, nth), (*node, Input::Start)));
@@ -135,11 +159,7 @@ impl Rehearsal {
     }
 
     /// Handles the next event. Returns its node, or nothing if there is no event up to this time.
-    ///
-    /// # Errors
-    ///
-    /// The node and the message, if the step would fail a run.
-    pub(super) fn step(&mut self, until: Duration) -> Result<Option<NodeId>, (NodeId, String)> {
+    pub(super) fn step(&mut self, until: Duration) -> Result<Option<NodeId>, FailedStep> {
         let next = self.queue.first_entry().filter(|next| next.key().0 <= Time::ZERO + until);
         let Some((place @ (now, _), (node, input))) = next.map(|next| next.remove_entry()) else {
             return Ok(None);
@@ -147,7 +167,8 @@ impl Rehearsal {
         self.at_once = if now == self.now { self.at_once + 1 } else { 0 };
         self.now = now;
         if self.at_once > MOST_AT_ONCE {
-            return Err((node, format!("no time has passed in {MOST_AT_ONCE} steps")));
+            let message = format!("no time has passed in {MOST_AT_ONCE} steps");
+            return Err(FailedStep { node, message, missing_features: String::new() });
         }
         if let (Some((free, held)), Input::Message { from, .. }) = (&mut self.held, &input)
             && *from != node
@@ -162,7 +183,7 @@ impl Rehearsal {
         actor.step(input, &mut Env::new(node, now, wall, &mut self.rng, &mut effects));
         self.trace.add(now, actor.host_name(), &actor.calls());
         *self.reports.entry(node).or_default() += actor.reports();
-        while let Some(caught) = actor.take_panic() {
+        while let Some(Verdict { caught, missing_features }) = actor.take_verdict() {
             let (place, message, hint) = match caught {
                 CaughtPanic::Fatal { place, message } => (place, message, String::new()),
                 CaughtPanic::Avoidable { place, message, hint }
@@ -170,8 +191,12 @@ impl Rehearsal {
                 _ => continue,
             };
             // Errors show the output on lines of its own.
-            let message = without_quotes(&message);
-            return Err((node, format!("{message} [{place}]\n{hint}").trim_end().to_owned()));
+            let message = format!("{} [{place}]\n{hint}", without_quotes(&message));
+            return Err(FailedStep {
+                node,
+                message: message.trim_end().to_owned(),
+                missing_features,
+            });
         }
         effects.into_iter().for_each(|effect| self.carry_out(node, effect));
         Ok(Some(node))
@@ -197,7 +222,7 @@ impl Rehearsal {
         node: NodeId,
         latest: Time,
         is_enough: &mut dyn FnMut(&mut Rehearsal, NodeId) -> bool,
-    ) -> Result<(), (NodeId, String)> {
+    ) -> Result<(), FailedStep> {
         let first = self.add(Duration::ZERO, node, Input::Timer(Wake));
         let mut last = self.add(latest.since(self.now), node, Input::Timer(Wake));
         while let Some((&place, &(next, _))) = self.queue.first_key_value() {
@@ -221,7 +246,7 @@ impl Rehearsal {
         &mut self,
         nodes: &BTreeSet<NodeId>,
         grace: Duration,
-    ) -> Result<(), (NodeId, String)> {
+    ) -> Result<(), FailedStep> {
         let now = self.now;
         for node in nodes {
             self.actor(*node).stop_for_good(now, 2 * grace);

@@ -6,7 +6,8 @@ use std::hash::Hash;
 use stormglass_machine::Kind;
 use stormglass_simulator::{Checker, LoggedRequest, Scenario};
 
-use super::{Measurements, Prepared, Stage, StartFacts, Unprepared};
+use super::{Inputs, Measurements, Prepared, Stage, StartFacts, Unprepared};
+use crate::cache::Entry;
 use crate::{Program, Programs};
 
 impl<Q, A, C> Programs<Q, A, C>
@@ -50,6 +51,21 @@ where
             };
             Prepared::new(&self.servers.groups, &stage).inspect(|_| self.decode_functions())
         })
+    }
+
+    /// All that its system is made of. `None` if the preparation fails.
+    pub(crate) fn system(&self) -> Option<&Inputs> {
+        Some(&self.preparation().as_ref().ok()?.inputs)
+    }
+
+    /// The entry for a result of its runs, which also depends on `further` inputs. The scenario has one of each kind.
+    ///
+    /// `None` in a worker, without a rehearsal, and unless a driver describes all its requests and checks.
+    pub(crate) fn entry_of_runs(&self, kind: &str, further: impl Hash) -> Option<Entry> {
+        let driver = self.driver.as_ref()?.key()?;
+        let timing = (Scenario::settings(self), self.hooks().seeds_per_start());
+        let test = (driver, timing, &self.setup.switches, self.new_strategy());
+        self.system()?.entry_of_runs(kind, (test, further))
     }
 
     /// # Panics

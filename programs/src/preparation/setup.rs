@@ -11,9 +11,8 @@ use super::archive::Archive;
 use super::commands::LATENCY;
 use super::readiness::await_nodes;
 use super::rehearsal::{Actor, Rehearsal, Steps, elsewhere};
-use super::remembered::Remembered;
-use super::sources::{Moment, Sources};
 use super::{Prepared, Stage, Unprepared, Versions};
+use crate::cache::{Moment, Sources};
 use crate::executable::Code as Source;
 use crate::installed::reason;
 use crate::program::Code;
@@ -41,18 +40,12 @@ impl Prepared {
         if cast.is_empty() {
             return Ok(Sources::default());
         }
-        let hosts = Vec::from_iter(all.iter().map(|(node, it)| (node, &it[0].topology)));
-        let key = ("set-up", format!("{hosts:?}"));
-        let remembered = Remembered::of(key, self, with_providers(cast, all), stage);
-        let lock = remembered.as_ref().and_then(Remembered::lock);
-        let (products, sources) = match remembered.as_ref().and_then(Remembered::read) {
-            Some(result) => result,
-            None => elsewhere(stage.mix, "runs the set-up".to_owned(), |steps| {
+        let key = self.inputs.key_of_start((self, stage), with_providers(cast, all), ());
+        let (products, sources) = self.inputs.entry("set-up", key).read_or_compute(|| {
+            elsewhere(stage.mix, "runs the set-up".to_owned(), |steps| {
                 self.run_setup(cast, all, stage, steps)
             })
-            .inspect(|result| remembered.iter().for_each(|it| it.write(result)))?,
-        };
-        drop(lock);
+        })?;
         // New files take this way, too, so that no run depends on the state of the cache.
         for (node, (archive, reports)) in cast.iter().zip(products) {
             let base = &mut self.bases[node.index()];
@@ -116,9 +109,9 @@ impl Prepared {
         })?;
         // A spare node has no process that could stop.
         let running = cast.iter().copied().filter(|node| !all[node.index()].1[0].is_spare);
-        rehearsal.stop(&running.collect(), GRACE).map_err(|(node, message)| {
-            let problem = format!("has failed while it stopped after the set-up: {message}");
-            Unprepared::of(all[node.index()].0.name(), problem)
+        rehearsal.stop(&running.collect(), GRACE).map_err(|failed| {
+            let problem = format!("has failed while it stopped after the set-up: {failed}");
+            Unprepared::of(all[failed.node.index()].0.name(), problem)
         })?;
         let sources = Sources::of(&Vec::from_iter(layouts.values().cloned()), began);
         let product = |node: &NodeId| {

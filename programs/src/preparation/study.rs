@@ -14,6 +14,7 @@ use super::rehearsal::Rehearsal;
 use super::{Unprepared, Versions, state_of};
 use crate::NoRequest;
 use crate::agent::{Agent, Peers};
+use crate::cache::Key;
 use crate::driver::Duty;
 
 /// A longer warm-up is meant to age the system, and not to start it.
@@ -24,8 +25,8 @@ pub trait Study {
     /// The node without a process from which it acts.
     fn node(&self) -> NodeId;
 
-    /// Text that differs if its result may, apart from the nodes and their files.
-    fn inputs(&self) -> String;
+    /// A key that differs if its result may, apart from the nodes and their files.
+    fn key(&self) -> Key;
 
     /// Makes the experiments, and returns their result.
     ///
@@ -128,9 +129,9 @@ impl Laboratory<'_> {
         latest: Time,
         is_enough: &mut dyn FnMut(&mut Rehearsal, NodeId) -> bool,
     ) -> Result<(), String> {
-        self.rehearsal.wake(self.node, latest, is_enough).map_err(|(node, message)| {
-            let name = self.all[node.index()].0.name();
-            format!("{name} has failed without any fault: {message}{}", self.state_of(node))
+        self.rehearsal.wake(self.node, latest, is_enough).map_err(|failed| {
+            let name = self.all[failed.node.index()].0.name();
+            format!("{name} has failed without any fault: {}", failed.with_state(self.rehearsal))
         })
     }
 

@@ -27,10 +27,11 @@ use self::jobs::Jobs;
 use self::orders::Operated;
 pub(crate) use self::restarts::LONGEST_DELAY;
 use self::restarts::Restarts;
+pub(crate) use self::sharing::Shared;
 use crate::boot::Boot;
 use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
-use crate::ends::Ends;
+use crate::ends::{Ends, Verdict};
 use crate::inspection::Inspection;
 use crate::node::Tunables;
 use crate::output::Output;
@@ -200,7 +201,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.duty.as_ref()?.cause_of_silence()
     }
 
-    pub(crate) fn with_places(self, places: Places) -> Self {
+    /// If it `is_tapped`, its connections are followed in each run.
+    pub(crate) fn with_places(self, mut places: Places, is_tapped: bool) -> Self {
+        places.tap.is_always_on = is_tapped;
         Program { places, ..self }
     }
 
@@ -236,6 +239,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     pub(crate) fn kernel(&mut self) -> &mut Kernel {
         self.running().kernel()
+    }
+
+    /// The next verdict of a step that has ended.
+    #[inline]
+    pub(crate) fn take_verdict(&mut self) -> Option<Verdict> {
+        self.ends.borrow_mut().take()
     }
 
     /// True until its first process has ended for good.

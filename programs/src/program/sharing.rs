@@ -6,13 +6,35 @@ use stormglass_kernel::{Action, Packet};
 use stormglass_machine::{Effect, Env, Machine};
 
 use super::Program;
+use crate::lookups::Lookups;
 use crate::running::Running;
+use crate::wiretap::Wiretap;
+
+/// The state of a run that all its programs share.
+#[derive(Default)]
+pub(crate) struct Shared {
+    pub(crate) volumes: SharedVolumes,
+    pub(crate) wiretap: Wiretap,
+    pub(crate) lookups: Lookups,
+}
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
-    /// Connects it with the volumes of its run, before its first step.
-    pub(crate) fn join(&self, volumes: impl FnOnce() -> SharedVolumes) {
+    /// Connects it with the other nodes of its run, before its first step.
+    pub(crate) fn join(&self, shared: &Shared) {
         if self.boot.layout.shares_volumes() {
-            self.volumes.get_or_init(volumes);
+            self.volumes.get_or_init(|| shared.volumes.clone());
+        }
+        self.places.tap.join(&shared.wiretap);
+        if self.places.tap.is_always_on {
+            shared.lookups.add(&self.boot.layout);
+        }
+    }
+
+    /// Lets the run tell the lookups of real files after the warm-up from the earlier ones, before an input.
+    #[inline]
+    pub(crate) fn watch_lookups(&self, shared: &Shared) {
+        if self.places.tap.is_always_on && self.elapsed.get() >= self.boot.warm_up {
+            shared.lookups.watch();
         }
     }
 

@@ -14,6 +14,7 @@ use stormglass_simulator::{Cluster, LoggedRequest};
 
 use super::{Code, Program, Wake};
 use crate::damage::damage;
+use crate::ends::Verdict;
 use crate::running::Running;
 use crate::startup::Progress;
 use crate::stop::{INTERVAL, Stop};
@@ -69,11 +70,14 @@ where
         let is_alive =
             self.is_alive() && !self.is_idle() && self.startup().progress() != Progress::Waiting;
         let running = self.running.as_mut().expect("it has been started");
-        self.places.end_step(running, env);
+        self.places.end_step(running, self.boot.warm_up, env);
         self.inspection.end_step(running);
         for action in running.kernel().actions() {
             match action {
-                Action::Send { to, packet } => env.send(to, packet),
+                Action::Send { to, mut packet } => {
+                    self.places.tap.complete_refusal(&mut packet);
+                    env.send(to, packet);
+                }
                 Action::Write(tree @ Change::Checkpoint(_)) => env.checkpoint(tree),
                 Action::Write(change) => env.write(change),
                 Action::Flush => env.flush(),
@@ -126,6 +130,8 @@ where
             self.output.edges.clear();
         }
         self.places.begin_step(self.elapsed.get(), env.sites());
+        let packet = if let Input::Message { message, .. } = &input { Some(message) } else { None };
+        self.places.tap.begin_input(packet, self.inspection.notes_activity.get());
         let is_first = matches!(input, Input::Start);
         self.kernel().begin_step(env.now(), env.wall());
         self.stepped_at = env.now();
@@ -172,9 +178,9 @@ where
                 kernel.deliver(from, message);
                 Ok(())
             }
-            Input::Message { from, message } => {
+            Input::Message { from, mut message } => {
                 let is_data = matches!(message.segment, Segment::Data { .. });
-                self.places.arrives(from, &message, kernel, env);
+                self.places.arrives(from, &mut message, kernel, env);
                 let (kind, fires) =
                     (message.kind, &mut |point: &Point| self.places.decide_arrival(point, env));
                 kernel.deliver_with_faults(from, message, fires);
@@ -226,7 +232,7 @@ where
     }
 
     fn take_panic(&mut self) -> Option<CaughtPanic> {
-        self.ends.borrow_mut().take()
+        self.take_verdict().map(Verdict::with_whole_hint)
     }
 
     fn has_stopped(&self) -> bool {

@@ -12,7 +12,7 @@ use crate::executable::Code;
 use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Options {
     pub(super) url: Option<String>,
     pub(crate) command: Option<Vec<OsString>>,

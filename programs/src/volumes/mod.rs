@@ -18,7 +18,7 @@ use crate::Executable;
 ///     .volume("/tmp", Volume::tmpfs().size(64 << 20))
 ///     .read_only(true);
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 #[must_use]
 pub struct Volume {
     source: Source,
@@ -31,7 +31,7 @@ pub struct Volume {
     mode: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Source {
     Named(String),
     Anonymous,
@@ -107,7 +107,7 @@ impl Volume {
 }
 
 /// The options of a node that concern its mounts.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Options {
     volumes: Vec<(PathBuf, Volume)>,
     is_read_only: bool,
@@ -117,6 +117,11 @@ pub(crate) struct Options {
 }
 
 impl Options {
+    /// The paths of its mounts in the node, and the real ones of its bind mounts.
+    pub(crate) fn paths(&self) -> impl Iterator<Item = &Path> {
+        self.volumes.iter().map(|(path, _)| path.as_path()).chain(self.bound())
+    }
+
     /// The real files and folders of its bind mounts.
     pub(crate) fn bound(&self) -> impl Iterator<Item = &Path> {
         self.binds().map(|(_, real)| real)

@@ -60,7 +60,7 @@ pub mod internal {
     pub use crate::copies::fork_server::{Connection, ForkServer, Listener};
     #[cfg(target_arch = "x86_64")]
     pub use crate::copies::rewind::repeat;
-    pub use crate::copies::snapshot::{Server, serve, split};
+    pub use crate::copies::snapshot::{Orders, Release, Server, Side, end_copies, serve, split};
     #[cfg(target_arch = "x86_64")]
     pub use crate::node::references::import;
     pub use crate::process::{is_stopping, last_published};

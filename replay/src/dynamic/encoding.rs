@@ -69,6 +69,18 @@ impl dyn AnyWorld + '_ {
         try_map_requests(serde_json::from_str(plan)?, |raw: &RawValue| self.read_json(raw.get()))
     }
 
+    /// A plan for other worlds.
+    #[doc(hidden)]
+    pub fn portable(&self, plan: &[Deviation]) -> String {
+        self.to_json(plan).expect("a request can be written")
+    }
+
+    /// A plan from another world.
+    #[doc(hidden)]
+    pub fn numbered(&self, plan: &str) -> Vec<Deviation> {
+        self.of_json(plan).expect("a plan is read as it was written")
+    }
+
     fn with_raw_requests(
         &self,
         plan: &[Deviation],

@@ -5,18 +5,20 @@ use std::cell::RefCell;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind as _;
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::execution::{End, Further, RunSpec, Spec};
 use stormglass_simulator::internal::with_announcements;
 use stormglass_simulator::{Deviation, Event, FatalStep, Outcome, Replayed};
 
 use crate::child::events::Reported;
+use crate::dynamic::future::{Future, Orders};
+use crate::executor::interface::{Executed, Executor, Seen, View};
 use crate::log::format::Log;
 use crate::trace::entries::Trace;
-use crate::trace::recorder::Recorder;
 use crate::trace::steps::Steps;
 use crate::trace::untyped::{Moment, Observer, Untyped};
 
 /// Makes a run with an observer.
-type Observe<'f> = &'f dyn Fn(&mut dyn Observer) -> Replayed;
+type Observe<'f> = &'f dyn Fn(&mut dyn Observer) -> Outcome;
 
 /// The run of a seed or of a plan.
 #[derive(Clone, Copy, Debug)]
@@ -30,12 +32,12 @@ pub enum RunOf<'a> {
 }
 
 impl RunOf<'_> {
-    /// The seed, and the plan unless the seed draws it.
-    pub(crate) fn seed_and_plan(self, scenario: &dyn AnyScenario) -> (u64, Option<Vec<Deviation>>) {
+    /// Its description.
+    pub(crate) fn spec(self, scenario: &dyn AnyScenario) -> RunSpec<Vec<Deviation>> {
         match self {
-            RunOf::Seed(seed) => (seed, None),
-            RunOf::Plan(seed, plan) => (seed, Some(plan.to_vec())),
-            RunOf::Log(log) => (log.seed, Some(log.plan_for(scenario))),
+            RunOf::Seed(seed) => RunSpec::of_seed(seed),
+            RunOf::Plan(seed, plan) => RunSpec::of_list(seed, plan.to_vec()),
+            RunOf::Log(log) => RunSpec::of_list(log.seed, log.plan_for(scenario)),
         }
     }
 }
@@ -60,6 +62,15 @@ impl<'a> Until<'a> {
     pub(crate) fn of(fatal: Option<&'a FatalStep>) -> Self {
         fatal.map_or(Until::END, Until::Fatal)
     }
+
+    /// The description of the run of a plan with this end.
+    fn spec(self, seed: u64, plan: &[Deviation]) -> Spec<'_> {
+        Spec::of_list(seed, plan).ending(match self {
+            Until::Events(most) => End::Within(most),
+            Until::Exactly(events) => End::Exactly(events),
+            Until::Fatal(fatal) => End::Fatal(fatal.clone()),
+        })
+    }
 }
 
 /// A run and its steps.
@@ -82,26 +93,57 @@ pub struct Traced {
 }
 
 impl Run {
-    pub(crate) fn of(observe: Observe<'_>) -> Run {
-        let mut steps = Steps::names_only();
-        Run { replayed: observe(&mut steps), steps }
+    /// See [`AnyWorld::run`](crate::AnyWorld::run).
+    pub(crate) fn of(runs: &dyn Executor, seed: u64, plan: &[Deviation], until: Until<'_>) -> Run {
+        let Executed { observed, seen } = runs.execute(&until.spec(seed, plan), &View::Names);
+        let Seen::Names(steps) = seen else { unreachable!("the view has them") };
+        Run { replayed: observed.replayed(), steps }
     }
 }
 
 impl Traced {
-    pub(crate) fn of(mut observers: (Recorder, Steps), observe: Observe<'_>) -> Traced {
-        let replayed = observe(&mut observers);
-        let (recorder, steps) = observers;
-        let trace = recorder.end(replayed.outcome.failure.as_ref(), replayed.outcome.time);
-        Traced { replayed, trace, steps, inputs: Vec::new() }
+    /// See [`AnyWorld::trace`](crate::AnyWorld::trace).
+    pub(crate) fn of(
+        runs: &dyn Executor,
+        (seed, plan): (u64, &[Deviation]),
+        until: Until<'_>,
+        digests: Option<&str>,
+    ) -> Traced {
+        let view = View::Trace(digests.map(str::to_owned));
+        let Executed { observed, seen } = runs.execute(&until.spec(seed, plan), &view);
+        let Seen::Trace(traced) = seen else { unreachable!("the view has it") };
+        let (trace, steps, inputs) = *traced;
+        Traced { replayed: observed.replayed(), trace, steps, inputs }
     }
+}
+
+/// See [`AnyWorld::future`](crate::AnyWorld::future).
+pub(crate) fn future(runs: &dyn Executor, future: &Future<'_>, orders: bool) -> (Outcome, Orders) {
+    let Future { seed, plan, after, other, most_events } = *future;
+    let further = Some(Further { after, seed: other, reseeds_nodes: true });
+    let spec = Spec { further, ..Until::Events(most_events).spec(seed, plan) };
+    let Executed { observed, seen } =
+        runs.execute(&spec, if orders { &View::Orders } else { &View::Outcome });
+    (observed.outcome, if let Seen::Orders(orders) = seen { orders } else { Orders::new() })
+}
+
+/// See [`AnyWorld::replay_past`](crate::AnyWorld::replay_past).
+pub(crate) fn replay_past(
+    runs: &dyn Executor,
+    (seed, plan): (u64, &[Deviation]),
+    overlooked: &[String],
+    most_events: u64,
+) -> Outcome {
+    let spec =
+        Spec { overlooked: overlooked.to_vec(), ..Until::Events(most_events).spec(seed, plan) };
+    runs.execute(&spec, &View::Outcome).observed.outcome
 }
 
 /// Makes a run and reports each event before the next.
 pub(crate) fn report(each: &mut dyn FnMut(Reported<'_>), observe: Observe<'_>) -> Outcome {
     let each = RefCell::new(each);
     let report = |event: Reported<'_>| each.borrow_mut()(event);
-    with_announcements(&|| report(Reported::Other), || observe(&mut Reporter(&report)).outcome)
+    with_announcements(&|| report(Reported::Other), || observe(&mut Reporter(&report)))
 }
 
 /// Reports each event to a function, unless it was announced.

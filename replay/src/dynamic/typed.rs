@@ -4,29 +4,24 @@ use std::cell::RefCell;
 use std::io::Cursor;
 use std::rc::Rc;
 
-use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored, Stacks, Start};
+use stormglass_simulator::internal::execution::{Observed, Spec, Start};
 use stormglass_simulator::{
     Checkpoints, Deviation, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, RequestOf,
-    Scenario, Signature, Transcript, Watch, World,
+    Scenario, Signature, Transcript, World,
 };
 
 use crate::child::events::Reported;
-use crate::dynamic::future::{Future, OrderObserver, Orders};
+use crate::dynamic::future::{Future, Orders};
 use crate::dynamic::isolated;
-use crate::dynamic::pausable::{Order, Pausable, TypedRun};
 use crate::dynamic::pause::{Pause, Pausing};
 use crate::dynamic::runs::{self, Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
-use crate::dynamic::warm::{TypedWarm, Warm};
 use crate::dynamic::world::{AnyWorld, Simulate};
+use crate::executor::interface::{Engine, Executed, Executor, Paused, Seen, View};
+use crate::executor::paused::{TypedRun, new_world};
 use crate::log::compact;
 use crate::log::format::{Log, LogOf};
-use crate::trace::recorder::Recorder;
-use crate::trace::steps::Steps;
-use crate::trace::untyped::{Observed, Observer};
 
 impl<S: Scenario> Simulate for S {
     fn world(&self, beyond: bool) -> Box<dyn AnyWorld + '_> {
@@ -34,14 +29,7 @@ impl<S: Scenario> Simulate for S {
     }
 
     fn world_here(&self, beyond: bool) -> Box<dyn AnyWorld + '_> {
-        Box::new(TypedWorld::of(world(self, beyond)))
-    }
-}
-
-fn world<S: Scenario>(scenario: &S, beyond: bool) -> World<'_, S> {
-    match World::new(scenario) {
-        world if beyond => world.beyond_tolerance(),
-        world => world,
+        Box::new(TypedWorld::of(new_world(self, beyond)))
     }
 }
 
@@ -87,47 +75,6 @@ impl<'s, S: Scenario> TypedWorld<'s, S> {
         let deviations = self.deviations(std::mem::take(&mut log.deviations));
         log.with_deviations(deviations)
     }
-
-    fn trace_with(
-        &self,
-        observers: (Recorder, Steps),
-        seed: u64,
-        plan: &[Deviation],
-        until: Until<'_>,
-    ) -> Traced {
-        let mut traced =
-            Traced::of(observers, &|observer| self.observe(seed, Some(plan), until, observer));
-        let mut world = self.world.borrow_mut();
-        if let Some(info) = world.scenario().program_info() {
-            traced
-                .trace
-                .add_last_activity(|node| world.get(node).map(info.activity).unwrap_or_default());
-            traced
-                .trace
-                .add_dead_connections(|| world.machines_mut().flat_map(info.connections).collect());
-        }
-        Traced { inputs: world.scenario().inputs(), ..traced }
-    }
-
-    /// Makes the run of a plan with an observer. Without a plan, makes the whole run of the seed.
-    fn observe(
-        &self,
-        seed: u64,
-        plan: Option<&[Deviation]>,
-        until: Until<'_>,
-        observer: &mut dyn Observer,
-    ) -> Replayed {
-        let mut world = self.world.borrow_mut();
-        let watch = &mut Observed { scenario: world.scenario(), observer };
-        let Some(plan) = plan else {
-            return Replayed { outcome: world.watch(seed, watch), matched: Vec::new() };
-        };
-        match until {
-            Until::Events(most) => world.replay_plan_watched(seed, plan, most, watch),
-            Until::Exactly(events) => world.replay_beginning(seed, plan, events, watch),
-            Until::Fatal(fatal) => world.replay_plan_up_to(seed, plan, fatal, watch),
-        }
-    }
 }
 
 impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
@@ -143,18 +90,6 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         self.world.borrow_mut().search(seed)
     }
 
-    fn select_swept(&self, run: Option<SweptRun>) {
-        self.world.borrow_mut().select_swept(run);
-    }
-
-    fn swept_types(&self, plan: &[Deviation]) -> Vec<u32> {
-        self.world.borrow().swept_types(plan)
-    }
-
-    fn swept(&self) -> Option<Swept> {
-        self.world.borrow().swept()
-    }
-
     fn record(&self, seed: u64, fatal: Option<&FatalStep>) -> Recorded {
         let mut world = self.world.borrow_mut();
         match fatal {
@@ -165,18 +100,6 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
 
     fn replay(&self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
         self.world.borrow_mut().replay_plan(seed, plan, most_events)
-    }
-
-    fn replay_anchored(
-        &self,
-        seed: u64,
-        (plan, anchors): (&[Deviation], &[Option<Anchor>]),
-        most_events: u64,
-    ) -> Anchored {
-        let mut world = self.world.borrow_mut();
-        let mut run = world.begin_replay(seed, &Anchor::waiting(plan, anchors), most_events);
-        world.anchor(&mut run, anchors);
-        world.finish_anchored(run)
     }
 
     fn replay_up_to(&self, seed: u64, plan: &[Deviation], fatal: &FatalStep) -> Replayed {
@@ -199,13 +122,7 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
     }
 
     fn future(&self, future: &Future<'_>, orders: bool) -> (Outcome, Orders) {
-        let Future { seed, plan, after, other, most_events } = *future;
-        let mut world = self.world.borrow_mut();
-        let mut observer = OrderObserver::default();
-        let mut observed = Observed { scenario: world.scenario(), observer: &mut observer };
-        let watch: Option<&mut dyn Watch<S::Machine>> = orders.then_some(&mut observed);
-        let outcome = world.future_of(seed, plan, after, other, most_events, watch);
-        (outcome, observer.orders())
+        runs::future(self, future, orders)
     }
 
     fn replay_past(
@@ -215,16 +132,11 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         overlooked: &[String],
         most_events: u64,
     ) -> Outcome {
-        let mut world = self.world.borrow_mut();
-        world.overlook(overlooked);
-        let outcome = world.replay_plan(seed, plan, most_events).outcome;
-        world.overlook(&[]);
-        outcome
+        runs::replay_past(self, (seed, plan), overlooked, most_events)
     }
 
     fn report(&self, run: RunOf<'_>, each: &mut dyn FnMut(Reported<'_>)) -> Outcome {
-        let (seed, plan) = run.seed_and_plan(self.scenario());
-        runs::report(each, &|observer| self.observe(seed, plan.as_deref(), Until::END, observer))
+        self.follow(&run.spec(self.scenario()).borrowed(), each)
     }
 
     fn simpler(&self, request: &RequestNumber) -> Vec<RequestNumber> {
@@ -264,13 +176,11 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
     }
 
     fn transcript(&self, beyond: bool, seed: u64, fatal: Option<&FatalStep>) -> Transcript {
-        let mut new = world(self.world.borrow().scenario(), beyond);
-        new.select_swept(self.world.borrow().selected_swept());
-        Transcript::of(new, seed, fatal)
+        Transcript::of(new_world(self.world.borrow().scenario(), beyond), seed, fatal)
     }
 
     fn run(&self, seed: u64, plan: &[Deviation], until: Until<'_>) -> Run {
-        Run::of(&|observer| self.observe(seed, Some(plan), until, observer))
+        Run::of(self, seed, plan, until)
     }
 
     fn trace(
@@ -280,40 +190,73 @@ impl<S: Scenario> AnyWorld for TypedWorld<'_, S> {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced {
-        let recorder = Recorder::new(self.world.borrow().scenario(), plan);
-        self.trace_with((recorder, Steps::compared_with(digests)), seed, plan, until)
+        Traced::of(self, (seed, plan), until, digests)
     }
 
+    fn executor(&self) -> Option<&dyn Executor> {
+        Some(self)
+    }
+}
+
+impl<S: Scenario> Executor for TypedWorld<'_, S> {
+    fn execute(&self, spec: &Spec<'_>, view: &View) -> Executed {
+        let is_expensive = || self.scenario().hooks().is_expensive();
+        if *view == View::Search && *spec == Spec::of_seed(spec.seed) && !is_expensive() {
+            return Executed {
+                observed: Observed::of(self.search(spec.seed)),
+                seen: Seen::Nothing,
+            };
+        }
+        TypedRun::new(&self.world, None).finish(spec, view).expect("a new run has each view")
+    }
+
+    fn follow(&self, spec: &Spec<'_>, each: &mut dyn FnMut(Reported<'_>)) -> Outcome {
+        runs::report(each, &|it| TypedRun::new(&self.world, None).make(spec, Some(it)).outcome)
+    }
+
+    fn pause_at(&self, spec: &Spec<'_>, input: u64, pause: Pause) {
+        let mut world = self.world.borrow_mut();
+        let programs = Scenario::hooks(world.scenario()).program_info();
+        world.execute(spec, Some(&mut Pausing { left: input, programs, pause }));
+    }
+
+    fn engine(&self) -> &dyn Engine {
+        self
+    }
+}
+
+impl<S: Scenario> Engine for TypedWorld<'_, S> {
     fn inputs(&self) -> Vec<(String, String)> {
         self.world.borrow().scenario().inputs()
     }
 
-    fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Stacks> {
-        let mut world = self.world.borrow_mut();
-        let Some(info) = world.scenario().program_info() else { return Vec::new() };
-        world.replay_plan(seed, plan, u64::MAX);
-        let of_node = |node| world.get(NodeId(node)).map(info.threads).unwrap_or_default();
-        (0..world.count()).map(of_node).collect()
+    fn types_of_requests(&self, list: &[Deviation]) -> Vec<u32> {
+        self.world.borrow().types_of_requests(list)
     }
 
-    fn pause_at(&self, seed: u64, plan: &[Deviation], input: u64, pause: Pause) {
-        let mut world = self.world.borrow_mut();
-        let watch = &mut Pausing { left: input, programs: world.scenario().program_info(), pause };
-        world.replay_plan_watched(seed, plan, u64::MAX, watch);
+    fn start_of(&self, spec: &Spec<'_>) -> Start {
+        self.world.borrow_mut().start_of(spec)
     }
 
-    fn draw_start(&self, seed: Option<u64>) -> Option<Start> {
-        Some(self.world.borrow_mut().draw_start(seed))
+    fn shares_start(&self, spec: &Spec<'_>) -> bool {
+        self.world.borrow().shares_start(spec)
     }
 
-    fn warm_up(&self, start: &Start, digests: Option<&str>) -> Option<Box<dyn Warm + '_>> {
-        let trace = |observers, seed, plan: &_, until: Until<'_>| {
-            self.trace_with(observers, seed, plan, until)
-        };
-        Some(Box::new(TypedWarm::new(&self.world, Box::new(trace), start, digests)?))
+    fn begin(&self, spec: &Spec<'_>) -> Box<dyn Paused + '_> {
+        let run = self.world.borrow_mut().begin_run(spec, None);
+        Box::new(TypedRun::new(&self.world, Some(run)))
     }
 
-    fn begin(&self, order: &Order) -> Option<Box<dyn Pausable + '_>> {
-        Some(Box::new(TypedRun::begin(&self.world, order)))
+    fn warm_up(&self, start: &Start) -> Option<Box<dyn Paused + '_>> {
+        let run = self.world.borrow_mut().warm_up(start, None)?;
+        Some(Box::new(TypedRun::new(&self.world, Some(run))))
+    }
+
+    fn watched_warm_up(
+        &self,
+        start: &Start,
+        digests: Option<&str>,
+    ) -> Option<Box<dyn Paused + '_>> {
+        Some(Box::new(TypedRun::watched_warm_up(&self.world, start, digests)?))
     }
 }

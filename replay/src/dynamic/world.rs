@@ -3,8 +3,8 @@
 use std::io::Cursor;
 
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::strategy::sweep::{Swept, SweptRun};
-use stormglass_simulator::internal::{Anchor, Anchored, Stacks, Start};
+use stormglass_simulator::internal::Stacks;
+use stormglass_simulator::internal::execution::{Observed, Spec};
 use stormglass_simulator::{
     Deviation, Difference, FatalStep, Menu, Outcome, Recorded, Replayed, RequestNumber, Signature,
     Transcript, first_difference_of,
@@ -14,11 +14,9 @@ use stormglass_simulator::{Scenario, World};
 
 use crate::child::events::Reported;
 use crate::dynamic::future::{Future, Orders};
-use crate::dynamic::pausable::{Order, Pausable};
-use crate::dynamic::pause::Pause;
 use crate::dynamic::runs::{Run, RunOf, Traced, Until};
 use crate::dynamic::totals::Totals;
-use crate::dynamic::warm::Warm;
+use crate::executor::interface::{Executor, Seen, View};
 
 /// A scenario that can be run. Every [`Scenario`] is one.
 pub trait Simulate: AnyScenario {
@@ -119,79 +117,42 @@ pub trait AnyWorld {
         until: Until<'_>,
         digests: Option<&str>,
     ) -> Traced;
-    /// Runs a plan whose counted faults follow their anchors, and finds the anchors of those without one. If that is
-    /// not possible, all faults keep their numbers.
+    /// The executor behind these methods. Only the worlds of Stormglass itself have one.
     #[doc(hidden)]
-    fn replay_anchored(
-        &self,
-        seed: u64,
-        (plan, _anchors): (&[Deviation], &[Option<Anchor>]),
-        most_events: u64,
-    ) -> Anchored {
-        Anchored { replayed: self.replay(seed, plan, most_events), anchors: vec![None; plan.len()] }
-    }
-    /// The deviations of the last [search](AnyWorld::search), if it has failed and has recorded them.
-    #[doc(hidden)]
-    fn failing_plan(&self) -> Option<Vec<Deviation>> {
+    fn executor(&self) -> Option<&dyn Executor> {
         None
     }
-    /// See [`World::select_swept`].
-    #[doc(hidden)]
-    fn select_swept(&self, _run: Option<SweptRun>) {}
-    /// See [`World::swept`].
-    #[doc(hidden)]
-    fn swept(&self) -> Option<Swept> {
-        None
+}
+
+#[doc(hidden)]
+impl dyn AnyWorld + '_ {
+    /// The executor of a world that a [scenario](Simulate) has created.
+    pub fn runs(&self) -> &dyn Executor {
+        self.executor().expect("the worlds of scenarios have executors")
     }
-    /// See [`World::swept_types`].
-    #[doc(hidden)]
-    fn swept_types(&self, _plan: &[Deviation]) -> Vec<u32> {
-        Vec::new()
+
+    /// Makes a run whose result has its deviations only if it fails.
+    pub fn execute(&self, spec: &Spec<'_>) -> Observed<Vec<Deviation>> {
+        self.runs().execute(spec, &View::Outcome).observed
     }
-    /// The [inputs](Scenario::inputs) that are known without a run.
-    #[doc(hidden)]
-    fn inputs(&self) -> Vec<(String, String)> {
-        Vec::new()
+
+    /// See [`Executor::use_snapshots`].
+    pub fn use_snapshots(&self) {
+        self.executor().inspect(|it| it.use_snapshots());
     }
+
+    /// See [`Engine::inputs`](crate::internal::Engine::inputs).
+    pub(crate) fn inputs(&self) -> Vec<(String, String)> {
+        self.executor().map_or_else(Vec::new, |it| it.engine().inputs())
+    }
+
     /// Describes the threads of each node at the end of a plan's run, if the nodes run programs.
-    #[doc(hidden)]
-    fn threads(&self, _seed: u64, _plan: &[Deviation]) -> Vec<Stacks> {
-        Vec::new()
-    }
-    /// Runs a plan, and calls `pause` before the step of a machine with this number.
-    #[doc(hidden)]
-    fn pause_at(&self, _seed: u64, _plan: &[Deviation], _input: u64, _pause: Pause) {}
-    /// Lets further replays and futures continue from snapshots of earlier ones, and seeds share a process that is
-    /// rewound, if the scenario has that. Their processes then have this one's memory of an earlier time.
-    #[doc(hidden)]
-    fn use_snapshots(&self) {}
-    /// Number of events that runs have skipped by snapshots.
-    #[doc(hidden)]
-    fn skipped_events(&self) -> u64 {
-        0
-    }
-    /// Sets the totals to zero, and keeps the snapshots. False if only a new world can do that.
-    #[doc(hidden)]
-    fn reset_totals(&self) -> bool {
-        false
-    }
-    /// Lets further runs ignore the [kept starts](crate::internal::KeptStart), so that they can confirm the runs of those.
-    #[doc(hidden)]
-    fn avoid_kept_starts(&self) {}
-    /// See [`World::draw_start`]. Only a world whose runs take place in this process has it.
-    #[doc(hidden)]
-    fn draw_start(&self, _seed: Option<u64>) -> Option<Start> {
-        None
-    }
-    /// See [`World::warm_up`]. Only such a world has it, too.
-    #[doc(hidden)]
-    fn warm_up(&self, _start: &Start, _digests: Option<&str>) -> Option<Box<dyn Warm + '_>> {
-        None
-    }
-    /// Begins a run, if the runs of this world take place in this process.
-    #[doc(hidden)]
-    fn begin(&self, _order: &Order) -> Option<Box<dyn Pausable + '_>> {
-        None
+    pub fn threads(&self, seed: u64, plan: &[Deviation]) -> Vec<Stacks> {
+        let executor = self.executor().filter(|_| self.scenario().hooks().strategy().is_some());
+        match executor.map(|it| it.execute(&Spec::of_list(seed, plan), &View::Threads).seen) {
+            Some(Seen::Threads(threads)) => threads,
+            _ => Vec::new(),
+        }
     }
 }
 

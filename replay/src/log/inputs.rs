@@ -24,10 +24,10 @@ pub(crate) const HOSTS: &str = "host names";
 /// The content of [`Log::made_by`].
 pub(crate) fn made_by(scenario: &dyn AnyScenario, inputs: &[(String, String)]) -> String {
     let mut text = lines(scenario.start_date(), inputs);
-    if scenario.strategy().is_some_and(|strategy| strategy.learns) {
-        text += &format!("\n{SEEDS_PER_START} = {}", scenario.seeds_per_start());
+    if scenario.hooks().strategy().is_some_and(|strategy| strategy.learns) {
+        text += &format!("\n{SEEDS_PER_START} = {}", scenario.hooks().seeds_per_start());
     }
-    text + &line_of_hosts(&scenario.names())
+    text + &line_of_hosts(&scenario.hooks().node_names())
 }
 
 fn line_of_hosts(names: &Names) -> String {
@@ -75,11 +75,11 @@ impl<R> Log<R> {
 
     /// Adds a deviation that lets the run start and end as it did, if the scenario now has other rules for that.
     pub(crate) fn keep_timing(&mut self, scenario: &dyn AnyScenario) {
-        let Some(strategy) = scenario.strategy() else { return };
+        let Some(strategy) = scenario.hooks().strategy() else { return };
         let stored = inputs_in(&self.made_by).find(|(name, _)| name == SEEDS_PER_START);
         let then = stored.and_then(|(_, seeds)| seeds.parse().ok());
         if let Some(knob) =
-            strategy.knob_for_log(then, scenario.seeds_per_start(), &self.deviations)
+            strategy.knob_for_log(then, scenario.hooks().seeds_per_start(), &self.deviations)
         {
             self.add_knob(knob);
         }

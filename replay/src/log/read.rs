@@ -172,8 +172,11 @@ impl RawLog {
         let keep = |request| requests.borrow_mut().push(request);
         let mut log =
             self.read_unchecked(&|text| json(text).map(keep), &|from| compact(from).map(keep))?;
-        let names =
-            if log.scenario == scenario.name() { scenario.names() } else { Default::default() };
+        let names = if log.scenario == scenario.name() {
+            scenario.hooks().node_names()
+        } else {
+            Default::default()
+        };
         log.follow_hosts(&names)
             .and_then(|()| log.check(scenario))
             .map_err(|Misfit { place, problem }| self.malformed(&place, &problem))?;

@@ -142,7 +142,7 @@ impl Drift {
         }
         let unmatched = unmatched.iter().map(|position| Unmatched {
             deviation: in_words(&deviations[*position]),
-            hint: hint(&deviations[*position], &steps, &world.scenario().names()),
+            hint: hint(&deviations[*position], &steps, &world.scenario().hooks().node_names()),
         });
         let unmatched = unmatched.collect();
         Drift { step: steps.difference().map(StepNow::of), moved, unmatched }

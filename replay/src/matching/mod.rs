@@ -9,6 +9,5 @@ mod places;
 pub(crate) mod repair;
 pub(crate) mod replay;
 mod similar;
-pub(crate) mod sweep;
 pub(crate) mod typed;
 pub(crate) mod verdict;

@@ -1,7 +1,7 @@
 //! Looks for a log near one that no longer reproduces. Either the bug is gone, or the run has only
 //! shifted a little.
 //!
-//! If the replay is inconclusive, the requests of the log are [swept again](super::sweep) first, with at most half of the runs.
+//! A caller may have [another search](OtherSearch) that comes first, with at most half of the runs.
 //!
 //! The search starts from the log as it is written and from each way to adapt it. It replaces one
 //! deviation after the other by a similar one, then two at a time, the most similar ones first.
@@ -17,7 +17,6 @@ use crate::log::format::Log;
 use crate::matching::adapter::{Adaptations, Adapter, Reproduction, adapt};
 use crate::matching::align;
 use crate::matching::similar::{Change, FARTHEST, Surroundings};
-use crate::matching::sweep::sweep_again;
 use crate::matching::verdict::{Verdict, verdict};
 
 /// The result of a search.
@@ -31,6 +30,9 @@ pub struct RepairedLog {
     /// The search has tried everything near the log.
     pub exhausted: bool,
 }
+
+/// Looks for the seed and the deviations of a run that fails like a log. Its argument permits each further run.
+pub type OtherSearch<'s> = &'s dyn Fn(&mut dyn FnMut() -> bool) -> Option<(u64, Vec<Deviation>)>;
 
 /// The most lists from which the search starts.
 const MOST_BASES: usize = 6;
@@ -57,9 +59,20 @@ impl dyn AnyWorld + '_ {
     /// exactly. Calls `keep_going` before each run with the number of runs so far, and stops if it
     /// returns false.
     pub fn repair(&self, log: &Log, keep_going: &dyn Fn(u64) -> bool) -> RepairedLog {
+        self.repair_after(log, keep_going, &|_| None)
+    }
+
+    /// The same after another search.
+    #[doc(hidden)]
+    pub fn repair_after(
+        &self,
+        log: &Log,
+        keep_going: &dyn Fn(u64) -> bool,
+        first: OtherSearch<'_>,
+    ) -> RepairedLog {
         let verdict = Verdict::Absent;
         let mut search = Search { world: self, log, verdict, tried: 0, keep_going };
-        let found = cancel::catch(|| search.search()).unwrap_or(Err(Stopped));
+        let found = cancel::catch(|| search.search(first)).unwrap_or(Err(Stopped));
         let (exhausted, found) = match found {
             Ok(found) => (true, found),
             Err(Stopped) => (false, None),
@@ -83,7 +96,7 @@ struct Search<'s> {
 }
 
 impl Search<'_> {
-    fn search(&mut self) -> Result<Reproduction, Stopped> {
+    fn search(&mut self, first: OtherSearch<'_>) -> Result<Reproduction, Stopped> {
         let as_written = self.log.plan_for(self.world.scenario());
         self.verdict = self.run(self.log.seed, &as_written)?;
         match self.verdict {
@@ -91,10 +104,9 @@ impl Search<'_> {
             Verdict::Drifted => return Ok(Some((self.log.seed, as_written))),
             Verdict::Absent => {}
         }
-        let swept = sweep_again(self.world, self.log, &mut || {
-            if (self.keep_going)(2 * self.tried) { self.one_more() } else { Err(Stopped) }
-        });
-        if let Ok(Some(found)) = swept {
+        if let Some(found) =
+            first(&mut || (self.keep_going)(2 * self.tried) && self.one_more().is_ok())
+        {
             return Ok(Some(found));
         }
         let (before, keep_going) = (self.tried, self.keep_going);

@@ -68,7 +68,7 @@ impl dyn AnyWorld + '_ {
         if as_written.verdict != Verdict::Absent {
             return as_written;
         }
-        let keep_going = |runs| runs < EXPENSIVE_RUNS || !self.scenario().is_expensive();
+        let keep_going = |runs| runs < EXPENSIVE_RUNS || !self.scenario().hooks().is_expensive();
         let Adaptations { found, nearest, .. } = adapt(self, log, &keep_going, None);
         if let Some((seed, plan)) = found {
             return self.compare(log, seed, plan, None);

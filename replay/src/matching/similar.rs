@@ -129,7 +129,7 @@ impl<'t> Surroundings<'t> {
         times.sort_unstable();
         times.dedup();
         let most_effects = steps.all.iter().map(|step| step.effects.len()).max().unwrap_or(0);
-        let names = scenario.names();
+        let names = scenario.hooks().node_names();
         Surroundings { scenario, names, steps, times, most_effects: most_effects as u32, count }
     }
 

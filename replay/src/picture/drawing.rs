@@ -11,6 +11,7 @@ use crate::log::format::{Log, LogOf};
 use crate::matching::replay::Comparison;
 use crate::matching::verdict::Verdict;
 use crate::story::causal_chain::CausalChain;
+use crate::story::programs::analysis::Analysis;
 use crate::story::summary::Summary;
 use crate::text::plural::counted;
 use crate::trace::entries::Trace;
@@ -21,6 +22,7 @@ use crate::trace::words::clock;
 pub struct Picture {
     verdict: Verdict,
     trace: Trace,
+    analysis: Analysis,
     chain: CausalChain,
     title: String,
     about: String,
@@ -43,7 +45,8 @@ impl Picture {
     pub fn of_log(world: &dyn AnyWorld, log: &Log) -> Picture {
         let Comparison { verdict, seed, deviations, timeline, .. } = world.replay_log(log);
         let (is_inconclusive, trace) = (timeline.inconclusive.is_some(), timeline.trace);
-        let chain = CausalChain::of(&trace);
+        let analysis = Analysis::of(&trace);
+        let chain = CausalChain::of(&trace, &analysis);
         let compared = match verdict {
             Verdict::Exact => "exact: the same run as in the log",
             Verdict::Drifted => "drifted: the same violation, but the run has changed since",
@@ -58,6 +61,7 @@ impl Picture {
         Picture {
             verdict,
             trace,
+            analysis,
             chain,
             title: page::title(log),
             about,
@@ -72,7 +76,11 @@ impl Picture {
     #[must_use]
     pub fn with_summary(self, summary: Option<Summary>) -> Picture {
         let irrelevant = summary.as_ref().map_or(&[][..], |summary| &summary.irrelevant);
-        Picture { chain: CausalChain::without(&self.trace, irrelevant), summary, ..self }
+        Picture {
+            chain: CausalChain::without(&self.trace, &self.analysis, irrelevant),
+            summary,
+            ..self
+        }
     }
 
     /// Adds the closest passing run to the page, if its summary knows one.

@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use crate::story::programs::output::first_traceback;
+use crate::story::programs::analysis::Analysis;
 use crate::story::rounds::rounds;
 use crate::trace::entries::{Actor, EntryKind, Trace, Weight};
 
@@ -69,12 +69,12 @@ pub(crate) enum LeadsTo {
 
 impl CausalChain {
     /// The chain of a run; empty if no property was violated.
-    pub(crate) fn of(trace: &Trace) -> CausalChain {
-        CausalChain::without(trace, &[])
+    pub(crate) fn of(trace: &Trace, analysis: &Analysis) -> CausalChain {
+        CausalChain::without(trace, analysis, &[])
     }
 
     /// The chain of a run without the changes that the steps with these numbers made to their nodes.
-    pub(crate) fn without(trace: &Trace, irrelevant: &[usize]) -> CausalChain {
+    pub(crate) fn without(trace: &Trace, analysis: &Analysis, irrelevant: &[usize]) -> CausalChain {
         let mut chain = CausalChain {
             paths: Vec::new(),
             members: BTreeSet::new(),
@@ -105,7 +105,7 @@ impl CausalChain {
                     Some((latest(Actor::Node(node), end)?, LeadsTo::Violation))
                 })),
         }
-        open.extend(first_traceback(trace).map(|passage| (passage.step, LeadsTo::Output)));
+        open.extend(analysis.traceback.as_ref().map(|passage| (passage.step, LeadsTo::Output)));
         chain.follow(trace, &mut open, &latest, MOST_ENTRIES);
         let deviates = |number: &usize| trace.entry(*number).weight == Weight::Deviates;
         // Most deviations of a crowded run are no causes.

@@ -8,7 +8,8 @@ use crate::dynamic::runs::Until;
 use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::story::changes::changed;
-use crate::story::judge::Judge;
+use crate::story::programs::analysis::Analysis;
+use crate::story::similar_runs::SimilarRuns;
 use crate::story::stored::numbered;
 use crate::story::suspects::{causes, queued_inputs, source, suspects, violating};
 use crate::story::{effects, hits, programs};
@@ -41,25 +42,38 @@ impl dyn AnyWorld + '_ {
     /// The decisive steps of a log. `None` if it does not fail any more.
     pub fn decisive_steps(&self, log: &Log) -> Option<DecisiveSteps> {
         let traced = self.trace(log.seed, &log.deviations, Until::END, None);
-        let mut judge = Judge::new(self, log, &traced.replayed.outcome)?;
-        Some(DecisiveSteps::latest(&traced.trace, &mut judge, MOST_STEPS))
+        let mut runs = SimilarRuns::new(self, log, &traced.replayed.outcome)?;
+        let analysis = Analysis::of(&traced.trace);
+        Some(DecisiveSteps::latest(&traced.trace, &analysis, &mut runs, MOST_STEPS))
     }
 }
 
 impl DecisiveSteps {
     /// Lists the violating steps, the latest faults and the suspects. Steps of the causal chain fill the list up to
     /// `least`.
-    pub(crate) fn latest(trace: &Trace, judge: &mut Judge<'_>, least: usize) -> Self {
-        DecisiveSteps::chosen(trace, least, &mut |number| judge.is_irrelevant(trace, number))
+    pub(crate) fn latest(
+        trace: &Trace,
+        analysis: &Analysis,
+        runs: &mut SimilarRuns<'_>,
+        least: usize,
+    ) -> Self {
+        DecisiveSteps::chosen(trace, analysis, least, &mut |number| {
+            runs.is_irrelevant(trace, number)
+        })
     }
 
-    fn chosen(trace: &Trace, least: usize, is_irrelevant: &mut dyn FnMut(usize) -> bool) -> Self {
+    fn chosen(
+        trace: &Trace,
+        analysis: &Analysis,
+        least: usize,
+        is_irrelevant: &mut dyn FnMut(usize) -> bool,
+    ) -> Self {
         let violating = violating(trace);
         let (mut steps, mut irrelevant) = (BTreeSet::from_iter(violating.clone()), BTreeSet::new());
         let senders = violating.iter().filter_map(|number| source(trace, *number));
         let queued = violating.iter().flat_map(|number| queued_inputs(trace, *number));
         let in_full = Vec::from_iter(senders.chain(queued).chain(violating.clone()));
-        let causes = causes(trace).take(least * JUDGED_PER_STEP).collect();
+        let causes = causes(trace, analysis).take(least * JUDGED_PER_STEP).collect();
         let most = MOST_SUSPECTS[usize::from(!violating.is_empty())];
         for (candidates, most) in [(suspects(trace, &violating), most.max(least)), (causes, least)]
         {

@@ -10,7 +10,7 @@ const LONGEST_REQUEST: usize = 200;
 
 /// A deviation in words.
 pub fn in_words(deviation: &Deviation, world: &dyn AnyWorld) -> String {
-    let names = world.scenario().names();
+    let names = world.scenario().hooks().node_names();
     match deviation {
         Deviation::Nodes { count } => format!("there are {count} nodes"),
         Deviation::Request { client, at, node, request, .. } => {

@@ -7,7 +7,8 @@ use stormglass_machine::{NodeId, Time};
 use crate::story::causal_chain::{CausalChain, Hop, LeadsTo, Path};
 use crate::story::decisive::describe;
 use crate::story::omitted::omitted;
-use crate::story::programs::blame::{LikelyCause, likely_causes};
+use crate::story::programs::analysis::Analysis;
+use crate::story::programs::blame::LikelyCause;
 use crate::story::programs::{self, output};
 use crate::story::repetition::{by_importance, listed};
 use crate::story::stored::numbered;
@@ -41,7 +42,7 @@ const MOST_BRIEF_PATHS: usize = 3;
 const MOST_DETAIL: usize = 10;
 
 /// Width and detail of a story. The default is the form of the stories in logs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Form {
     /// Width at which lines are wrapped, except for descriptions of violations. The rest of a line
     /// is indented by up to four columns more.
@@ -75,7 +76,7 @@ impl Form {
 /// The lines of the story of a run that has not ended.
 pub(crate) fn so_far(trace: &Trace) -> Vec<String> {
     let mut lines = Lines::new(trace, Form::default());
-    lines.entries(&listed(trace, &CausalChain::of(trace)));
+    lines.entries(&listed(trace, &CausalChain::of(trace, &Analysis::of(trace))));
     lines.nodes("states so far");
     lines.finish()
 }
@@ -83,26 +84,27 @@ pub(crate) fn so_far(trace: &Trace) -> Vec<String> {
 /// The lines of the story of a run that has ended. If there would be too many, lists only the most important
 /// entries, each on one line.
 pub(crate) fn render(trace: &Trace, form: Form) -> Vec<String> {
-    render_with(trace, &CausalChain::of(trace), form)
+    render_without(trace, &[], form)
 }
 
-/// The lines of a story with this causal chain.
-pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec<String> {
-    let causes = likely_causes(trace);
+/// The lines of a story whose causal chain leaves out the `irrelevant` steps.
+pub(crate) fn render_without(trace: &Trace, irrelevant: &[usize], form: Form) -> Vec<String> {
+    let analysis @ Analysis { causes, traceback } = &Analysis::of(trace);
+    let chain = &CausalChain::without(trace, analysis, irrelevant);
     let evidence = BTreeSet::from_iter(causes.iter().flat_map(LikelyCause::steps));
     let all = &listed(trace, chain) | &evidence;
-    let whole = written(Lines::new(trace, form), (chain, &causes), &all);
+    let whole = written(Lines::new(trace, form), (chain, causes), &all);
     if form.full {
         return whole;
     } else if whole.len() <= MOST_LINES {
-        return [whole, output::section(trace)].concat();
+        return [whole, output::section(trace, traceback.as_ref())].concat();
     }
     // No story leaves out an outage.
     let outages = BTreeSet::from_iter(trace.numbers().filter(|it| trace.entry(*it).is_outage));
-    let order = by_importance(trace, (chain, &evidence), &all - &outages);
+    let order = by_importance(trace, (analysis, chain, &evidence), &all - &outages);
     let with = |count: usize| {
         let lines = Lines { is_brief: true, ..Lines::new(trace, form) };
-        written(lines, (chain, &causes), &order[..count].iter().chain(&outages).copied().collect())
+        written(lines, (chain, causes), &order[..count].iter().chain(&outages).copied().collect())
     };
     let limit = match trace.of_programs {
         true => MOST_LINES.max(with(0).len() + LEAST_OTHERS),
@@ -111,7 +113,7 @@ pub(crate) fn render_with(trace: &Trace, chain: &CausalChain, form: Form) -> Vec
     // Each takes a line.
     let counts: Vec<_> = (0..=order.len().min(MOST_LINES)).collect();
     let most = counts.partition_point(|count| with(*count).len() <= limit);
-    [with(most.saturating_sub(1)), output::section(trace)].concat()
+    [with(most.saturating_sub(1)), output::section(trace, traceback.as_ref())].concat()
 }
 
 /// Writes a story that lists these entries.
@@ -131,7 +133,7 @@ fn written(
     lines.whole(|lines| lines.put(trace.end, None, &violated));
     if let Some(answer) = violation.at
         && let Some(operation) = trace.operation(answer)
-        && !trace.is_of_judge(answer)
+        && !trace.is_of_check(answer)
     {
         let (asked, answered) = (operation.begins + 1, answer + 1);
         // The answer that accepts a job is right, even if the job is lost later.

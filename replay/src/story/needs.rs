@@ -5,7 +5,7 @@ use stormglass_simulator::internal::Gravity;
 
 use crate::dynamic::world::AnyWorld;
 use crate::story::deviations::in_words;
-use crate::story::judge::Judge;
+use crate::story::similar_runs::SimilarRuns;
 use crate::story::stored::{Need, Without};
 use crate::text::escape::shown;
 use crate::text::plural::counted;
@@ -21,23 +21,22 @@ fn is_request(deviation: &Deviation) -> bool {
     matches!(deviation, Deviation::Request { .. })
 }
 
-/// True for a fact of the fault-free run that a checker needs. It is no cause.
-fn is_bound(deviation: &Deviation) -> bool {
-    matches!(deviation, Deviation::Knob(it) if it.is_bound())
-}
-
 /// The deviations of a list, each with the outcome without it. Of long lists, requests are only counted.
-pub(super) fn tried(world: &dyn AnyWorld, plan: &[Deviation], judge: &mut Judge<'_>) -> Vec<Need> {
+pub(super) fn tried(
+    world: &dyn AnyWorld,
+    plan: &[Deviation],
+    runs: &mut SimilarRuns<'_>,
+) -> Vec<Need> {
     let [listed, rest] = listed_and_counted(plan);
     let mut needs = Vec::from_iter(listed.into_iter().map(|position| Need {
         deviation: shown(&in_words(&plan[position], world)),
-        without: judge.without(position),
+        without: runs.without(position),
     }));
     needs.extend(count(plan, &rest));
     if !plan.is_empty()
         && plan
             .iter()
-            .all(|it| is_request(it) || is_bound(it) || matches!(it, Deviation::Nodes { .. }))
+            .all(|it| is_request(it) || it.is_bound() || matches!(it, Deviation::Nodes { .. }))
     {
         needs.push(Need::remark("no fault"));
     }
@@ -54,7 +53,7 @@ pub(super) fn by_gravity(
     let gravity = |position: usize| trace.gravities[position].as_ref();
     let is_noise = |it: usize| matches!(gravity(it), Some(Gravity::Noise(_))) && trace.is_noisy();
     let mut all =
-        Vec::from_iter((0..plan.len()).filter(|it| !is_noise(*it) && !is_bound(&plan[*it])));
+        Vec::from_iter((0..plan.len()).filter(|it| !is_noise(*it) && !plan[*it].is_bound()));
     all.retain(|it| matched.get(*it) != Some(&false) || gravity(*it).is_none());
     all.sort_by_key(|&it| {
         let at = plan[it].at();
@@ -84,7 +83,7 @@ fn count(plan: &[Deviation], positions: &[usize]) -> Option<Need> {
 
 /// The positions of the deviations that have a [`Need`] of their own, and of the others.
 fn listed_and_counted(plan: &[Deviation]) -> [Vec<usize>; 2] {
-    let mut order = Vec::from_iter((0..plan.len()).filter(|it| !is_bound(&plan[*it])));
+    let mut order = Vec::from_iter((0..plan.len()).filter(|it| !plan[*it].is_bound()));
     order.sort_by_key(|position| is_request(&plan[*position]));
     let rest = match order.len() > MOST_NEEDS {
         true => order.split_off(MOST_NEEDS - 1),

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use crate::log::name::Sort;
 use crate::story::causal_chain::CausalChain;
 use crate::story::hits::{remark, within_step};
+use crate::story::programs::analysis::Analysis;
 use crate::story::programs::choice::chosen;
 use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight};
 
@@ -70,7 +71,7 @@ fn struck_step(trace: &Trace, number: usize) -> Option<usize> {
 /// causal chain from its end, requests, changes of state, and the rest. Noise is left out.
 pub(crate) fn by_importance(
     trace: &Trace,
-    (chain, evidence): (&CausalChain, &BTreeSet<usize>),
+    (analysis, chain, evidence): (&Analysis, &CausalChain, &BTreeSet<usize>),
     numbers: BTreeSet<usize>,
 ) -> Vec<usize> {
     let violation = trace.violation.as_ref();
@@ -78,7 +79,7 @@ pub(crate) fn by_importance(
     let begins = ends.and_then(|answer| Some(trace.operation(answer)?.begins));
     let contradicts = violation.map_or(&[][..], |violation| &violation.contradicts);
     // The other steps and requests of a crowded run are mostly unrelated.
-    let related = trace.is_crowded().then(|| chosen(trace, &[], &[]));
+    let related = trace.is_crowded().then(|| chosen(trace, analysis, &[], &[]));
     let numbers = &numbers | related.as_ref().unwrap_or(&BTreeSet::new());
     let rank = |number: &usize| {
         let entry = trace.entry(*number);

@@ -12,10 +12,11 @@ use crate::dynamic::world::AnyWorld;
 use crate::log::format::Log;
 use crate::story::decisive::DecisiveSteps;
 use crate::story::ending::{repeats, states, stops};
-use crate::story::judge::Judge;
 use crate::story::lines::Form;
 use crate::story::needs::{self, closest_passing};
+use crate::story::programs::analysis::Analysis;
 use crate::story::programs::{comparison, summary as programs};
+use crate::story::similar_runs::SimilarRuns;
 use crate::story::stored::{Below, Need, SummaryStep, Without};
 use crate::text::escape::{shown, shown_line};
 use crate::text::wrap::{hanging, shortened, wrap};
@@ -194,25 +195,26 @@ impl dyn AnyWorld + '_ {
         let plan = &log.deviations;
         let traced = self.trace(log.seed, plan, Until::END, None);
         let failure = traced.replayed.outcome.failure.as_ref()?;
-        let mut judge = Judge::new(self, log, &traced.replayed.outcome)?.keep_going(keep_going);
+        let mut runs =
+            SimilarRuns::new(self, log, &traced.replayed.outcome)?.keep_going(keep_going);
         let violated = match failure.violation.detail.lines().next() {
             Some(detail) => format!("{}: {detail}", failure.signature()),
             None => failure.signature().to_string(),
         };
-        let trace = &traced.trace;
+        let (trace, analysis) = (&traced.trace, &Analysis::of(&traced.trace));
         // These runs tell the most, so they come before a time limit can end the others.
         let is_kept = |position: usize| match &plan[position] {
             Deviation::Request { client, .. } => !trace.names.is_platform(*client),
             other => !is_fault(other),
         };
-        let without_faults = trace.of_programs.then(|| judge.baseline(is_kept)).flatten();
-        let later = without_faults.as_ref().and_then(|_| judge.with_more_time());
+        let without_faults = trace.of_programs.then(|| runs.baseline(is_kept)).flatten();
+        let later = without_faults.as_ref().and_then(|_| runs.with_more_time());
         let needs = match trace.is_crowded() {
             true => needs::by_gravity(self, plan, (trace, &traced.replayed.matched)),
-            false => needs::tried(self, plan, &mut judge),
+            false => needs::tried(self, plan, &mut runs),
         };
         let DecisiveSteps { steps, irrelevant } =
-            DecisiveSteps::latest(trace, &mut judge, LEAST_STEPS);
+            DecisiveSteps::latest(trace, analysis, &mut runs, LEAST_STEPS);
         let violated = shown(&violated);
         if !trace.of_programs {
             let (stops, repeats, states) = (stops(trace), repeats(trace), states(trace));
@@ -226,16 +228,20 @@ impl dyn AnyWorld + '_ {
             .and_then(|it| comparison::item(trace, it));
         let baseline = without_faults.or_else(|| {
             let (needed, _) = closest_passing(plan, &needs)?;
-            judge.baseline(|position| position != needed)
+            runs.baseline(|position| position != needed)
         });
-        let damages =
-            self.scenario().strategy().filter(|it| it.learns).map_or(&[][..], |it| &it.damages);
+        let damages = self
+            .scenario()
+            .hooks()
+            .strategy()
+            .filter(|it| it.learns)
+            .map_or(&[][..], |it| &it.damages);
         let has_stuck_requests =
             damages.contains(&(&failure.property, Damage::Stuck)) && keep_going();
         let waiting = programs::waiting(trace, has_stuck_requests, || self.threads(log.seed, plan));
         Some(Summary {
             violated: programs::violated(trace).unwrap_or(violated),
-            steps: programs::steps(trace, baseline.as_ref(), &irrelevant)
+            steps: programs::steps(trace, analysis, baseline.as_ref(), &irrelevant)
                 .into_iter()
                 .chain(compared)
                 .collect(),

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::story::causal_chain::CausalChain;
+use crate::story::programs::analysis::Analysis;
 use crate::trace::actions::Verb;
 use crate::trace::entries::{Actor, Entry, EntryKind, Relation, Trace, Weight};
 
@@ -102,8 +103,8 @@ pub(super) fn suspects(trace: &Trace, violating: &[usize]) -> Vec<usize> {
 
 /// The requests and changes of nodes in the causal chain, from its end. Of a timer that changes a node again and
 /// again, only the last time counts.
-pub(super) fn causes(trace: &Trace) -> impl Iterator<Item = usize> {
-    let (chain, mut timers) = (CausalChain::of(trace), BTreeSet::new());
+pub(super) fn causes(trace: &Trace, analysis: &Analysis) -> impl Iterator<Item = usize> {
+    let (chain, mut timers) = (CausalChain::of(trace, analysis), BTreeSet::new());
     trace.numbers().rev().filter(move |number| {
         let entry = trace.entry(*number);
         chain.has(*number)

@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::story::causal_chain::CausalChain;
 use crate::story::changes::changed;
 use crate::story::lines::{self, Form};
+use crate::story::programs::analysis::Analysis;
 use crate::trace::entries::{Actor, Entry, EntryKind, Trace, Weight};
 use crate::trace::printed::Printed;
 use crate::trace::recorder::IS_ASKED;
@@ -68,8 +69,7 @@ impl Timeline {
     /// The story with a causal chain that leaves out the [irrelevant](crate::Summary::irrelevant) steps, unless one
     /// sent the message or set the timer of another step in it.
     pub fn story_without(&self, irrelevant: &[usize], form: Form) -> Vec<String> {
-        let chain = CausalChain::without(&self.trace, irrelevant);
-        [lines::render_with(&self.trace, &chain, form), self.printed_lines(form)].concat()
+        [lines::render_without(&self.trace, irrelevant, form), self.printed_lines(form)].concat()
     }
 
     /// Adds the lines that state machines have printed in this run.
@@ -160,7 +160,7 @@ impl Timeline {
 
     /// All steps, including those that the story leaves out.
     pub fn steps(&self) -> Vec<Step<'_>> {
-        let chain = CausalChain::of(&self.trace);
+        let chain = CausalChain::of(&self.trace, &Analysis::of(&self.trace));
         let numbered = self.trace.numbers().map(|number| (number, self.trace.entry(number)));
         numbered.map(|(number, entry)| step(number, entry, chain.has(number))).collect()
     }

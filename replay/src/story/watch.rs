@@ -8,7 +8,7 @@ use stormglass_simulator::{
 use crate::story::lines::{Form, render, so_far};
 use crate::story::timeline::Timeline;
 use crate::trace::recorder::Recorder;
-use crate::trace::untyped::Observed;
+use crate::trace::untyped::Observing;
 
 /// Describes a run as text: the inputs, state changes and effects of each node, the final state of
 /// all nodes, and the causal chain of the violation.
@@ -65,7 +65,7 @@ impl<'s, S: Scenario> Story<'s, S> {
 impl<S: Scenario> Watch<S::Machine> for Story<'_, S> {
     fn event(&mut self, cluster: &Cluster<S::Machine>, event: Event<'_, S::Machine>) {
         let Story { scenario, recorder } = self;
-        Observed { scenario: *scenario, observer: recorder }.event(cluster, event);
+        Observing { scenario: *scenario, observer: recorder }.event(cluster, event);
     }
 }
 

@@ -8,8 +8,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::{Effect, Input, Kind as _, NodeId};
-use stormglass_simulator::internal::{Payload, point_of};
+use stormglass_machine::{Input, Kind as _, NodeId};
+use stormglass_simulator::internal::point_of;
+use stormglass_simulator::internal::steps::Operation;
 use stormglass_simulator::{Event, SiteFires};
 
 use crate::log::name::StepName;
@@ -36,9 +37,6 @@ pub(crate) struct Causes {
     calls: BTreeMap<String, BTreeMap<u32, Vec<Calls>>>,
     #[serde(skip)]
     current: Cause,
-    /// The first words of the latest request on each connection, by its sender and its number.
-    #[serde(skip)]
-    requests: BTreeMap<(NodeId, Option<u32>), Option<String>>,
 }
 
 impl Causes {
@@ -65,14 +63,8 @@ impl Causes {
         named.flat_map(|it| it.numbers.clone()).nth(name.nth as usize)
     }
 
-    fn begin_step(&mut self, node: NodeId, input: &Input<Untyped<'_>>, payload: Option<Payload>) {
-        let words = match payload {
-            Some(Payload::Data { is_reply: true, connection, .. }) => {
-                let request = self.requests.get(&(node, connection)).and_then(Option::as_ref);
-                request.map(|words| format!("reply to {words}"))
-            }
-            other => other.and_then(|it| it.first_words()),
-        };
+    fn begin_step(&mut self, input: &Input<Untyped<'_>>, operation: Option<Operation>) {
+        let words = operation.and_then(|it| it.words);
         let from = if let Input::Message { from, .. } = input { Some(*from) } else { None };
         self.current = Cause { words: words.unwrap_or_else(|| input.kind().to_owned()), from };
     }
@@ -92,18 +84,9 @@ impl Observer for Causes {
     fn event(&mut self, moment: &Moment<'_>, event: Event<'_, Untyped<'_>>) {
         let Some(totals) = moment.listed_calls.filter(|_| !moment.is_healed) else { return };
         match event {
-            Event::Input { node, input } => self.begin_step(node, input, (moment.payload)(0)),
-            Event::Misbehaved { node, .. } => self.count(node, totals),
-            Event::Stepped { node, effects } => {
-                self.count(node, totals);
-                let sends =
-                    (0..effects.len()).filter(|it| matches!(effects[*it], Effect::Send { .. }));
-                // The first packet of a request has its verb.
-                for payload in sends.rev().filter_map(moment.payload) {
-                    if let Payload::Data { is_reply: false, connection, .. } = payload {
-                        self.requests.insert((node, connection), payload.first_words());
-                    }
-                }
+            Event::Input { input, .. } => self.begin_step(input, (moment.operation)()),
+            Event::Misbehaved { node, .. } | Event::Stepped { node, .. } => {
+                self.count(node, totals)
             }
             _ => {}
         }

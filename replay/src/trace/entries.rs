@@ -46,7 +46,7 @@ pub(crate) struct Trace {
     /// The operations of clients, by their numbers in the history.
     pub(crate) operations: Vec<Operation>,
     /// The entries in which the operations of checks begin that judge the run.
-    pub(crate) judges: Vec<usize>,
+    pub(crate) checks: Vec<usize>,
     /// The final state of each node; `None` if it is down.
     pub(crate) last: Vec<Option<Snapshot>>,
     /// The kinds of timers that nodes have given up.

@@ -12,7 +12,7 @@ use super::entries::{Actor, EntryKind, Trace};
 pub(crate) const SOON: Duration = Duration::from_millis(50);
 
 impl Trace {
-    /// Sets the owners of all entries, and finds the operations of judges.
+    /// Sets the owners of all entries, and finds the operations of checks.
     pub(super) fn assign_owners(&mut self) {
         let (mut latest_packets, mut latest_requests) = (BTreeMap::new(), BTreeMap::new());
         let ends = self.operations.iter().map(|it| (it.begins, it.ends.unwrap_or(usize::MAX)));
@@ -49,12 +49,12 @@ impl Trace {
         }
         let violating = self.violation.as_ref().and_then(|it| self.get(it.at?)?.owner);
         let recovery = self.recovery();
-        let is_judge = |begins: &usize| {
+        let is_check = |begins: &usize| {
             let client = self.get(*begins).map(|entry| entry.actor);
             matches!(client, Some(Actor::Client(client)) if self.names.is_command(client))
                 && (*begins >= recovery || Some(*begins) == violating)
         };
-        self.judges = self.operations.iter().map(|it| it.begins).filter(is_judge).collect();
+        self.checks = self.operations.iter().map(|it| it.begins).filter(is_check).collect();
     }
 
     /// The number of the entry with which the recovery phase begins, or else the end.
@@ -64,13 +64,13 @@ impl Trace {
     }
 
     /// True for an entry of a check that judges the run, or of a server that answers its polls.
-    pub(crate) fn is_of_judge(&self, number: usize) -> bool {
-        self.entry(number).owner.is_some_and(|owner| self.judges.contains(&owner))
+    pub(crate) fn is_of_check(&self, number: usize) -> bool {
+        self.entry(number).owner.is_some_and(|owner| self.checks.contains(&owner))
     }
 
     /// True for such an entry between the start of the check and its verdict.
     pub(crate) fn is_poll(&self, number: usize) -> bool {
         let is_violating = self.violation.as_ref().is_some_and(|it| it.at == Some(number));
-        self.is_of_judge(number) && self.entry(number).is_step() && !is_violating
+        self.is_of_check(number) && self.entry(number).is_step() && !is_violating
     }
 }

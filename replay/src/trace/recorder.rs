@@ -6,7 +6,8 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
-use stormglass_simulator::internal::{Gravity, Payload, Start, Unsynced};
+use stormglass_simulator::internal::execution::Start;
+use stormglass_simulator::internal::{Gravity, Payload, Unsynced};
 use stormglass_simulator::{Deviation, Event, Failure, Scenario, Settings, bounds_events};
 
 use super::actions::{Action, summary};
@@ -109,12 +110,12 @@ impl Recorder {
         let has_clients = scenario.clients().is_some();
         let mut recorder =
             Recorder::with_settings(&scenario.settings(), deviations, late, has_clients);
-        if let Some(info) = scenario.program_info() {
+        if let Some(info) = scenario.hooks().program_info() {
             (recorder.trace.of_programs, recorder.trace.of_manifest) = (true, info.is_of_manifest);
             recorder.trace.gravities = gravity::of_plan(&recorder.deviations, info.gravity);
             recorder.gravity_of_site = info.gravity;
         }
-        recorder.trace.names = scenario.node_names();
+        recorder.trace.names = scenario.hooks().node_names();
         recorder.warm = Time::ZERO + scenario.warm_up();
         recorder
     }

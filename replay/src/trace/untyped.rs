@@ -2,7 +2,7 @@
 //!
 //! Stories, pictures and comparisons need much code for each event. [`Untyped`] hides the values of
 //! a machine behind trait objects, so that all of this code is compiled once. Only the conversion
-//! of events, [`Observed`], is compiled again for each scenario.
+//! of events, [`Observing`], is compiled again for each scenario.
 
 use std::convert::Infallible;
 use std::fmt;
@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use stormglass_machine::internal::hash_of;
 use stormglass_machine::{Effect, Env, Input, Kind, Machine, NodeId, Time};
+use stormglass_simulator::internal::steps::Operation;
 use stormglass_simulator::internal::{Activity, Payload};
 use stormglass_simulator::{ClientEvent, Cluster, Event, Fate, Scenario, Watch};
 
@@ -142,6 +143,8 @@ pub(crate) struct Moment<'a> {
     pub(crate) activity: &'a dyn Fn(NodeId) -> Activity,
     /// The payload of the packet that a program receives, or sends with the effect at this position.
     pub(crate) payload: &'a dyn Fn(usize) -> Option<Payload>,
+    /// The operation of the packet that a program receives.
+    pub(crate) operation: &'a dyn Fn() -> Option<Operation>,
 }
 
 /// Gets every event of a run, in order.
@@ -159,12 +162,12 @@ impl<A: Observer, B: Observer> Observer for (A, B) {
 }
 
 /// Converts the events of a scenario's run for an observer.
-pub(crate) struct Observed<'o, S> {
+pub(crate) struct Observing<'o, S> {
     pub(crate) scenario: &'o S,
     pub(crate) observer: &'o mut dyn Observer,
 }
 
-impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
+impl<S: Scenario> Watch<S::Machine> for Observing<'_, S> {
     fn event(&mut self, cluster: &Cluster<S::Machine>, event: Event<'_, S::Machine>) {
         let scenario = self.scenario;
         let corrupted = match event {
@@ -187,12 +190,19 @@ impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
                 Some((machine.state(), scenario.describe(machine)))
             },
             listed_calls: scenario
+                .hooks()
                 .strategy()
                 .filter(|it| it.learns)
                 .map(|_| cluster.listed_calls()),
-            activity: &|node| match (scenario.program_info(), cluster.get(node)) {
+            activity: &|node| match (scenario.hooks().program_info(), cluster.get(node)) {
                 (Some(info), Some(program)) => (info.activity)(program),
                 _ => Activity::default(),
+            },
+            operation: &|| match event {
+                Event::Input { input: Input::Message { message, .. }, .. } => {
+                    (scenario.hooks().program_info()?.operation)(cluster, message)
+                }
+                _ => None,
             },
             payload: &|position| {
                 let packet = match event {
@@ -204,11 +214,11 @@ impl<S: Scenario> Watch<S::Machine> for Observed<'_, S> {
                     }
                     _ => return None,
                 };
-                Some((scenario.program_info()?.payload)(packet))
+                Some((scenario.hooks().program_info()?.payload)(packet))
             },
         };
         if let Event::Input { node, .. } = event
-            && let Some((info, program)) = scenario.program_info().zip(cluster.get(node))
+            && let Some((info, program)) = scenario.hooks().program_info().zip(cluster.get(node))
         {
             (info.note_activity)(program);
         }

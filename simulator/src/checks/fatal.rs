@@ -9,6 +9,8 @@ use stormglass_machine::{Machine, Time};
 
 use crate::checks::property::{Failure, STEP_RETURNS, Violation};
 use crate::decisions::deviation::Deviation;
+use crate::execution::underway::Watched;
+use crate::execution::{End, Observed, Spec};
 use crate::{Cluster, DiskFault, Event, Outcome, Recorded, Replayed, Scenario, Watch, World};
 
 scoped_thread_local!(static ANNOUNCED: for<'a> &'a dyn Fn());
@@ -47,7 +49,7 @@ impl<M: Machine> Event<'_, M> {
 ///
 /// Only another process can observe it. It counts the events that a [`Watch`] receives until there
 /// are no more. With that number the run can be repeated up to the step.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct FatalStep {
     /// Number of events that a [`Watch`] receives before the step, plus the buggify points that fire in it.
     pub events: u64,
@@ -97,21 +99,7 @@ fn count_down(left: &Cell<u64>) {
 impl<S: Scenario> World<'_, S> {
     /// Runs one seed up to a fatal step and records its plan.
     pub fn record_plan_up_to(&mut self, seed: u64, fatal: &FatalStep) -> Recorded {
-        self.record_watched_up_to(seed, fatal, &mut ())
-    }
-
-    /// [`record_plan_up_to`](World::record_plan_up_to) with a watch.
-    pub(crate) fn record_watched_up_to(
-        &mut self,
-        seed: u64,
-        fatal: &FatalStep,
-        watch: &mut dyn Watch<S::Machine>,
-    ) -> Recorded {
-        if fatal.events == 0 {
-            return Recorded { outcome: fatal.at_once(), deviations: Vec::new() };
-        }
-        let deviations = self.up_to(fatal, watch, |world, watch| world.recorded(seed, Some(watch)));
-        Recorded { outcome: self.outcome(), deviations }
+        self.recorded(&Spec::of_seed(seed).ending(End::Fatal(fatal.clone())))
     }
 
     /// Replays a plan up to a fatal step.
@@ -122,28 +110,30 @@ impl<S: Scenario> World<'_, S> {
         fatal: &FatalStep,
         watch: &mut dyn Watch<S::Machine>,
     ) -> Replayed {
-        if fatal.events == 0 {
-            return Replayed { outcome: fatal.at_once(), matched: vec![false; plan.len()] };
-        }
-        let replayed = self.up_to(fatal, watch, |world, watch| {
-            world.replay_plan_watched(seed, plan, u64::MAX, watch)
-        });
-        Replayed { outcome: self.outcome(), ..replayed }
+        self.execute_up_to(&Spec::of_list(seed, plan), fatal, Some(watch)).replayed()
     }
 
     /// Makes a run up to the fatal step. That is its failure, unless it has ended before.
-    fn up_to<T>(
+    pub(crate) fn execute_up_to(
         &mut self,
+        spec: &Spec<'_>,
         fatal: &FatalStep,
-        watch: &mut dyn Watch<S::Machine>,
-        run: impl FnOnce(&mut Self, &mut dyn Watch<S::Machine>) -> T,
-    ) -> T {
-        let left = &Cell::new(fatal.events);
-        let made =
-            with_announcements(&|| count_down(left), || run(self, &mut UpTo { left, watch }));
+        watch: Watched<S>,
+    ) -> Observed<Vec<Deviation>> {
+        if fatal.events == 0 {
+            let matched = vec![false; spec.list().map_or(0, |it| it.len())];
+            let deviations = spec.list().is_none().then(Vec::new);
+            return Observed { matched, deviations, ..Observed::of(fatal.at_once()) };
+        }
+        let (left, mut none) = (&Cell::new(fatal.events), ());
+        let watch =
+            &mut UpTo { left, watch: watch.map_or(&mut none, |it| it as &mut dyn Watch<_>) };
+        let whole = spec.clone().ending(End::WHOLE);
+        let observed =
+            with_announcements(&|| count_down(left), || self.execute(&whole, Some(watch)));
         if left.get() == 0 {
             self.failure = Some(fatal.failure(self.events()));
         }
-        made
+        Observed { outcome: self.outcome(), ..observed }
     }
 }

@@ -65,7 +65,7 @@ impl<S: Scenario> World<'_, S> {
     /// Counts the operations of clients by outcome, and the histories that could not be checked.
     pub(crate) fn count_operations(&self, counters: &mut Counters) {
         counters.add(UNDECIDED, self.undecided.get());
-        let names = self.scenario.node_names();
+        let names = self.scenario.hooks().node_names();
         let count = |like: fn(&Outcome<_>) -> bool| {
             let calls = self.history().calls().iter().filter(|call| like(&call.outcome));
             // An operator is no client, and its failures have counters of their own.
@@ -129,7 +129,7 @@ impl<Q, A> Judged<'_, Q, A> {
 }
 
 impl Counters {
-    /// The names of the counters of judges that have seen nothing in any of so many seeds.
+    /// The names of the counters of checkers that have seen nothing in any of so many seeds.
     #[doc(hidden)]
     pub fn unjudged(&self, seeds: u64) -> Vec<String> {
         let is_raised = |name| self.get(name).runs > 0;

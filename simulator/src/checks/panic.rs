@@ -9,12 +9,13 @@ use std::sync::Once;
 use crate::checks::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
-const OWN_CRATES: [(&str, &str); 14] = [
+const OWN_CRATES: [(&str, &str); 15] = [
     ("simulator/history", "stormglass-history"),
     ("simulator/checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
     ("replay", "stormglass-replay"),
     ("programs", "stormglass-process"),
+    ("programs/conversations", "stormglass-conversations"),
     ("programs/decoders", "stormglass-decoders"),
     ("programs/flows", "stormglass-flows"),
     ("programs/host", "stormglass-host"),

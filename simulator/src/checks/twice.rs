@@ -5,6 +5,7 @@ use std::hash::{Hash, Hasher};
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine};
 
+use crate::execution::{End, Spec};
 use crate::world::run_hash::Chain;
 use crate::{Cluster, Event, FatalStep, Outcome, Scenario, Watch, World};
 
@@ -120,12 +121,19 @@ impl Transcript {
         seed: u64,
         fatal: Option<&FatalStep>,
     ) -> Transcript {
+        Transcript::of_run(&mut world, &Spec::of_seed(seed).ending(End::at(fatal)))
+    }
+
+    /// Makes a run, and records its steps.
+    pub fn of_run<S: Scenario>(world: &mut World<'_, S>, spec: &Spec<'_>) -> Transcript {
         let mut transcriber = Transcriber { steps: Vec::new() };
-        let outcome = match fatal {
-            Some(fatal) => world.record_watched_up_to(seed, fatal, &mut transcriber).outcome,
-            None => world.watch(seed, &mut transcriber),
-        };
+        let outcome = world.execute(spec, Some(&mut transcriber)).outcome;
         Transcript { outcome, steps: transcriber.steps }
+    }
+
+    /// The end of the run.
+    pub fn outcome(&self) -> &Outcome {
+        &self.outcome
     }
 
     /// The first difference from another run.

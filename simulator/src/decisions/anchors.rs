@@ -4,6 +4,7 @@
 //! move it to another packet. So the shrinker finds each fault by an [`Anchor`]: the time and the input of its step.
 //! The run turns the anchors into numbers, and these make the same run in an ordinary replay.
 
+use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
@@ -13,9 +14,9 @@ use stormglass_machine::{Input, Kind as _, Machine, NodeId, Sites};
 
 use super::{About, Replay};
 use crate::faults::{Change, Onset, point_of};
-use crate::internal::{Payload, ProgramInfo};
+use crate::internal::ProgramInfo;
 use crate::strategy::{SiteKind, Strategy};
-use crate::{Deviation, Replayed};
+use crate::{Cluster, Deviation};
 
 /// The number of a fault that waits for its step. No run has so many events.
 const WAITING: u32 = u32::MAX;
@@ -23,7 +24,7 @@ const WAITING: u32 = u32::MAX;
 const LATEST: Duration = Duration::from_secs(1);
 
 /// The step at which a counted fault has taken effect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Anchor {
     /// The time of the step.
     pub at: Duration,
@@ -40,21 +41,16 @@ pub struct Anchor {
 /// The anchors of a list, by the positions of its deviations.
 pub type Anchors = Vec<Option<Anchor>>;
 
-/// A replay with anchors.
-#[derive(Serialize, Deserialize)]
-pub struct Anchored {
-    /// Its result.
-    pub replayed: Replayed,
-    /// The anchors of the counted faults that have taken effect.
-    pub anchors: Anchors,
-}
-
 impl Anchor {
     /// The list with which a replay begins: its faults with anchors wait for their steps.
-    pub fn waiting(plan: &[Deviation], anchors: &[Option<Anchor>]) -> Vec<Deviation> {
-        let mut plan = plan.to_vec();
-        let anchored = plan.iter_mut().zip(anchors).filter(|it| it.1.is_some());
-        anchored.filter_map(|it| it.0.nth_mut()).for_each(|nth| *nth = WAITING);
+    pub(crate) fn waiting<'p>(
+        plan: &'p [Deviation],
+        anchors: &[Option<Anchor>],
+    ) -> Cow<'p, [Deviation]> {
+        let mut plan = Cow::Borrowed(plan);
+        for position in (0..anchors.len()).filter(|it| anchors[*it].is_some()) {
+            plan.to_mut()[position].nth_mut().into_iter().for_each(|nth| *nth = WAITING);
+        }
         plan
     }
 
@@ -76,25 +72,22 @@ impl SearchState for Changes {
 
 /// An event at which counted faults occur.
 pub(crate) enum Occasion<'e, M: Machine> {
-    /// A step begins. The faults of its calls and timers belong to its input.
-    Step(&'e Input<M>),
-    /// A message is sent to a node. It counts as a step of its own, since any input may cause it.
+    /// A node gets an input. The faults of its calls and timers belong to it.
+    Input(&'e Input<M>),
+    /// A message is sent to a node. It counts by itself, since any input may cause it.
     Sending(NodeId, &'e M::Message),
 }
 
 impl<M: Machine> Occasion<'_, M> {
-    /// A digest that is equal for the same statement or answer in different runs.
-    pub(crate) fn likeness(&self, info: Option<ProgramInfo<M>>) -> u64 {
+    /// A digest that is equal for the same [operation](crate::steps::Operation) in different runs.
+    pub(crate) fn likeness(&self, info: Option<ProgramInfo<M>>, cluster: &Cluster<M>) -> u64 {
         let (peer, message) = match *self {
-            Occasion::Step(Input::Message { from, message }) => (*from, message),
-            Occasion::Step(input) => return hash_of(input.kind()),
+            Occasion::Input(Input::Message { from, message }) => (*from, message),
+            Occasion::Input(input) => return hash_of(input.kind()),
             Occasion::Sending(to, message) => (to, message),
         };
-        let data = match info.map(|info| (info.payload)(message)) {
-            Some(Payload::Data { text, is_opaque: true, .. }) => hash_of(text),
-            payload => hash_of(payload.and_then(|it| it.first_words())),
-        };
-        hash_of((peer, message.kind(), data))
+        let operation = info.and_then(|info| (info.operation)(cluster, message));
+        hash_of((peer, message.kind(), operation.map(|it| it.key)))
     }
 }
 

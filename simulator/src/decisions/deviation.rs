@@ -43,6 +43,12 @@ impl<R> Deviation<R> {
         all.iter().any(|deviation| matches!(deviation, Deviation::Beyond))
     }
 
+    /// True for a [fact of the fault-free run](crate::Tuned::bound) that a checker needs. It is no cause of a failure.
+    #[doc(hidden)]
+    pub fn is_bound(&self) -> bool {
+        matches!(self, Deviation::Knob(knob) if knob.is_bound())
+    }
+
     /// The node whose durable data it destroys, if it does.
     pub(crate) fn destroys(&self) -> Option<NodeId> {
         self.onset()?.destroys()

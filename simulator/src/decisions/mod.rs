@@ -6,6 +6,7 @@ pub(crate) mod candidates;
 mod clients;
 pub(crate) mod deviation;
 mod disk;
+mod layers;
 pub(crate) mod margin;
 mod renumber;
 mod replay;
@@ -28,6 +29,7 @@ use crate::world::run_hash::Chain;
 
 pub(crate) use clients::{ClientChances, Passage};
 pub(crate) use disk::{DiskChances, FlushOutcome};
+pub(crate) use layers::Layers;
 pub(crate) use replay::Replay;
 
 /// Decides what does not follow from the plan of a run. Asked exactly once for each message, timer
@@ -191,6 +193,12 @@ impl Search {
             limits: None,
             sites,
         }
+    }
+
+    /// Decides nothing but aimed faults.
+    pub(crate) fn without_faults() -> Self {
+        let disks = DiskChances::new(0, &Faults::NONE);
+        Search::new(0, Odds::default(), disks, ClientChances::default(), None)
     }
 
     /// Lets faulty nodes misbehave. Then any message may have a fault.
@@ -371,6 +379,17 @@ pub(crate) struct Recorder<D> {
 impl<D> Recorder<D> {
     pub(crate) fn new(inner: D) -> Self {
         Recorder { inner, names: Names::default(), recorded: Vec::new() }
+    }
+
+    /// Continues the run of a list, whose plan is that of the world.
+    pub(crate) fn after_list(replay: Replay, plan: &[Deviation], inner: D) -> Self {
+        let matched = plan.iter().zip(&replay.matched).filter(|(_, matched)| **matched);
+        Recorder { inner, recorded: matched.map(|it| it.0.clone()).collect(), names: replay.names }
+    }
+
+    /// Lets another decide the rest of the run.
+    pub(crate) fn continued_by(self, inner: D) -> Self {
+        Recorder { inner, ..self }
     }
 
     /// Records the deviations that make this change. A flush may have several.

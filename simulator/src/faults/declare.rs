@@ -143,7 +143,7 @@ macro_rules! read_families {
         }
 
         /// The families of faults that a scenario allows.
-        #[derive(Clone, Debug, PartialEq, Eq)]
+        #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub struct Faults {
             $($(#[$about])* pub $switch: $kind,)*
         }

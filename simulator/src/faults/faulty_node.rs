@@ -20,7 +20,7 @@ pub(crate) type FaultyNodes = SmallVec<[NodeId; 4]>;
 impl Episodes<'_> {
     /// Draws faulty nodes in three seeds of four.
     pub(super) fn faulty_nodes(&mut self) {
-        let servers = self.scenario.server_count(self.count);
+        let servers = self.scenario.hooks().server_count(self.count);
         let most = self.scenario.most_faulty(self.count).min(servers);
         if most == 0 {
             return;

@@ -287,7 +287,8 @@ fn is_ascending<T: Ord>(list: &[T]) -> bool {
 }
 
 /// The longest delay of a message, a timer or a flush, in base latencies.
-pub(crate) const LONGEST_DELAY: u32 = 1 << 7;
+#[doc(hidden)]
+pub const LONGEST_DELAY: u32 = 1 << 7;
 
 /// In clusters with more nodes, shapes are not drawn link by link.
 const LARGE: u32 = 64;

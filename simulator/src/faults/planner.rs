@@ -80,9 +80,13 @@ impl Planner {
         let restarts = scenario.restarts(count, &mut Rng::new(seed, "restarts", 0));
         self.plan_restarts(restarts, count, plan);
         let episode_rng = Rng::new(seed, "episodes", 0);
-        let (strategy, first) = (scenario.strategy(), plan.len());
+        let (strategy, first) = (scenario.hooks().strategy(), plan.len());
         let guide = strategy.filter(|_| kind.is_some()).and_then(|strategy| {
-            Some(Guide::new(strategy, scenario.profile()?, scenario.server_count(count)))
+            Some(Guide::new(
+                strategy,
+                scenario.hooks().profile()?,
+                scenario.hooks().server_count(count),
+            ))
         });
         let mut episodes = Episodes {
             guide: guide.as_ref(),
@@ -107,7 +111,9 @@ impl Planner {
                 episodes.swarm(&mut rng);
             }
             // Other seeds may share its start.
-            Some(_) if scenario.seeds_per_start() > 1 && rng.below(3) == 0 => episodes.clocks(),
+            Some(_) if scenario.hooks().seeds_per_start() > 1 && rng.below(3) == 0 => {
+                episodes.clocks()
+            }
             _ => {}
         }
         episodes.knobs();

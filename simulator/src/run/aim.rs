@@ -25,7 +25,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         if cluster.now > cluster.warm && !cluster.paced.is_paused {
             self.follow_rules(&step, earlier);
         }
-        if self.scenario.strategy().is_some() {
+        if self.scenario.hooks().strategy().is_some() {
             self.strike_places(&step, earlier.1);
         }
     }
@@ -35,7 +35,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         let World { scenario, cluster, planner, applied, .. } = &mut *self.world;
         let Some(aim) = self.decisions.aim() else { return };
         let Strike { episode, asked } = aim.strike(step, earlier, cluster.count(), planner);
-        let strategy = scenario.strategy();
+        let strategy = scenario.hooks().strategy();
         if let Some(episode) = episode.filter(|one| strategy.is_none_or(|it| it.limits.allows(one)))
         {
             if matches!(episode, Deviation::Cut(_))

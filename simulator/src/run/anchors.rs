@@ -24,12 +24,13 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     #[cold]
     fn number_faults(&mut self, node: NodeId, occasion: &Occasion<'_, S::Machine>) {
-        let (scenario, now) = (self.scenario, self.cluster.now.since(Time::ZERO));
+        let (info, cluster) = (self.world.scenario.hooks().program_info(), &self.world.cluster);
+        let now = cluster.now.since(Time::ZERO);
         if let Decider::Replay(replay) = &mut self.decisions
             && let Some(mut anchoring) = replay.anchoring.take()
         {
             let step = (node, now, matches!(occasion, Occasion::Sending(..)));
-            anchoring.begin_step(replay, step, &|| occasion.likeness(scenario.program_info()));
+            anchoring.begin_step(replay, step, &|| occasion.likeness(info, cluster));
             replay.anchoring = Some(anchoring);
         }
     }

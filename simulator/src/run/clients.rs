@@ -164,7 +164,8 @@ impl<S: Scenario> Run<'_, '_, S> {
         let cluster = &mut self.world.cluster;
         let (policy, request) = (cluster.clients.policy(), cluster.operation(position).request);
         let (reply, repeats) = ((policy.reply)(request, &response), (policy.repeat)(request));
-        let rules = self.world.scenario.last_requests().filter(|_| client >= FIRST_LOAD_CLIENT);
+        let rules =
+            self.world.scenario.hooks().last_requests().filter(|_| client >= FIRST_LOAD_CLIENT);
         if rules.is_some_and(|it| it.allows_error(request, &response)) {
             cluster.made.note_answer(client, now);
         }

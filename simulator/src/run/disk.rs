@@ -256,7 +256,7 @@ impl<S: Scenario> Run<'_, '_, S> {
             lose = u32::MAX;
         }
         let faulty = self.cluster.in_fault_phase()
-            && self.scenario.strategy().is_none_or(|it| it.limits.may_tear(node, lose));
+            && self.scenario.hooks().strategy().is_none_or(|it| it.limits.may_tear(node, lose));
         let disk = &mut self.world.cluster.nodes[node.index()].disk;
         if disk.has_lost_flush() || !faulty {
             return disk.crash(lose);

@@ -76,7 +76,7 @@ impl<S: Scenario> Run<'_, '_, S> {
                 self.apply(position);
             }
             Episode::Pause { node, lasts } => {
-                let strategy = scenario.strategy();
+                let strategy = scenario.hooks().strategy();
                 if cluster.is_up(node)
                     && strategy.is_none_or(|it| cluster.admits(it, node, Outage::Pause))
                 {
@@ -95,7 +95,11 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// Lets a node start again with another version.
     fn upgrade(&mut self, node: NodeId, version: u16, position: usize, down: Duration) {
-        if self.scenario.strategy().is_some_and(|it| !self.cluster.admits(it, node, Outage::Crash))
+        if self
+            .scenario
+            .hooks()
+            .strategy()
+            .is_some_and(|it| !self.cluster.admits(it, node, Outage::Crash))
         {
             return;
         }
@@ -150,7 +154,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// True unless the crash at a position of the plan would exceed a bound.
     pub(super) fn admits_crash(&self, node: NodeId, position: usize) -> bool {
-        self.scenario.strategy().is_none_or(|strategy| {
+        self.scenario.hooks().strategy().is_none_or(|strategy| {
             matches!(&self.cluster.plan[position], Deviation::Crash(crash)
                 if self.cluster.admits(strategy, node, Outage::of_crash(crash.lose)))
         })
@@ -190,7 +194,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         mut lose: u32,
     ) -> Ended<S::Machine> {
         announce();
-        if self.scenario.strategy().is_some() {
+        if self.scenario.hooks().strategy().is_some() {
             self.world.cluster.note_outage(node, Outage::of_crash(lose), down);
         }
         let (now, heal) = (self.cluster.now, self.cluster.heal);

@@ -29,7 +29,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// The time of the first last request, unless it is early.
     fn usual_begin(&self) -> Option<Time> {
-        Some(self.scenario.last_requests()?.begin() + self.cluster.extension())
+        Some(self.scenario.hooks().last_requests()?.begin() + self.cluster.extension())
     }
 
     /// Lets a last request wait for its turn. False for other requests.
@@ -43,7 +43,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// Passes the last requests whose turn has come to their clients.
     pub(super) fn release_last(&mut self) {
-        let Some(rules) = self.world.scenario.last_requests() else { return };
+        let Some(rules) = self.world.scenario.hooks().last_requests() else { return };
         while let Some(&(at, position)) = self.cluster.clients.last.queued.front() {
             let (clients, now) = (&self.cluster.clients, self.cluster.now);
             if clients.last.turn != Some(at) {
@@ -63,7 +63,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// True for an earlier request of the plan that has not begun within the recovery phase.
     pub(super) fn is_overdue(&self, position: usize) -> bool {
-        self.scenario.last_requests().is_some()
+        self.scenario.hooks().last_requests().is_some()
             && self.cluster.now > self.planned_end()
             && position < self.cluster.plan.len()
             && self.time_of_last(position).is_none()
@@ -71,7 +71,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// Notes if the request at `made` must succeed. Its client has made it of the one at `position`.
     pub(super) fn note_demand(&mut self, position: usize, made: usize) {
-        let Some(rules) = self.world.scenario.last_requests() else { return };
+        let Some(rules) = self.world.scenario.hooks().last_requests() else { return };
         let Operation { client, node, request, .. } = self.cluster.operation(made);
         let is_last = self.time_of_last(position).is_some();
         if client < FIRST_LOAD_CLIENT
@@ -86,7 +86,7 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     /// Repeats the request of a client if it has yet to succeed. False if the client is free for its next one.
     pub(super) fn repeats(&mut self, client: u32, has_paused: bool) -> bool {
-        let Some(rules) = self.world.scenario.last_requests() else { return false };
+        let Some(rules) = self.world.scenario.hooks().last_requests() else { return false };
         let cluster = &mut self.world.cluster;
         let Some(index) = cluster.clients.last.demand_of(client) else { return false };
         match rules.follow_up(cluster, &cluster.clients.last.demands[index]) {
@@ -136,7 +136,7 @@ impl<S: Scenario> Run<'_, '_, S> {
     #[cold]
     #[inline(never)]
     pub(super) fn delays_end(&mut self) -> bool {
-        let Some(rules) = self.world.scenario.last_requests() else { return false };
+        let Some(rules) = self.world.scenario.hooks().last_requests() else { return false };
         let (last, now) = (&self.cluster.clients.last, self.cluster.now);
         let is_open = last.turn.is_some() && !self.cluster.clients.are_idle();
         let is_busy =

@@ -167,7 +167,7 @@ impl<S: Scenario> Run<'_, '_, S> {
         self.world.fail(KNOWN_RECEIVER, Violation::new(detail).because(message.kind()));
     }
 
-    pub(super) fn set_timer(
+    pub(crate) fn set_timer(
         &mut self,
         node: NodeId,
         timer: <S::Machine as Machine>::Timer,

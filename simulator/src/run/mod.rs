@@ -18,7 +18,6 @@ use crate::{Attempt, Event, Watch, World};
 
 mod aim;
 mod anchors;
-pub(crate) mod branch;
 mod clients;
 mod disk;
 mod down;
@@ -287,7 +286,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let mut machine = match scenario.versions() {
             [] => scenario.tuned_machine(node, count, knobs),
             _ => {
-                let paced = scenario.pacing().and_then(|it| it.version(&world.ghost, node));
+                let paced = scenario.hooks().pacing().and_then(|it| it.version(&world.ghost, node));
                 scenario.versioned_machine(paced.unwrap_or(slot.version).into(), node, count, knobs)
             }
         };
@@ -302,7 +301,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let seed =
             if self.cluster.is_warming_up() { self.seed - self.seed % sharing } else { self.seed };
         let now = self.cluster.now;
-        let reading = first_reading(seed, node, boot) + self.scenario.clock_lead(node);
+        let reading = first_reading(seed, node, boot) + self.scenario.hooks().clock_lead(node);
         let slot = &mut self.world.cluster.nodes[node.index()];
         slot.machine = Some(machine);
         slot.rng = node_rng(seed, node, boot);
@@ -321,7 +320,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         self.emit(Event::Input { node, input: &input });
         input.hash(&mut self.world.chain);
         let is_start = matches!(input, Input::Start);
-        self.follow_anchors(node, || Occasion::Step(&input));
+        self.follow_anchors(node, || Occasion::Input(&input));
 
         let World { cluster, coverage, effects, .. } = &mut *self.world;
         let (now, is_warming_up) = (cluster.now, cluster.is_warming_up());

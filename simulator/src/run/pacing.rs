@@ -11,13 +11,16 @@ use crate::{Cluster, Scenario, World};
 
 impl<S: Scenario> Run<'_, '_, S> {
     pub(super) fn is_paced(&self, position: usize) -> bool {
-        self.scenario.pacing().is_some_and(|it| it.paces(self.cluster.operation(position).request))
+        self.scenario
+            .hooks()
+            .pacing()
+            .is_some_and(|it| it.paces(self.cluster.operation(position).request))
     }
 
     /// Begins the requests whose turn has come, and pauses or resumes the faults.
     #[inline(always)]
     pub(super) fn pace(&mut self) {
-        if self.scenario.pacing().is_some() && !self.cluster.is_warming_up() {
+        if self.scenario.hooks().pacing().is_some() && !self.cluster.is_warming_up() {
             let mut waiting = take(&mut self.world.cluster.paced.waiting);
             waiting.retain(|position| self.admit(*position) == Admission::Later);
             self.world.cluster.paced.waiting = waiting;
@@ -29,7 +32,7 @@ impl<S: Scenario> Run<'_, '_, S> {
     /// Begins the requests that follow from the course of the run.
     #[inline(never)]
     pub(super) fn ask_sequels(&mut self) {
-        let Some(rules) = self.world.scenario.pacing() else { return };
+        let Some(rules) = self.world.scenario.hooks().pacing() else { return };
         loop {
             let World { ghost, cluster, .. } = &mut *self.world;
             match rules.sequel(ghost, cluster) {
@@ -48,7 +51,7 @@ impl<S: Scenario> Run<'_, '_, S> {
     /// Pauses the faults in time for the first step after the warm-up.
     #[inline(always)]
     pub(super) fn begin_pacing(&mut self) {
-        if self.scenario.pacing().is_some()
+        if self.scenario.hooks().pacing().is_some()
             && !self.cluster.is_warming_up()
             && !replace(&mut self.world.cluster.paced.has_begun, true)
         {
@@ -58,7 +61,8 @@ impl<S: Scenario> Run<'_, '_, S> {
 
     fn admit(&mut self, position: usize) -> Admission {
         let Operation { client, node, request, .. } = self.cluster.operation(position);
-        let rules = self.scenario.pacing().filter(|_| self.cluster.clients.open(client).is_none());
+        let rules =
+            self.scenario.hooks().pacing().filter(|_| self.cluster.clients.open(client).is_none());
         let admission = rules.map_or(Admission::Later, |it| {
             it.admission(&self.ghost, &self.cluster, client, node, request)
         });
@@ -72,7 +76,7 @@ impl<S: Scenario> Run<'_, '_, S> {
     fn pause_or_resume(&mut self) {
         let Cluster { now, heal, .. } = self.cluster;
         let pauses = now < heal
-            && self.scenario.pacing().is_some_and(|it| it.pauses_faults(&self.ghost, now));
+            && self.scenario.hooks().pacing().is_some_and(|it| it.pauses_faults(&self.ghost, now));
         self.decisions.sites().into_iter().for_each(|sites| sites.pause(pauses));
         match (replace(&mut self.world.cluster.paced.is_paused, pauses), pauses) {
             (false, true) => self.end_faults(),

@@ -1,6 +1,5 @@
 //! Turns the faults that a program aims at its own places into deviations of the run under way.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
 use stormglass_machine::{Effect, NodeId, Sites, Time};
@@ -8,9 +7,10 @@ use stormglass_machine::{Effect, NodeId, Sites, Time};
 use super::Run;
 use crate::checks::counter_kind::CounterKind;
 use crate::decisions::Decisions;
+use crate::execution::Spec;
 use crate::faults::{Clog, Crash, Cut, Fate, LONGEST_DELAY, Pause, Shape, Step};
+use crate::steps::Tracker;
 use crate::strategy::places::{Aiming, Aims, Harm, Moment, Strike};
-use crate::strategy::sweep::Tracker;
 use crate::strategy::{Outage, PlacePlan, Profile, SeedKind, Strategy};
 use crate::{Counters, Deviation, Faults, Scenario, World};
 
@@ -29,27 +29,25 @@ fn is_allowed(harm: Harm, faults: &Faults) -> bool {
 
 impl<S: Scenario> World<'_, S> {
     /// Lets programs aim in the run whose plan was just drawn. Returns false if they have no reason to.
-    pub(crate) fn begin_aims(&self, seed: u64, kind: Option<SeedKind>, sites: &mut Sites) -> bool {
+    pub(crate) fn begin_aims(
+        &self,
+        spec: &Spec<'_>,
+        kind: Option<SeedKind>,
+        sites: &mut Sites,
+    ) -> bool {
         let plan = if let Some(SeedKind::Places(plan)) = kind { Some(plan) } else { None };
-        let has_reason = |it: &&Strategy| {
-            it.has_aims && kind.is_some() || plan.is_some() || self.swept.is_some()
+        let has_reason =
+            |it: &&Strategy| it.has_aims && kind.is_some() || plan.is_some() || spec.names_steps();
+        let Some(strategy) = self.scenario.hooks().strategy().filter(has_reason) else {
+            return false;
         };
-        let Some(strategy) = self.scenario.strategy().filter(has_reason) else { return false };
-        let mut aims = self.new_aims(strategy, seed, plan);
-        aims.sweep = self.swept.map(Tracker::new);
-        let trial = plan.and_then(|plan| plan.trial);
-        aims.trial = trial.and_then(|nth| self.scenario.profile()?.trials.nth(nth, &mut aims.rng));
+        let mut aims = self.new_aims(strategy, spec.seed, plan);
+        aims.follows_test = kind.is_some();
+        if spec.names_steps() {
+            aims.tracker.insert(Tracker::default()).follow(&spec.faults, spec.listing);
+        }
         sites.set_search_state(aims);
         true
-    }
-
-    /// Lets programs list their places in the run without faults.
-    pub(crate) fn list_places(&self, sites: &mut Sites) {
-        if let Some(strategy) = self.scenario.strategy().filter(|it| it.tries_places) {
-            let mut aims = self.new_aims(strategy, 0, Some(PlacePlan::new(0)));
-            aims.list = Some(BTreeMap::new());
-            sites.set_search_state(aims);
-        }
     }
 
     fn new_aims(
@@ -100,7 +98,7 @@ impl<S: Scenario> World<'_, S> {
             _ => room,
         };
         let unknown = Profile::default();
-        let profile = self.scenario.profile().unwrap_or(&unknown);
+        let profile = self.scenario.hooks().profile().unwrap_or(&unknown);
         profile.outage(&mut aims.rng, node, latency, longest).max(Duration::from_millis(1))
     }
 
@@ -127,14 +125,14 @@ impl<S: Scenario> Run<'_, '_, S> {
             self.strike_place(step, earlier_effects, strike);
         }
         let calls = self.cluster.history().calls().len();
-        if let Some(tracker) = self.aims().and_then(|aims| aims.sweep.as_mut()) {
-            tracker.note_calls(calls);
+        if let Some(tracker) = self.aims().and_then(|aims| aims.tracker.as_mut()) {
+            tracker.note_requests(calls);
         }
     }
 
     fn strike_place(&mut self, step: &Step, earlier_effects: u32, strike: Strike) -> Option<()> {
         let Strike { place, harm, moment, lasts } = strike;
-        let (strategy, node) = (self.world.scenario.strategy()?, step.node);
+        let (strategy, node) = (self.world.scenario.hooks().strategy()?, step.node);
         let is_armed = self.cluster.nodes[node.index()].armed.is_some();
         let (after_effects, delay) = match (moment, harm) {
             (Moment::Within(done), Harm::Crash(_)) if done >= step.effects => {
@@ -151,7 +149,6 @@ impl<S: Scenario> Run<'_, '_, S> {
         let at = step.now.since(Time::ZERO).saturating_add(delay);
         let left = aims.phase.end.checked_sub(at)?;
         let lasts = lasts
-            .or_else(|| aims.sweep.as_ref()?.lasts())
             .unwrap_or_else(|| self.world.draw_outage((node, harm), at, strategy, aims))
             .min(left);
         let all = [&self.world.settings.faults, strategy.limits.of(node)];

@@ -292,6 +292,11 @@ macro_rules! scenario_methods {
             self.setup.name
         }
 
+        #[inline(always)]
+        fn hooks(&self) -> &dyn $crate::internal::Hooks<Self> {
+            self
+        }
+
         fn fault_switches(&self) -> Vec<FaultSwitch> {
             self.setup.switches.clone()
         }
@@ -312,14 +317,6 @@ macro_rules! scenario_methods {
 
         fn core(&self, _: u32) -> Option<u32> {
             self.setup.core
-        }
-
-        fn has_generator(&self) -> bool {
-            matches!(self.workload.draw, Some($crate::internal::builder::Draw::Generated(_)))
-        }
-
-        fn trace_requests(&self, rng: &mut Rng) {
-            self.workload.trace(&self.setup.settings, *self.nodes().start(), rng);
         }
 
         fn simpler(&self, request: &$crate::RequestOf<Self>) -> Vec<$crate::RequestOf<Self>> {
@@ -343,10 +340,6 @@ macro_rules! scenario_methods {
             self.setup.faulty
         }
 
-        fn server_count(&self, count: u32) -> u32 {
-            self.workload.servers(count)
-        }
-
         fn properties(&self) -> Vec<Property<Self>> {
             self.checks.properties.clone()
         }
@@ -365,6 +358,25 @@ macro_rules! scenario_methods {
 
         fn has_findings(&self, checker: &Self::Ghost) -> bool {
             self.checks.has_own || checker.has_findings()
+        }
+    };
+}
+
+/// The [hooks](crate::internal::AnyHooks) that all builders share.
+#[doc(hidden)]
+#[macro_export]
+macro_rules! hook_methods {
+    () => {
+        fn has_generator(&self) -> bool {
+            matches!(self.workload.draw, Some($crate::internal::builder::Draw::Generated(_)))
+        }
+
+        fn trace_requests(&self, rng: &mut Rng) {
+            self.workload.trace(&self.setup.settings, *self.nodes().start(), rng);
+        }
+
+        fn server_count(&self, count: u32) -> u32 {
+            self.workload.servers(count)
         }
     };
 }

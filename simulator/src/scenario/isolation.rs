@@ -4,6 +4,7 @@ use std::panic::RefUnwindSafe;
 use std::process::ExitStatus;
 use std::sync::OnceLock;
 
+use crate::execution::Fallback;
 use crate::strategy::{Baseline, Profile};
 
 /// Starts a process of its own for each run of a scenario: see
@@ -55,9 +56,18 @@ pub trait Snapshots {
     /// If no process can be started.
     fn start(&self, child: &mut dyn FnMut(&mut dyn Link)) -> io::Result<Box<dyn Link>>;
 
-    /// Copies a process of [`start`](Snapshots::start), or a copy of one. The original waits until the copy has
-    /// returned from `child`.
+    /// Turns a process of [`start`](Snapshots::start), or a copy of one, into a snapshot with this name. Calls `announce`,
+    /// and returns the link to the process that [connects](Snapshots::connect) then.
+    fn accept(&self, name: &str, announce: &mut dyn FnMut()) -> Option<Box<dyn Link>>;
+
+    /// Copies a snapshot. The original waits until the copy releases it.
     fn split(&self) -> Split;
+
+    /// Number of the bytes that this process and its programs share with no other process.
+    fn private_memory(&self) -> u64;
+
+    /// Ends the programs of this process, whose files the next copy of a snapshot will use.
+    fn end_programs(&self);
 
     /// Starts a process that lives until the result is dropped, and calls `child` there at the first
     /// [connection](Snapshots::connect). Returns nothing if that fails, or if the name is taken.
@@ -65,7 +75,8 @@ pub trait Snapshots {
         None
     }
 
-    /// Connects any process to a new copy of the process with this name. Dropping the link ends the copy.
+    /// Connects any process to the snapshot with this name, or to a new copy of the process that listens under it.
+    /// Dropping the link ends that snapshot or copy.
     fn connect(&self, _name: &str) -> Option<Box<dyn Link>> {
         None
     }
@@ -91,9 +102,9 @@ pub type Copies<'c> = dyn FnMut(&dyn Fn() -> bool) -> Option<Box<dyn Link>> + 'c
 pub struct Sharing<'s> {
     /// A random number that only this scenario has, in the command and in its workers.
     pub instance: u64,
-    /// The result of [`Scenario::profile`](crate::Scenario::profile).
+    /// The result of [`AnyHooks::profile`](crate::internal::AnyHooks::profile).
     pub profile: &'s OnceLock<Profile>,
-    /// The result of [`Scenario::baseline`](crate::Scenario::baseline).
+    /// The result of [`AnyHooks::baseline`](crate::internal::AnyHooks::baseline).
     pub baseline: &'s OnceLock<Option<Baseline>>,
     /// Both results, as an earlier command has left them.
     pub cache: &'s dyn BaselineCache,
@@ -111,12 +122,11 @@ pub trait Link: Read + Write {}
 impl<T: Read + Write> Link for T {}
 
 /// The result of [`Snapshots::split`].
-#[non_exhaustive]
 pub enum Split {
-    /// This process is the copy.
-    Copy,
+    /// This process is the copy. The function releases the original, once this process has given its answer.
+    Copy(Box<dyn FnOnce()>),
     /// This process is the original.
-    CopyHasEnded,
+    Original,
     /// There is no copy, or it has died.
-    Failed,
+    Failed(Fallback),
 }

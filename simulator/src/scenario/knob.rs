@@ -26,14 +26,14 @@ pub(crate) fn setting_of(knob: &str) -> Option<(&str, &str)> {
 /// assert!(knobs[0].allows(16) && !knobs[0].allows(2));
 /// assert_eq!(knobs[0].simpler(1), [16]);
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Knob {
     name: &'static str,
     usual: u64,
     others: Others,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Others {
     Listed(Vec<u64>),
     Within(RangeInclusive<u64>),

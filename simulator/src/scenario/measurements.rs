@@ -1,4 +1,4 @@
-//! Passes the [measurements](crate::Scenario::measurements) of a command to a worker, in numbered variables.
+//! Passes the [measurements](crate::internal::AnyHooks::measurements) of a command to a worker, in numbered variables.
 
 /// Linux starts no process with a variable of 128 KiB.
 const LONGEST_PART: usize = 100_000;

@@ -3,6 +3,7 @@
 pub mod builder;
 pub(crate) mod closures;
 pub(crate) mod generator;
+pub(crate) mod hooks;
 pub(crate) mod isolation;
 pub(crate) mod knob;
 pub(crate) mod machine_info;
@@ -22,6 +23,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 use stormglass_machine::{FaultSwitch, Machine, NodeId, Rng, Time};
 
+use self::hooks::Hooks;
 pub use self::settings::Settings;
 use crate::faults::Crash;
 use crate::scenario::machine_info::MessageOf;
@@ -116,63 +118,6 @@ pub trait Scenario: Sized + Sync {
     /// except for wrong clocks and knobs. By default there is none.
     fn warm_up(&self) -> Duration {
         Duration::ZERO
-    }
-
-    /// Number of successive seeds that have the same warm-up: the same knobs, wrong clocks and random numbers of
-    /// nodes. Only for a cluster of one size.
-    #[doc(hidden)]
-    fn seeds_per_start(&self) -> u32 {
-        1
-    }
-
-    /// The rules for the seeds of programs.
-    #[doc(hidden)]
-    fn strategy(&self) -> Option<&crate::strategy::Strategy> {
-        None
-    }
-
-    /// The behaviour without faults, if its strategy learns that. The first call makes a run.
-    #[doc(hidden)]
-    fn profile(&self) -> Option<&crate::strategy::Profile> {
-        None
-    }
-
-    /// The result of its fault-free run, if a campaign judges that first. The first call makes the run, and learns the
-    /// profile from it.
-    #[doc(hidden)]
-    fn baseline(&self) -> Option<&crate::strategy::Baseline> {
-        None
-    }
-
-    /// Makes that run in a given world.
-    #[doc(hidden)]
-    fn learner(&self) -> Option<Box<dyn crate::strategy::Learner<Self> + '_>> {
-        None
-    }
-
-    /// Its state, if several processes can continue from one start of it.
-    #[doc(hidden)]
-    fn sharing(&self) -> Option<isolation::Sharing<'_>> {
-        None
-    }
-
-    /// A hash of the real files and the environment of its programs, without the `ignored` folders. It reads all these
-    /// files. `None` if they are not known.
-    #[doc(hidden)]
-    fn hash_of_sources(&self, _ignored: &[&std::path::Path]) -> Option<String> {
-        None
-    }
-
-    /// True if a run takes about a second or more, so that a campaign must make few. It depends on no clock.
-    #[doc(hidden)]
-    fn is_expensive(&self) -> bool {
-        false
-    }
-
-    /// The results of its trial runs so far. A worker finds them in its [environment](crate::internal::measurements), and need not repeat them.
-    #[doc(hidden)]
-    fn measurements(&self) -> Option<String> {
-        None
     }
 
     /// Reading of correct wall clocks at the start of a run, as time since the Unix epoch. The default is
@@ -316,62 +261,6 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
-    /// Access to its machines, if they run programs.
-    #[doc(hidden)]
-    fn program_info(&self) -> Option<crate::internal::ProgramInfo<Self::Machine>> {
-        None
-    }
-
-    /// The rules by which its requests wait and its faults pause, if it has any.
-    #[doc(hidden)]
-    #[inline(always)]
-    fn pacing(&self) -> Option<&dyn crate::internal::Pacing<Self::Machine, Self::Ghost>> {
-        None
-    }
-
-    /// The name of the [known defect](crate::Violation::known) that explains the failure of a run, if there is one.
-    #[doc(hidden)]
-    fn known_defect(
-        &self,
-        _ghost: &Self::Ghost,
-        _cluster: &Cluster<Self::Machine>,
-        _failure: &crate::Failure,
-    ) -> Option<&str> {
-        None
-    }
-
-    /// Notes a failure that a known defect explains. If the run can continue, returns the time for which the node stays
-    /// down whose process has failed.
-    #[doc(hidden)]
-    fn meet_defect(
-        &self,
-        _ghost: &mut Self::Ghost,
-        _cluster: &Cluster<Self::Machine>,
-        _failure: &crate::Failure,
-    ) -> Option<Duration> {
-        None
-    }
-
-    /// The rules for its last requests, if they must succeed.
-    #[doc(hidden)]
-    fn last_requests(
-        &self,
-    ) -> Option<&dyn crate::internal::LastRequests<Self::Machine, Self::Ghost>> {
-        None
-    }
-
-    /// Time by which both clocks of a node are ahead in the fault-free run.
-    #[doc(hidden)]
-    fn clock_lead(&self, _node: NodeId) -> Duration {
-        Duration::ZERO
-    }
-
-    /// The names of its nodes and clients.
-    #[doc(hidden)]
-    fn node_names(&self) -> names::Names {
-        names::Names::default()
-    }
-
     /// Does the work that all runs share, and that may fail. Tests and campaigns call it before their first run,
     /// in each of their processes, and maybe more than once.
     ///
@@ -399,33 +288,12 @@ pub trait Scenario: Sized + Sync {
         None
     }
 
-    /// Number of the first nodes of a cluster of `count` that run the system. The others only send it requests.
+    /// The methods that only the scenarios of Stormglass itself have.
     #[doc(hidden)]
-    fn server_count(&self, count: u32) -> u32 {
-        count
+    #[inline(always)]
+    fn hooks(&self) -> &dyn Hooks<Self> {
+        &()
     }
-
-    /// True if [aimed faults](crate::AIMED_FAULTS) need no switch.
-    #[doc(hidden)]
-    fn aims_by_default(&self) -> bool {
-        false
-    }
-
-    /// True if each request of the fault phase could as well have been drawn for any other time and node.
-    #[doc(hidden)]
-    fn has_movable_requests(&self) -> bool {
-        false
-    }
-
-    /// True if a [`Generator`](crate::Generator) draws and simplifies the requests.
-    #[doc(hidden)]
-    fn has_generator(&self) -> bool {
-        false
-    }
-
-    /// Draws the requests of a seed once more, to learn how they can be simplified.
-    #[doc(hidden)]
-    fn trace_requests(&self, _rng: &mut Rng) {}
 
     /// The closures that properties of this scenario call.
     #[doc(hidden)]

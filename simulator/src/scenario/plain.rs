@@ -6,6 +6,7 @@ use stormglass_machine::{FaultSwitch, Machine, NodeId, Rng, Time};
 
 use crate::scenario::builder::{Checks, Draw, Receivers, Setup, Workload};
 use crate::scenario::closures::Stored;
+use crate::scenario::hooks::{AnyHooks, Hooks};
 use crate::{
     Asked, Checker, Clients, Cluster, Event, Isolation, Knob, Knobs, LoggedRequest, MachineInfo,
     Property, Redundancy, Scenario, Settings, Verdict, World,
@@ -251,14 +252,6 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
         self.workload.requests(&self.setup.settings, count, rng, asked);
     }
 
-    fn aims_by_default(&self) -> bool {
-        true
-    }
-
-    fn has_movable_requests(&self) -> bool {
-        matches!(self.workload.receivers, Receivers::Random) && self.workload.burst.is_none()
-    }
-
     fn observe(&self, checker: &mut C, cluster: &Cluster<M>, event: Event<'_, M>) {
         checker.observe(cluster, event);
     }
@@ -299,3 +292,17 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Scenario for Plain<M, C>
         self.isolation
     }
 }
+
+impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> AnyHooks for Plain<M, C> {
+    crate::hook_methods!();
+
+    fn aims_by_default(&self) -> bool {
+        true
+    }
+
+    fn has_movable_requests(&self) -> bool {
+        matches!(self.workload.receivers, Receivers::Random) && self.workload.burst.is_none()
+    }
+}
+
+impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> Hooks<Self> for Plain<M, C> {}

@@ -4,6 +4,9 @@ use std::sync::{Arc, Mutex};
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Machine, NodeId};
 
+use crate::Cluster;
+use crate::steps::Operation;
+
 /// The cause of the failure of a program whose threads all wait for each other.
 pub const DEADLOCK: &str = "deadlock";
 
@@ -15,8 +18,10 @@ pub struct ProgramInfo<M: Machine> {
     pub note_activity: fn(&M),
     /// Takes the activity of its last step.
     pub activity: fn(&M) -> Activity,
-    /// The meaning of a packet for the application.
+    /// The content of a packet for the reader of a story.
     pub payload: fn(&M::Message) -> Payload,
+    /// The operation of a packet with data.
+    pub operation: fn(&Cluster<M>, &M::Message) -> Option<Operation>,
     /// The gravity of a fault, by the description of its buggify point.
     pub gravity: fn(&str) -> Gravity,
     /// The TCP connections of a program.
@@ -25,15 +30,26 @@ pub struct ProgramInfo<M: Machine> {
     pub threads: fn(&M) -> Stacks,
     /// Calls the function before any further code of the program runs.
     pub before_it_runs: fn(&M, AtBreakpoint),
-    /// Number of the system calls of an executable since its start. It stands for the real time of its steps.
-    pub calls: fn(&M) -> u64,
+    /// The [work](crate::execution::Observed::cost) of all programs so far.
+    pub work: fn(&Cluster<M>) -> u64,
+    /// Their [sources](crate::execution::Observed::sources), with or without those of the warm-up.
+    pub sources: fn(&Cluster<M>, bool) -> Vec<String>,
     /// Prepares a program for copies of this real process. It never runs again in the original.
     pub freeze: fn(&mut M),
-    /// Lets a frozen program continue in such a copy. False if that fails.
-    pub thaw: fn(&mut M) -> bool,
+    /// Lets a frozen program continue in such a copy, which runs while no other copy does. Copies that exist at the same
+    /// time need different numbers from 1 on. False if that fails.
+    pub thaw: fn(&mut M, u32) -> bool,
     /// Like `thaw`, for a copy that runs at the same time as other copies. The program no longer notes its activity.
     pub detach: fn(&mut M) -> bool,
 }
+
+impl<M: Machine> Clone for ProgramInfo<M> {
+    fn clone(&self) -> Self {
+        *self
+    }
+}
+
+impl<M: Machine> Copy for ProgramInfo<M> {}
 
 /// The work of a program's step that its effects do not show.
 #[derive(Default)]
@@ -107,7 +123,7 @@ pub enum FileAccess {
     Failure,
 }
 
-/// The meaning of a packet for the application.
+/// The content of a packet for the reader of a story.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Payload {
     /// It only opens, maintains or closes a connection.
@@ -125,20 +141,6 @@ pub enum Payload {
         /// The [number](Connection::number) of its connection. A datagram has none.
         connection: Option<u32>,
     },
-}
-
-impl Payload {
-    /// The words by which readable data is recognized in another run, such as `INSERT INTO orders`. Words with digits
-    /// may be ids or times, and later words may be data that other requests have changed.
-    pub fn first_words(&self) -> Option<String> {
-        const WORDS: usize = 3;
-        let Payload::Data { text, is_opaque: false, .. } = self else { return None };
-        // The port of an unknown protocol stands before the quoted data.
-        let data = text.split_once('"').map_or(&**text, |it| it.1);
-        let words = data.split(|letter: char| !letter.is_alphanumeric() && letter != '_');
-        let words = words.filter(|it| !it.is_empty() && !it.contains(char::is_numeric));
-        Some(Vec::from_iter(words.take(WORDS)).join(" ")).filter(|it| !it.is_empty())
-    }
 }
 
 /// Gets the place at which a debugger can stop a program.

@@ -7,7 +7,7 @@ use crate::faults::{Faults, LONGEST_DELAY};
 use crate::world::clock::MAX_DRIFT_PPM;
 
 /// Latencies, durations, bounds and allowed faults of a scenario.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Settings {
     /// Latency of a message in the fault-free run.
     pub latency: Duration,

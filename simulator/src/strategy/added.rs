@@ -25,10 +25,10 @@ pub struct Occasion {
 
 impl Occasion {
     /// The start date of a run that reaches it after about so much time.
-    pub(super) fn start_before(&self, lead: Duration) -> Deviation {
+    pub fn start_before(&self, lead: Duration) -> Tuned {
         let lead = Duration::from_secs(lead.as_millis().div_ceil(1_000) as u64);
         let date = Time::ZERO + self.at.saturating_sub(lead);
-        Deviation::Knob(Tuned::starting_before(date, &self.name))
+        Tuned::starting_before(date, &self.name)
     }
 }
 
@@ -56,7 +56,7 @@ impl Strategy {
     }
 
     /// The time that a node has for its start.
-    pub(crate) fn time_to_start(&self, warm_up: Duration) -> Duration {
+    pub fn time_to_start(&self, warm_up: Duration) -> Duration {
         warm_up.saturating_sub(self.age)
     }
 }
@@ -65,7 +65,7 @@ impl Episodes<'_> {
     /// Lets every second start come shortly before one of these occasions, in turn. The first start has the usual date,
     /// like the fault-free run.
     pub(super) fn start_date(&mut self, occasions: &[Occasion]) {
-        let start = self.seed / u64::from(self.scenario.seeds_per_start().max(1));
+        let start = self.seed / u64::from(self.scenario.hooks().seeds_per_start().max(1));
         let Some(nth) = (start / 2).checked_rem(occasions.len() as u64).filter(|_| start % 2 == 1)
         else {
             return;
@@ -75,6 +75,6 @@ impl Episodes<'_> {
         let phase = self.settings.storm - warm_up;
         let early = warm_up + phase / 10..warm_up + phase / 2;
         let lead = time_in(&mut Rng::new(self.seed, "start date", 0), &early);
-        self.plan.push(occasions[nth as usize].start_before(lead));
+        self.plan.push(Deviation::Knob(occasions[nth as usize].start_before(lead)));
     }
 }

@@ -1,4 +1,4 @@
-//! The run with the requests of seed 0 and without faults. Seeds learn from its fault phase, and a campaign judges
+//! The run with the requests of seed 0 and without faults. Seeds learn from its fault phase, and a campaign checks
 //! the whole run before any seed.
 
 use serde::{Deserialize, Serialize};
@@ -7,9 +7,8 @@ use stormglass_history::Outcome as CallOutcome;
 use super::Profile;
 use crate::checks::counter_kind::CounterKind;
 use crate::checks::panic;
-use crate::decisions::{Decider, Recorder, Search};
+use crate::execution::{Plan, Spec, Underway};
 use crate::faults::RequestOf;
-use crate::run::Run;
 use crate::{Counters, Deviation, Outcome, Scenario, Watch, World};
 
 /// The result of the fault-free run.
@@ -29,59 +28,51 @@ pub struct Baseline {
 
 /// Watches the fault-free run, and returns its results.
 pub trait Learner<S: Scenario>: Watch<S::Machine> {
-    /// Makes that run, whole or up to the end of its fault phase. It continues a [warm-up](World::warm_up) that this
+    /// Makes that run, whole or up to the end of its fault phase. It may continue a [warm-up](World::warm_up) that this
     /// learner has watched.
-    fn learn(&mut self, world: &mut World<'_, S>, is_whole: bool) -> (Profile, Option<Baseline>);
+    fn learn(
+        &mut self,
+        world: &mut World<'_, S>,
+        warm_up: Option<Underway>,
+        is_whole: bool,
+    ) -> (Profile, Option<Baseline>);
 }
 
-/// The fault-free run, paused at the end of its fault phase.
-pub struct QuietRun {
-    decisions: Recorder<Search>,
-    is_over: bool,
+impl Baseline {
+    /// The description of the fault-free run.
+    pub fn spec() -> Spec<'static> {
+        Spec::new(0, Plan::Baseline)
+    }
 }
 
 #[doc(hidden)]
 impl<S: Scenario> World<'_, S> {
-    /// Runs the requests of seed 0 without faults, to the end of the fault phase.
-    pub fn run_quiet(&mut self, watch: &mut dyn Watch<S::Machine>) -> QuietRun {
-        let mut search = self.draw_as(0, None, None);
-        search.sites.iter_mut().for_each(|sites| self.list_places(sites));
-        self.cluster.requests.keep_all(&mut self.cluster.plan);
-        let platform = self.scenario.strategy().map_or(0..0, |it| it.platform.clone());
-        self.cluster.plan.retain(
-            |it| !matches!(it, Deviation::Request { client, .. } if platform.contains(client)),
-        );
-        let (mut decisions, mut is_over) = (Recorder::new(search), false);
-        self.guard(|world| {
-            let mut run = Run::new(world, Decider::Other(&mut decisions), Some(watch));
-            match run.world.warmed.take() {
-                Some(start) => run.world.take_over(&start, 0, &mut run.decisions),
-                None => run.begin(0, run.settings.max_events),
+    /// Makes the fault-free run up to the end of its fault phase, perhaps after a warm-up.
+    pub fn begin_baseline(
+        &mut self,
+        warm_up: Option<Underway>,
+        watch: &mut dyn Watch<S::Machine>,
+    ) -> Underway {
+        let mut run = match warm_up {
+            Some(mut run) => {
+                self.continue_as(&mut run, &Baseline::spec(), Some(watch));
+                run
             }
-            while !is_over && run.failure.is_none() && run.cluster.in_fault_phase() {
-                is_over = !run.next_event();
-            }
-        });
-        self.sites = decisions.inner.sites.take();
-        QuietRun { decisions, is_over }
+            None => self.begin_run(&Baseline::spec(), Some(watch)),
+        };
+        self.run_until(&mut run, Some(watch), &|world| !world.cluster.in_fault_phase());
+        run
     }
 
     /// Makes the rest of that run. Returns nothing if the scenario has a fault in every run, such as a faulty node.
-    pub fn finish_quiet(
+    pub fn finish_baseline(
         &mut self,
-        QuietRun { mut decisions, is_over }: QuietRun,
+        run: Underway,
         watch: &mut dyn Watch<S::Machine>,
         to_json: fn(&[Deviation<RequestOf<S>>]) -> Option<String>,
     ) -> Option<Baseline> {
-        decisions.inner.sites = self.sites.take();
-        if !is_over {
-            self.guard(|world| {
-                Run::new(world, Decider::Other(&mut decisions), Some(watch)).finish()
-            });
-        }
-        self.sites = decisions.inner.sites;
-        let (plan, strategy) =
-            ([&self.cluster.plan[..], &decisions.recorded].concat(), self.scenario.strategy()?);
+        let plan = self.finish_run(run, &Baseline::spec(), Some(watch)).deviations?;
+        let strategy = self.scenario.hooks().strategy()?;
         if plan.iter().any(|deviation| strategy.is_fault(deviation)) {
             return None;
         }

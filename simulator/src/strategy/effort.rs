@@ -30,9 +30,9 @@ fn kind_of(deviation: &Deviation) -> Option<&'static str> {
 impl<S: Scenario> World<'_, S> {
     /// Counts the episodes of this run that have struck a server, or a link that it uses.
     pub(crate) fn count_effort(&self, counters: &mut Counters) {
-        let Some(profile) = self.scenario.profile() else { return };
+        let Some(profile) = self.scenario.hooks().profile() else { return };
         let count = self.cluster.count();
-        let servers = (0..self.scenario.server_count(count)).map(NodeId);
+        let servers = (0..self.scenario.hooks().server_count(count)).map(NodeId);
         let hits = |deviation: &Deviation| match deviation.impairment() {
             Some(it) => profile.pairs.iter().any(|&(one, other)| {
                 it.links.cover(one, other, count) || it.links.cover(other, one, count)

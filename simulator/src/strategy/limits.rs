@@ -13,7 +13,7 @@ use crate::faults::{Fate, Fields, Shape};
 use crate::{Cluster, Deviation, Faults};
 
 /// Those faults of a scenario that one node may meet.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct NodeFaults {
     /// `crash` stands for all families that crash nodes.
     pub faults: Faults,
@@ -39,7 +39,7 @@ impl NodeFaults {
 }
 
 /// A way in which a node is out.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Outage {
     /// A kill. A bound of crashes also counts power failures.
     Crash,
@@ -56,7 +56,7 @@ impl Outage {
 }
 
 /// The most nodes of a group that are out at a time.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub struct Bound {
     /// The numbers of the nodes.
     pub nodes: Range<u32>,
@@ -75,7 +75,7 @@ impl Bound {
 }
 
 /// The limits of all nodes.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Limits {
     /// By the numbers of the nodes.
     pub nodes: Vec<NodeFaults>,
@@ -228,7 +228,7 @@ impl Deviation {
             Deviation::Message(message) => faults.has_fate(message.fate),
             _ => switch_of(self).is_none_or(|is_on| is_on(&faults)),
         };
-        is_on && scenario.strategy().is_none_or(|it| it.limits.allows(self))
+        is_on && scenario.hooks().strategy().is_none_or(|it| it.limits.allows(self))
     }
 }
 

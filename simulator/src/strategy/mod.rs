@@ -5,7 +5,6 @@
 //!
 //! | module | job |
 //! |---|---|
-//! | [`sweep`] | breaks each step of each request once, before the seeds |
 //! | `seed_plan` | maps a seed to its [`SeedPlan`]; begin here |
 //! | `guide` | completes the faults of a seed by the profile |
 //! | `few` | draws the faults of a seed that has one or two |
@@ -27,21 +26,21 @@ mod limits;
 pub mod places;
 mod profile;
 mod seed_plan;
-pub mod sweep;
 pub(crate) mod times;
 pub(crate) mod timing;
 
+use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::{FaultSwitch, Rng};
 
 pub use self::added::Occasion;
-pub use self::baseline::{Baseline, Learner, QuietRun};
+pub use self::baseline::{Baseline, Learner};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
-pub use self::times::leaves_room;
+pub use self::times::{MILLISECOND, leaves_room, whole_millis};
 use self::timing::LONGEST_EXTENSION;
 use crate::{Deviation, Settings};
 
@@ -52,8 +51,8 @@ pub struct Strategy {
     pub learns: bool,
     /// Some seeds [try places](SeedKind::Places).
     pub tries_places: bool,
-    /// The workload of the sweep, if the scenario can have one.
-    pub swept: Option<sweep::Workload>,
+    /// The requests that searchers can choose, if faults can hit single steps of the scenario.
+    pub workload: Option<Workload>,
     /// The test has aims of its own, which all seeds follow.
     pub has_aims: bool,
     /// The faults of single nodes.
@@ -86,6 +85,53 @@ pub struct Strategy {
     pub read_site: Option<fn(&str) -> Option<SiteKind>>,
 }
 
+/// Leaves out `read_site`, whose address differs between processes.
+impl Hash for Strategy {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        let Strategy {
+            learns,
+            tries_places,
+            workload,
+            has_aims,
+            limits,
+            families,
+            slack,
+            age,
+            extends,
+            moves_requests,
+            aims_requests,
+            is_prompt,
+            has_chosen_sharing,
+            properties_of_recovery,
+            damages,
+            lists_defects,
+            platform,
+            read_site: _,
+        } = self;
+        (learns, tries_places, workload, has_aims, limits, families, slack, age, extends)
+            .hash(into);
+        (moves_requests, aims_requests, is_prompt, has_chosen_sharing).hash(into);
+        (properties_of_recovery, damages, lists_defects, platform).hash(into);
+    }
+}
+
+/// The requests that a [schedule](crate::execution::Schedule) can have.
+#[derive(Clone, Debug, Default, Hash)]
+pub struct Workload {
+    /// The types of requests, those that change data first.
+    pub requests: Vec<String>,
+    /// A run needs the requests that its seed draws, since no types describe them.
+    pub is_drawn: bool,
+    /// Two requests can be in flight.
+    pub has_second_client: bool,
+    /// Each request makes the data that it needs, as a flow does.
+    pub is_self_contained: bool,
+    /// The clients that make no last requests, since another client sends the same ones to the same server.
+    pub redundant_clients: Range<u32>,
+    /// The names of the faults that a request begins, such as a deploy.
+    pub procedures: Vec<String>,
+}
+
 /// The faults of the nodes' operating system that a campaign tells from all others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum SiteKind {
@@ -104,7 +150,7 @@ pub enum SiteKind {
 }
 
 /// The damage that a violation shows, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Damage {
     /// Data is wrong or lost.
     WrongData,
@@ -115,7 +161,7 @@ pub enum Damage {
 }
 
 /// The use that a seed with few faults makes of a fault family.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Theme {
     /// It ends a connection, a few times in a run.
     Reset,
@@ -185,12 +231,12 @@ impl Strategy {
     }
 
     /// The part of the fault phase whose [room](Strategy::room) an outage fills.
-    pub(crate) fn span_of_outage(&self, lasts: Duration) -> Duration {
+    pub fn span_of_outage(&self, lasts: Duration) -> Duration {
         lasts.max((lasts * 2).saturating_sub(self.slack))
     }
 
     /// The time by which a run may lengthen its fault phase.
-    pub(crate) fn longest_extension(
+    pub fn longest_extension(
         &self,
         settings: &Settings,
         warm_up: Duration,
@@ -201,7 +247,7 @@ impl Strategy {
 }
 
 /// The longest extension of the fault phase with which a run stays far below its bound of events.
-fn affordable_extension(settings: &Settings, warm_up: Duration, profile: &Profile) -> Duration {
+pub fn affordable_extension(settings: &Settings, warm_up: Duration, profile: &Profile) -> Duration {
     let phases = settings.max_events / 16 / profile.events.max(1);
     let phase = settings.storm - warm_up;
     Duration::from_secs(phase.as_secs().saturating_mul(phases)).min(LONGEST_EXTENSION)

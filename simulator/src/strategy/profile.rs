@@ -6,9 +6,10 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Effect, Machine, NodeId, Rng};
 
-use super::places::{Aims, Trials};
+use super::Strategy;
 use super::times::whole_millis;
-use crate::{Cluster, Event, Scenario, Watch, World};
+use crate::execution::Underway;
+use crate::{Cluster, Event, Watch};
 
 /// No outage aims at a longer timeout.
 const LONGEST_TIMEOUT: Duration = Duration::from_secs(64);
@@ -29,8 +30,7 @@ pub struct Profile {
     /// Number of calls of each of the strategy's families.
     pub calls: Vec<u64>,
     /// Number of events.
-    pub(crate) events: u64,
-    pub(crate) trials: Trials,
+    pub events: u64,
     /// Lower bounds for a working system, such as the time for which a server keeps running. Each seed lists them, so
     /// that the checks of a replay have them, too.
     pub bounds: Vec<crate::Tuned>,
@@ -58,7 +58,7 @@ impl Profile {
     }
 
     /// The lengths of delays that just exceed a cheap timeout of one of two nodes, the shortest first.
-    pub(crate) fn beyond_timeouts(
+    pub fn beyond_timeouts(
         &self,
         nodes: [NodeId; 2],
         latency: Duration,
@@ -149,8 +149,8 @@ impl Observations {
         }
     }
 
-    /// The profile of the run that a world has made.
-    pub fn finish<S: Scenario>(mut self, world: &World<'_, S>) -> Profile {
+    /// The profile of a run at the end of its fault phase.
+    pub fn finish(mut self, strategy: Option<&Strategy>, run: &Underway) -> Profile {
         // An interrupted wait continues with the rest of its time. So only the most frequent of similar timeouts counts.
         let waits = Vec::from_iter(self.waits);
         let class = |(node, millis): (NodeId, u64)| (node, millis.ilog2());
@@ -160,10 +160,8 @@ impl Observations {
                 .timeouts
                 .extend(most.map(|((node, millis), _)| (*node, Duration::from_millis(*millis))));
         }
-        if let Some((strategy, sites)) = world.scenario.strategy().zip(world.sites.as_ref()) {
+        if let Some((strategy, sites)) = strategy.zip(run.sites()) {
             self.profile.calls = strategy.families.iter().map(|it| sites.calls_of(it.0)).collect();
-            let list = sites.search_state::<Aims>().and_then(|aims| aims.list.as_ref());
-            self.profile.trials = list.map(Trials::new).unwrap_or_default();
         }
         self.profile
     }

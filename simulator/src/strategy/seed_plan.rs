@@ -95,9 +95,6 @@ pub enum Class {
 pub struct PlacePlan {
     /// The classes from which it draws places.
     pub classes: &'static [Class],
-    /// The position of its first fault, of any class, in the list of the fault-free run. It wraps around at the end.
-    /// Without a position, the seed draws all its places.
-    pub trial: Option<u64>,
     /// A fault may hit the recovery from the previous one.
     pub interrupts_recovery: bool,
     /// If it has the class of files, it crashes a node that starts quickly at each operation on a file.
@@ -109,7 +106,7 @@ pub struct PlacePlan {
 }
 
 impl PlacePlan {
-    /// The plan of the nth such seed. The periods 8, 3 and 5 have no common factor, so all combinations occur.
+    /// The plan of the nth such seed. The periods 4, 3 and 5 have no common factor, so all combinations occur.
     pub(crate) fn new(nth: u64) -> PlacePlan {
         use Class::{Arrival, Call, File, Line, Sending};
         // Each set has messages and another class, since many systems lack one of them.
@@ -120,8 +117,6 @@ impl PlacePlan {
         let stresses_disks = nth % 3 == 1;
         PlacePlan {
             classes: CLASSES[position as usize],
-            // Every second round follows the list. The others also reach the places that only faults bring about.
-            trial: (round % 2 == 1).then_some(round / 2 * length + position),
             // The first round lets the system recover between its faults, so that failures are easy to read.
             interrupts_recovery: round > 0,
             repeats_crashes: stresses_disks && round > 0,
@@ -177,14 +172,11 @@ mod tests {
 
     #[test]
     fn the_seeds_of_each_kind_are_numbered_without_gaps() {
-        let (mut few, mut places, mut trials) = (0.., (0..).map(PlacePlan::new), 0..);
+        let (mut few, mut places) = (0.., (0..).map(PlacePlan::new));
         for seed in 0..100 {
             match of_manifest().plan(seed).kind {
                 SeedKind::Few { nth } => assert_eq!(Some(nth), few.next()),
-                SeedKind::Places(plan) => {
-                    assert_eq!(Some(plan), places.next());
-                    assert!(plan.trial.is_none() || plan.trial == trials.next());
-                }
+                SeedKind::Places(plan) => assert_eq!(Some(plan), places.next()),
                 SeedKind::Random | SeedKind::Timing | SeedKind::Storm | SeedKind::Idle => {}
             }
         }

@@ -9,7 +9,8 @@ use super::Strategy;
 use crate::Deviation;
 use crate::any::AnyScenario;
 
-pub(crate) const MILLISECOND: Duration = Duration::from_millis(1);
+/// The unit of the times in plans.
+pub const MILLISECOND: Duration = Duration::from_millis(1);
 
 /// Requests that are at most so many latencies apart are a burst, and keep their distances.
 const BURST: u32 = 4;
@@ -57,7 +58,7 @@ pub fn leaves_room(
     changed: &[Deviation],
     scenario: &dyn AnyScenario,
 ) -> bool {
-    let Some(strategy) = scenario.strategy().filter(|it| it.learns) else { return true };
+    let Some(strategy) = scenario.hooks().strategy().filter(|it| it.learns) else { return true };
     let total = |all: &mut [Deviation]| -> Duration {
         all.iter_mut().filter_map(outage).map(|span| whole_millis(span.end - span.start)).sum()
     };
@@ -71,7 +72,7 @@ pub fn leaves_room(
 }
 
 /// Rounds down, so that logs are easy to read.
-pub(crate) fn whole_millis(span: Duration) -> Duration {
+pub fn whole_millis(span: Duration) -> Duration {
     Duration::from_millis(span.as_millis() as u64)
 }
 

@@ -188,7 +188,7 @@ impl<S: Scenario> World<'_, S> {
     /// Sets the phases of the run by its plan.
     pub(crate) fn set_phases(&mut self) {
         let cluster = &mut self.cluster;
-        cluster.timing = Timing::of(self.scenario.strategy(), &cluster.plan);
+        cluster.timing = Timing::of(self.scenario.hooks().strategy(), &cluster.plan);
         cluster.heal = Time::ZERO + self.settings.storm + cluster.timing.extension;
         self.liveness.begin(if cluster.beyond { Time::MAX } else { cluster.heal });
     }

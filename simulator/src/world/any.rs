@@ -1,15 +1,12 @@
 //! Scenarios without the types of their machines, for code that is compiled once.
 
 use std::ops::RangeInclusive;
-use std::path::Path;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
-use crate::internal::Names;
 use crate::internal::{USUAL_START_DATE, USUAL_STEP_LIMIT};
-use crate::scenario::isolation::Sharing;
-use crate::strategy::{Baseline, Profile, Strategy};
+use crate::scenario::hooks::AnyHooks;
 use crate::world::cluster::request_rng;
 use crate::{Crash, Isolation, Knob, Redundancy, Scenario, Settings};
 
@@ -46,40 +43,6 @@ pub trait AnyScenario: Sync {
     fn warm_up(&self) -> Duration {
         Duration::ZERO
     }
-    /// See [`Scenario::seeds_per_start`].
-    fn seeds_per_start(&self) -> u32 {
-        1
-    }
-    /// See [`Scenario::strategy`].
-    fn strategy(&self) -> Option<&Strategy> {
-        None
-    }
-    /// See [`Scenario::profile`].
-    fn profile(&self) -> Option<&Profile> {
-        None
-    }
-    /// See [`Scenario::baseline`].
-    fn baseline(&self) -> Option<&Baseline> {
-        None
-    }
-    /// See [`Scenario::sharing`].
-    #[doc(hidden)]
-    fn sharing(&self) -> Option<Sharing<'_>> {
-        None
-    }
-    /// See [`Scenario::hash_of_sources`].
-    #[doc(hidden)]
-    fn hash_of_sources(&self, _ignored: &[&Path]) -> Option<String> {
-        None
-    }
-    /// See [`Scenario::is_expensive`].
-    fn is_expensive(&self) -> bool {
-        false
-    }
-    /// See [`Scenario::measurements`].
-    fn measurements(&self) -> Option<String> {
-        None
-    }
     /// See [`Scenario::start_date`].
     fn start_date(&self) -> Time {
         USUAL_START_DATE
@@ -96,32 +59,17 @@ pub trait AnyScenario: Sync {
     fn most_faulty(&self, _count: u32) -> u32 {
         0
     }
-    /// See [`Scenario::server_count`].
-    fn server_count(&self, count: u32) -> u32 {
-        count
-    }
-    /// The names of its nodes and clients.
-    #[doc(hidden)]
-    fn names(&self) -> Names {
-        Names::default()
-    }
     /// See [`Scenario::load`].
     fn load(&self) -> Option<u32> {
         None
     }
-    /// True if a [`Generator`](crate::Generator) draws and simplifies the requests.
-    fn has_generator(&self) -> bool {
-        false
+    /// See [`Scenario::hooks`].
+    fn hooks(&self) -> &dyn AnyHooks {
+        &()
     }
-    /// Announces that the requests of a seed will be simplified.
-    fn prepare_shrinking(&self, _seed: u64) {}
 }
 
 impl<S: Scenario> AnyScenario for S {
-    fn names(&self) -> Names {
-        self.node_names()
-    }
-
     fn name(&self) -> &str {
         Scenario::name(self)
     }
@@ -178,38 +126,6 @@ impl<S: Scenario> AnyScenario for S {
         Scenario::warm_up(self)
     }
 
-    fn seeds_per_start(&self) -> u32 {
-        Scenario::seeds_per_start(self)
-    }
-
-    fn strategy(&self) -> Option<&Strategy> {
-        Scenario::strategy(self)
-    }
-
-    fn profile(&self) -> Option<&Profile> {
-        Scenario::profile(self)
-    }
-
-    fn baseline(&self) -> Option<&Baseline> {
-        Scenario::baseline(self)
-    }
-
-    fn sharing(&self) -> Option<Sharing<'_>> {
-        Scenario::sharing(self)
-    }
-
-    fn hash_of_sources(&self, ignored: &[&Path]) -> Option<String> {
-        Scenario::hash_of_sources(self, ignored)
-    }
-
-    fn is_expensive(&self) -> bool {
-        Scenario::is_expensive(self)
-    }
-
-    fn measurements(&self) -> Option<String> {
-        Scenario::measurements(self)
-    }
-
     fn start_date(&self) -> Time {
         Scenario::start_date(self)
     }
@@ -226,19 +142,18 @@ impl<S: Scenario> AnyScenario for S {
         Scenario::most_faulty(self, count)
     }
 
-    fn server_count(&self, count: u32) -> u32 {
-        Scenario::server_count(self, count)
-    }
-
     fn load(&self) -> Option<u32> {
         Scenario::load(self)
     }
 
-    fn has_generator(&self) -> bool {
-        Scenario::has_generator(self)
+    fn hooks(&self) -> &dyn AnyHooks {
+        Scenario::hooks(self)
     }
+}
 
-    fn prepare_shrinking(&self, seed: u64) {
+impl dyn AnyHooks + '_ {
+    /// Announces that the requests of a seed will be simplified.
+    pub fn prepare_shrinking(&self, seed: u64) {
         self.trace_requests(&mut request_rng(seed));
     }
 }

@@ -49,7 +49,7 @@ impl<S: Scenario> World<'_, S> {
         }
         (0..self.cluster.plan.len()).for_each(|position| self.note_unhealed(position));
         for (node, id) in self.cluster.nodes.iter_mut().zip(0..) {
-            node.clock.start_on(date + self.scenario.clock_lead(NodeId(id)));
+            node.clock.start_on(date + self.scenario.hooks().clock_lead(NodeId(id)));
         }
         self.cluster.queue.push(self.planned_end(), QueuedEvent::End);
         if let Some(gap) = self.cluster.made.gap {
@@ -81,14 +81,14 @@ impl<S: Scenario> World<'_, S> {
                 self.applied[position] = match knob.name.as_str() {
                     _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => true,
                     _ if knob.changes_only_end() || knob.keeps_log() => {
-                        self.scenario.strategy().is_some()
+                        self.scenario.hooks().strategy().is_some()
                     }
                     LOAD if made.gap.is_none() && self.scenario.load().is_some() => {
                         made.gap = load_gap(knob.value);
                         made.gap.is_some()
                     }
                     FAULTY_NODE => {
-                        let servers = self.scenario.server_count(count);
+                        let servers = self.scenario.hooks().server_count(count);
                         knobs.add_faulty(knob.value, servers, self.scenario.most_faulty(count))
                     }
                     _ => false,

@@ -11,6 +11,7 @@ use stormglass_machine::Time;
 
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
+use crate::execution::listed::is_to_come;
 use crate::faults::RequestOf;
 use crate::run::Run;
 use crate::scenario::knob::Knobs;
@@ -22,7 +23,6 @@ use crate::world::node::Node;
 use crate::world::operations::Made;
 use crate::world::queued::QueuedEvent;
 use crate::world::run_hash::Chain;
-use crate::world::underway::is_to_come;
 use crate::{Scenario, World};
 
 /// Copies machines and ghost states, and with them whole worlds.

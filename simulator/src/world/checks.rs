@@ -81,8 +81,8 @@ impl<S: Scenario> World<'_, S> {
         let position = KnownFailure::position_of_listed(&self.cluster.plan)?;
         let World { scenario, ghost, cluster, failure, .. } = self;
         let found = failure.as_ref().filter(|it| !bounds_events(&it.property))?;
-        let defect = scenario.known_defect(ghost, cluster, found)?;
-        let down = scenario.meet_defect(ghost, cluster, found)?;
+        let defect = scenario.hooks().known_defect(ghost, cluster, found)?;
+        let down = scenario.hooks().meet_defect(ghost, cluster, found)?;
         let mut failure = failure.take()?;
         failure.violation.list_as(defect);
         self.applied[position] = true;

@@ -8,8 +8,8 @@ pub(crate) mod clients;
 pub(crate) mod clock;
 pub(crate) mod cluster;
 pub(crate) mod disk;
+mod drawing;
 pub(crate) mod event;
-pub(crate) mod future;
 #[cfg(feature = "mirror")]
 pub(crate) mod mirror;
 pub(crate) mod modes;
@@ -21,10 +21,7 @@ pub(crate) mod queue;
 pub(crate) mod queued;
 pub(crate) mod run_hash;
 pub mod shared;
-pub(crate) mod shared_start;
-pub(crate) mod swept;
 pub(crate) mod typed;
-pub(crate) mod underway;
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -45,7 +42,6 @@ use crate::faults::{AIMED_FAULTS, Planner, RequestOf};
 use crate::scenario::closures::{NodeCheck, NodeCondition, WorldCheck};
 use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
-use crate::strategy::sweep::SweptRun;
 use crate::world::cluster::Cluster;
 use crate::world::run_hash::Chain;
 use crate::{KnownFailure, Signature};
@@ -78,7 +74,7 @@ pub struct World<'s, S: Scenario> {
     bound: u64,
     pub(crate) failure: Option<Failure>,
     pub(crate) seed: u64,
-    /// See [`Scenario::seeds_per_start`].
+    /// See [`AnyHooks::seeds_per_start`](crate::internal::AnyHooks::seeds_per_start).
     pub(crate) seeds_per_start: u64,
     /// For each deviation of the plan, whether it has taken effect.
     pub(crate) applied: Vec<bool>,
@@ -99,11 +95,7 @@ pub struct World<'s, S: Scenario> {
     /// Number of tolerated panics of this run, by the names of their counters.
     pub(crate) tolerated: BTreeMap<String, u64>,
     /// Names of the properties whose violations do not end a run.
-    overlooked: Vec<String>,
-    /// The run of a sweep that searches make in place of their seeds.
-    pub(crate) swept: Option<SweptRun>,
-    /// The [warm-up](World::warm_up) from which the next run continues.
-    pub(crate) warmed: Option<shared_start::SharedStart>,
+    pub(crate) overlooked: Vec<String>,
     /// The known failures, which are added to the plan of each seed.
     pub(crate) known: Vec<Deviation>,
     /// The failures of listed defects after which this run has continued: the first one, and the latest of each signature.
@@ -143,13 +135,14 @@ impl<'s, S: Scenario> World<'s, S> {
             assert!(!others.contains(version), "two versions are called {version:?}");
         }
         let mut switches = scenario.fault_switches();
-        let by_default = scenario.aims_by_default() && settings.faults.sites;
+        let by_default = scenario.hooks().aims_by_default() && settings.faults.sites;
         let aims = AIMED_FAULTS.switched_by(&switches).unwrap_or(by_default);
         // Programs aim through the buggify points, which exist only if some family is on.
-        let has_places = scenario.strategy().is_some_and(|it| it.tries_places || it.has_aims);
+        let has_places =
+            scenario.hooks().strategy().is_some_and(|it| it.tries_places || it.has_aims);
         switches.extend(has_places.then(|| AIMED_FAULTS.on()));
         let mut sites = Sites::reporting_to(announce).switched(settings.faults.sites, switches);
-        if let Some((sites, strategy)) = sites.as_mut().zip(scenario.strategy()) {
+        if let Some((sites, strategy)) = sites.as_mut().zip(scenario.hooks().strategy()) {
             strategy.limits.spare(sites);
         }
         panic::install();
@@ -172,7 +165,7 @@ impl<'s, S: Scenario> World<'s, S> {
             bound: 0,
             failure: None,
             seed: 0,
-            seeds_per_start: scenario.seeds_per_start().max(1).into(),
+            seeds_per_start: scenario.hooks().seeds_per_start().max(1).into(),
             applied: Vec::new(),
             effects: Vec::new(),
             planner: Planner::default(),
@@ -185,8 +178,6 @@ impl<'s, S: Scenario> World<'s, S> {
             undecided: Cell::new(0),
             tolerated: BTreeMap::new(),
             overlooked: Vec::new(),
-            swept: None,
-            warmed: None,
             known: Vec::new(),
             excused: Vec::new(),
         };
@@ -194,7 +185,7 @@ impl<'s, S: Scenario> World<'s, S> {
         assert!(warm_up <= world.settings.storm, "the warm-up is a part of the fault phase");
         world.cluster.warm = Time::ZERO + warm_up;
         world.cluster.time_to_start =
-            scenario.strategy().map_or(warm_up, |it| it.time_to_start(warm_up));
+            scenario.hooks().strategy().map_or(warm_up, |it| it.time_to_start(warm_up));
         let mut names = std::collections::BTreeSet::new();
         for property in scenario.properties() {
             let name = property.name;
@@ -287,7 +278,7 @@ impl<'s, S: Scenario> World<'s, S> {
     /// The names of the counters that describe the scope of the last run. Only programs have any.
     pub(crate) fn scope_of_run(&self) -> Vec<String> {
         let mut counters = Counters::default();
-        if self.scenario.strategy().is_some() {
+        if self.scenario.hooks().strategy().is_some() {
             // Each seed reports a panic in the counters.
             let _ = panic::caught(|| self.scenario.counters(self, &mut counters));
         }
@@ -296,12 +287,14 @@ impl<'s, S: Scenario> World<'s, S> {
     }
 
     /// Raises those counters after a recording, which counts nothing else.
-    fn count_scope(&mut self) {
-        self.scope_of_run().iter().for_each(|name| self.counters.add(name, 1));
+    #[doc(hidden)]
+    pub fn count_scope(&mut self, scope: &[String]) {
+        scope.iter().for_each(|name| self.counters.add(name, 1));
     }
 
     /// Updates the counters after a search.
-    pub(crate) fn count_run(&mut self) {
+    #[doc(hidden)]
+    pub fn count_run(&mut self) {
         let mut counters = std::mem::take(&mut self.counters);
         if let Err((place, _)) = panic::caught(|| self.scenario.counters(self, &mut counters)) {
             counters

@@ -4,18 +4,12 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{Machine, Time};
 
 use crate::checks::property::{BOUNDED_EVENTS, Failure};
+use crate::decisions::Decider;
 use crate::decisions::deviation::Deviation;
-use crate::decisions::{ClientChances, Decider, DiskChances, Recorder, Replay, Search};
-use crate::faults::{Aim, Lies};
+use crate::execution::{End, Further, Spec};
 use crate::run::Run;
-use crate::strategy::SeedKind;
-use crate::strategy::times::hasten_last_requests;
-use crate::world::clients::MOST_CLIENTS;
-use crate::world::cluster::request_rng;
-use crate::world::shared_start::is_setting;
 use crate::{
-    Asked, Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, Settings, Tuned,
-    World, checks::panic,
+    Cluster, Counters, Event, KnownFailure, RequestNumber, Scenario, Seeds, World, checks::panic,
 };
 
 /// Receives the events of a run, in order.
@@ -93,19 +87,10 @@ pub struct Replayed {
     pub matched: Vec<bool>,
 }
 
-/// Checks that the numbers of clients that wait for answers fit into the ids of requests.
-fn assert_clients(plan: &[Deviation]) {
-    for deviation in plan {
-        if let Deviation::Request { client, .. } = deviation {
-            assert!(*client < MOST_CLIENTS, "clients are 0 to {}: {client}", MOST_CLIENTS - 1);
-        }
-    }
-}
-
 impl<'s, S: Scenario> World<'s, S> {
     /// Runs one seed. The fast path: records nothing.
     pub fn search(&mut self, seed: u64) -> Outcome {
-        let mut decisions = self.draw(seed);
+        let mut decisions = self.draw(&Spec::of_seed(seed));
         let most_events = self.settings.max_events;
         let outcome = self.run_plan(seed, most_events, Decider::Search(&mut decisions), None);
         self.sites = decisions.sites;
@@ -116,7 +101,7 @@ impl<'s, S: Scenario> World<'s, S> {
     /// Runs one seed with a watch. The same run as that of [`search`](World::search), but it
     /// changes neither the counters nor the `sometimes` properties of this world.
     pub fn watch(&mut self, seed: u64, watch: &mut dyn Watch<S::Machine>) -> Outcome {
-        let mut decisions = self.draw(seed);
+        let mut decisions = self.draw(&Spec::of_seed(seed));
         let most_events = self.settings.max_events;
         let outcome =
             self.run_plan(seed, most_events, Decider::Search(&mut decisions), Some(watch));
@@ -126,34 +111,20 @@ impl<'s, S: Scenario> World<'s, S> {
 
     /// Runs one seed and records its plan. The same run as that of [`search`](World::search).
     pub fn record_plan(&mut self, seed: u64) -> Recorded {
-        let deviations = self.recorded(seed, None);
-        Recorded { outcome: self.outcome(), deviations }
+        self.recorded(&Spec::of_seed(seed))
     }
 
-    /// Runs one seed and returns its plan.
-    pub(crate) fn recorded(
-        &mut self,
-        seed: u64,
-        watch: Option<&mut dyn Watch<S::Machine>>,
-    ) -> Vec<Deviation> {
-        let drawn = self.draw(seed);
-        self.cluster.requests.keep_all(&mut self.cluster.plan);
-        let mut decisions = Recorder::new(drawn);
-        let driver = Decider::Other(&mut decisions);
-        self.run_plan(seed, self.settings.max_events, driver, watch);
-        self.sites = decisions.inner.sites;
-        self.count_scope();
-        let mut deviations = self.cluster.plan.clone();
-        deviations.append(&mut decisions.recorded);
-        deviations
+    pub(crate) fn recorded(&mut self, spec: &Spec<'_>) -> Recorded {
+        let observed = self.execute(spec, None);
+        self.count_scope(&observed.scope);
+        Recorded { outcome: observed.outcome, deviations: observed.deviations.unwrap_or_default() }
     }
 
     /// Runs the fault-free run with these deviations. The seed determines the nodes' own random
     /// numbers and the first readings of their monotonic clocks. The run ends without a violation
     /// after `most_events`, if the scenario allows as many.
     pub fn replay_plan(&mut self, seed: u64, plan: &[Deviation], most_events: u64) -> Replayed {
-        let run = self.begin_watched(seed, plan, most_events, None);
-        self.finish_watched(run, None)
+        self.execute(&Spec::of_list(seed, plan).ending(End::Within(most_events)), None).replayed()
     }
 
     /// The same run as that of [`replay_plan`](World::replay_plan), with a watch.
@@ -164,14 +135,39 @@ impl<'s, S: Scenario> World<'s, S> {
         most_events: u64,
         watch: &mut dyn Watch<S::Machine>,
     ) -> Replayed {
-        let run = self.begin_watched(seed, plan, most_events, Some(watch));
-        self.finish_watched(run, Some(watch))
+        let spec = Spec::of_list(seed, plan).ending(End::Within(most_events));
+        self.execute(&spec, Some(watch)).replayed()
     }
 
-    pub(crate) fn replayed(&self, bound: u64, decisions: &Replay) -> Replayed {
-        let applied = self.applied.iter().zip(&decisions.matched);
-        let matched = applied.map(|(applied, matched)| *applied || *matched).collect();
-        Replayed { outcome: self.outcome_within(bound), matched }
+    /// Runs a list for exactly so many events, or to its end.
+    pub fn replay_beginning(
+        &mut self,
+        seed: u64,
+        plan: &[Deviation],
+        events: u64,
+        watch: &mut dyn Watch<S::Machine>,
+    ) -> Replayed {
+        self.execute(&Spec::of_list(seed, plan).ending(End::Exactly(events)), Some(watch))
+            .replayed()
+    }
+
+    /// Runs a list for `after` events, and continues with what another seed draws. Requests and episodes of
+    /// the list that would begin later are left out.
+    ///
+    /// Many such futures of one moment show how likely a failure is from then on. Their nodes draw from other random
+    /// numbers after that moment. The run ends without a violation after `most_events`, if the scenario allows as many.
+    pub fn future_of(
+        &mut self,
+        seed: u64,
+        plan: &[Deviation],
+        after: u64,
+        other: u64,
+        most_events: u64,
+        watch: Option<&mut dyn Watch<S::Machine>>,
+    ) -> Outcome {
+        let further = Some(Further { after, seed: other, reseeds_nodes: true });
+        let spec = Spec { further, end: End::Within(most_events), ..Spec::of_list(seed, plan) };
+        self.execute(&spec, watch).outcome
     }
 
     /// Sets the plan of the next run.
@@ -220,106 +216,6 @@ impl<'s, S: Scenario> World<'s, S> {
         self.coverage.orders()
     }
 
-    /// Draws the plan of a seed, and returns what decides the rest.
-    pub(crate) fn draw(&mut self, seed: u64) -> Search {
-        if self.seeds_per_start == 1 {
-            return self.draw_with(seed, None);
-        }
-        self.sites = self.draw_with(self.start_of(seed), None).sites;
-        let settings = self.cluster.plan.iter().filter(|one| is_setting(one)).cloned().collect();
-        self.draw_with(seed, Some(settings))
-    }
-
-    /// The same with the settings of another seed, at the beginning of the plan.
-    fn draw_with(&mut self, seed: u64, shared: Option<Vec<Deviation>>) -> Search {
-        let kind =
-            self.scenario.strategy().map_or(SeedKind::Random, |strategy| strategy.plan(seed).kind);
-        self.draw_as(seed, self.swept.is_none().then_some(kind), shared)
-    }
-
-    /// Draws a seed as one of a given kind. Without a kind, it has no faults.
-    #[inline(never)]
-    pub(crate) fn draw_as(
-        &mut self,
-        seed: u64,
-        mut kind: Option<SeedKind>,
-        shared: Option<Vec<Deviation>>,
-    ) -> Search {
-        let is_random = |kind| matches!(kind, Some(SeedKind::Random | SeedKind::Storm));
-        let scenario = self.scenario();
-        let Cluster { plan, knobs, requests, clients, .. } = &mut self.cluster;
-        let mut ask =
-            |count, asked: &mut Vec<Asked<RequestNumber>>| {
-                scenario.requests(count, &mut request_rng(seed), &mut self.asked);
-                if let Some(swept) = &self.swept {
-                    swept.replace_requests(scenario, &self.settings, &mut self.asked);
-                }
-                requests.begin_seed();
-                asked.extend(self.asked.drain(..).map(|Asked { client, at, node, request }| {
-                    Asked { client, at, node, request: requests.add(request) }
-                }));
-            };
-        let aim = self.aims.then(|| Aim::of(seed, &self.settings, scenario.has_movable_requests()));
-        let aim = aim.flatten().filter(|_| is_random(kind));
-        let settings = match &aim {
-            Some(aim) => {
-                &Settings { faults: aim.random_faults(&self.settings.faults), ..self.settings }
-            }
-            None => &self.settings,
-        };
-        let odds = self.planner.draw(scenario, settings, knobs, (seed, &mut kind), plan, &mut ask);
-        let strategy = scenario.strategy();
-        if let Some(swept) = &self.swept {
-            plan.extend(Tuned::of_search(swept.extension(), scenario.profile()));
-            plan.extend(swept.start_date(scenario, &self.settings));
-        }
-        if strategy
-            .is_some_and(|it| it.plan(seed).checks_early || it.is_prompt && self.swept.is_some())
-            && let Some(last) = scenario.last_requests()
-        {
-            let (more, begin) = (Deviation::extension(plan), last.begin().since(Time::ZERO));
-            hasten_last_requests(plan, settings.storm + more, begin + more);
-        }
-        plan.extend_from_slice(&self.known);
-        if strategy.is_some_and(|it| it.lists_defects) {
-            plan.push(KnownFailure::of_listed());
-        }
-        if let Some(shared) = shared {
-            plan.retain(|deviation| !is_setting(deviation));
-            plan.splice(..0, shared);
-        }
-        if clients.clients.is_some() {
-            assert_clients(plan);
-        }
-        let faults = if is_random(kind) { &settings.faults } else { &crate::Faults::NONE };
-        let links = match &clients.clients {
-            Some(clients) if faults.client_link => ClientChances::new(seed, clients.timeout),
-            _ => ClientChances::default(),
-        };
-        let mut search =
-            Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take());
-        search.limits = strategy.map(|it| &it.limits).filter(|it| !it.nodes.is_empty()).cloned();
-        let mut focus = std::mem::take(&mut self.planner.focus);
-        let learned = strategy.zip(kind.and_then(|_| scenario.profile()));
-        if let Some((strategy, profile)) = learned {
-            focus.extend(strategy.background(profile).map(|family| (family, None)));
-        }
-        if let Some(sites) = &mut search.sites {
-            if !is_random(kind) {
-                sites.draw_only(seed, focus);
-            }
-            if let Some((strategy, profile)) = learned {
-                sites.limit(strategy.ceilings(seed, profile));
-                sites.add_families(strategy.added(seed, profile));
-            }
-            let constant = self.swept.zip(strategy).and_then(|(run, it)| run.constant_family(it));
-            sites.add_families(constant.map(|family| (family, 1_000_000)).into_iter());
-        }
-        let has_places = search.sites.as_mut().is_some_and(|it| self.begin_aims(seed, kind, it));
-        let aim = aim.or_else(|| has_places.then(|| Aim::without_rules(seed, &self.settings)));
-        search.with_lies(Lies::of(seed, &self.cluster.plan, self.settings.storm)).with_aim(aim)
-    }
-
     /// Runs the plan from start to end, or to the first violation.
     #[inline(never)]
     pub(crate) fn run_plan(
@@ -351,7 +247,9 @@ impl<'s, S: Scenario> World<'s, S> {
     pub fn outcome(&self) -> Outcome {
         let mut failure = self.failure.clone();
         if let Some(failure) = &mut failure {
-            if let Some(defect) = self.scenario.known_defect(&self.ghost, &self.cluster, failure) {
+            if let Some(defect) =
+                self.scenario.hooks().known_defect(&self.ghost, &self.cluster, failure)
+            {
                 failure.violation.list_as(defect);
             }
             failure.violation.follows_known =

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
+use stormglass_campaign::internal::{Extras, SweepSize};
 use stormglass_campaign::{Options, Part, PartFile, Reporter, SeedSet, counted, quoted};
 
 use super::output::Output;
@@ -12,16 +13,20 @@ use crate::exit::Exit;
 use crate::problem::Problem;
 use crate::session::Session;
 
-/// Runs a share of the seeds of each job, and writes the results to a folder.
+/// Runs a share of the seeds and of the sweep of each job, and writes the results to a folder.
 pub(super) fn write(
     session: &mut Session,
     jobs: &[Prepared],
-    share: Fraction,
-    out: &Path,
+    (share, sweep): (Fraction, SweepSize),
+    all: &Options,
 ) -> Result<Exit, Problem> {
+    let (extras, out) = (sweep.extras(all), &all.out);
     let (mut file, mut seeds, mut failures) = (PartFile::default(), 0, 0);
     for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
-        let part = Part::search(&**scenario, options);
+        let swept_runs = if job.canary { 0 } else { extras.swept_runs };
+        let extras =
+            Extras { swept_runs, part: Some(((share.nth - 1).into(), share.of.into())), ..extras };
+        let part = Part::search_with(&**scenario, options, extras);
         if session.interrupt.is_raised() {
             session.print(&json!({ "part": null }), || {
                 "interrupted: no part is written; --resume continues".to_owned()
@@ -60,7 +65,7 @@ pub(crate) fn merge(session: &mut Session, arguments: &Merge) -> Result<Exit, Pr
     let (mut jobs, merged): (Vec<_>, Vec<_>) =
         PartFile::merge(&files.concat())?.into_iter().unzip();
     let options = super::reporting_options(session, &arguments.reporting, Options::new(0..0))?;
-    let prepared = Prepared::all(session, &jobs, |job| job.options(&options))?;
+    let prepared = Prepared::all(session, &jobs, |job, _| job.options(&options))?;
     let single = jobs.len() == 1;
     jobs.iter_mut().for_each(|job| job.known.clear());
     let output = Output::prepare(session, &arguments.reporting, &mut jobs, &options, single)?;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_campaign::internal::{Extras, cancel, usual_swept_runs};
+use stormglass_campaign::internal::{Extras, SweepSize, cancel};
 use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
 use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
@@ -27,12 +27,12 @@ impl Prepared {
     pub(super) fn all(
         session: &Session,
         jobs: &[Job],
-        options: impl Fn(&Job) -> Options,
+        options: impl Fn(&Job, &dyn Runnable) -> Options,
     ) -> Result<Vec<Prepared>, Problem> {
         let prepare = |job: &Job| {
             let scenario =
                 session.build(session.registry.find(&job.scenario)?, job.planted.as_deref())?;
-            let options = options(job);
+            let options = options(job, &*scenario);
             if options.resume {
                 scenario.can_resume(&options)?;
             }
@@ -112,6 +112,13 @@ impl Results {
     }
 }
 
+/// True for a campaign of flows that makes its whole sweep, and then only a few seeds.
+pub(super) fn sweeps_first(arguments: &Campaign, scenario: &dyn Runnable) -> bool {
+    let workload =
+        scenario.tested().scenario().hooks().strategy().and_then(|it| it.workload.as_ref());
+    arguments.has_usual_size() && workload.is_some_and(|it| it.is_self_contained)
+}
+
 /// Runs one job after the other on this machine.
 pub(super) fn here(
     session: &mut Session,
@@ -127,9 +134,13 @@ pub(super) fn here(
         } else if job.canary {
             results.add_canary(session, job, &Part::search(&**scenario, options));
         } else {
-            let swept_runs = arguments.sweep.unwrap_or_else(|| usual_swept_runs(options));
-            let ledger = arguments.reporting.ledger.as_deref();
-            let extras = Extras { has_pages: output.has_pages(), swept_runs, ledger };
+            let runs = sweeps_first(arguments, &**scenario).then_some(u64::MAX).or(arguments.sweep);
+            let extras = Extras {
+                has_pages: output.has_pages(),
+                keeps_sweep: !arguments.anew,
+                ledger: arguments.reporting.ledger.as_deref(),
+                ..SweepSize { runs, ..arguments.sweep_size() }.extras(options)
+            };
             match cancel::catch(|| scenario.campaign_with(options, extras)) {
                 Some(report) => results.add(session, output, job, report),
                 // Its preparation was cancelled. Without any report, so is the command.
@@ -147,14 +158,16 @@ pub(super) fn distributed(
     output: &Output,
     jobs: &[Prepared],
     coordinator: Coordinator,
+    sweep: SweepSize,
 ) -> Result<Results, Problem> {
     let reporters: Vec<_> =
         jobs.iter().map(|job| Reporter::new(&*job.scenario, &job.options)).collect();
-    let Collected { jobs: merged, warnings } = coordinator.run(&|position, part| {
+    let write_logs = |position: usize, part: &Part| {
         if !jobs[position].job.canary {
             reporters[position].write_logs(part);
         }
-    })?;
+    };
+    let Collected { jobs: merged, warnings } = coordinator.run_with_sweep(&write_logs, sweep)?;
     let mut results = Results { warnings, ..Results::default() };
     for ((job, reporter), merged) in jobs.iter().zip(reporters).zip(merged) {
         results.add_merged(session, output, job, reporter, merged);

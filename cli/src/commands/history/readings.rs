@@ -5,14 +5,14 @@ use std::borrow::Cow;
 use stormglass_history::History;
 use stormglass_history::internal::{KEY, Survey};
 
-use super::Judge;
+use super::Checker;
 use crate::arguments::EventOrder;
 use crate::problem::Problem;
 
 /// Most fields that the note below a verdict names.
 const MOST_NAMED: usize = 10;
 
-impl Judge<'_> {
+impl Checker<'_> {
     /// Removes the fields of `--ignore`.
     pub(super) fn without_ignored(&self, mut survey: Survey) -> Survey {
         self.arguments.ignore.iter().for_each(|field| survey.ignore(field));

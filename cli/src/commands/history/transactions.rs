@@ -6,7 +6,7 @@ use stormglass_history::internal::survey_elle;
 use stormglass_history::isolation::{Anomaly, Data, Level, check, read};
 use stormglass_history::{Bounds, Limits};
 
-use super::Judge;
+use super::Checker;
 use crate::arguments::{History, Model};
 use crate::exit::Exit;
 use crate::problem::Problem;
@@ -63,7 +63,7 @@ pub(super) fn check_flags(arguments: &History) -> Result<(), Problem> {
     }
 }
 
-impl Judge<'_> {
+impl Checker<'_> {
     pub(super) fn transactions(&self, session: &mut Session, data: Data) -> Result<Exit, Problem> {
         let read = survey_elle(self.text, data, Limits::default());
         let (history, survey) = read.map_err(|error| self.unreadable(&error))?;

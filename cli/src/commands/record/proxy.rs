@@ -214,31 +214,9 @@ impl Proxy {
 
     #[expect(clippy::disallowed_methods, reason = "a recording has real times")]
     fn forward(&self, mut request: Request, client: &mut TcpStream) -> io::Result<Forwarded> {
-        let (started, authority) = (SystemTime::now(), &self.application.authority);
-        let origin = format!("http://{authority}");
-        let sent = &mut request.message;
-        // Any other name stays, so that the application still refuses the hosts that it does not know.
-        let own = sent.get("host").filter(|it| self.is_called(it)).map(|it| format!("http://{it}"));
-        if own.is_some() || sent.get("host").is_none() {
-            sent.set("Host", authority);
-        }
-        if let Some(own) = &own {
-            move_links(sent, own, &origin);
-            // Forms and queries send the links of a page back in this encoding.
-            let [own, origin] = [own, &origin].map(|it| url::encode(it));
-            move_links(sent, &own, &origin);
-            request.target = request.target.replace(&own, &origin);
-        }
-        sent.remove(&["expect", "keep-alive", "proxy-connection", "proxy-authorization"]);
-        if !sent.has("upgrade", "websocket") {
-            sent.remove(&["upgrade", "http2-settings"]);
-            sent.set("Connection", "close");
-        }
-        // Answers must have bodies, and these must be readable.
-        sent.set("Accept-Encoding", "identity");
-        if request.method == "GET" {
-            sent.remove(&["if-none-match", "if-modified-since"]);
-        }
+        let (started, origin) =
+            (SystemTime::now(), format!("http://{}", self.application.authority));
+        let own = self.redirect(&mut request, &origin);
 
         let server = TcpStream::connect_timeout(&self.application.address, CONNECT_TIMEOUT)?;
         let mut server = BufReader::new(server);
@@ -285,19 +263,51 @@ impl Proxy {
         }
         record(&answer);
         if let Some(own) = &own {
-            for host in self.application.hosts() {
-                let origin = format!("http://{host}{}", &authority[self.application.host.len()..]);
-                move_links(&mut answer.message, &origin, own);
-                // PHP escapes each slash in JSON.
-                move_links(
-                    &mut answer.message,
-                    &origin.replace('/', "\\/"),
-                    &own.replace('/', "\\/"),
-                );
-            }
-            free_cookies(&mut answer.message);
+            self.lead_back(&mut answer.message, own);
         }
         Ok(if has_lines { Forwarded::Sent } else { Forwarded::Whole(answer) })
+    }
+
+    /// Addresses a request to the application at this origin. Returns the origin of the recorder, if it was sent there.
+    fn redirect(&self, request: &mut Request, origin: &str) -> Option<String> {
+        let sent = &mut request.message;
+        // Any other name stays, so that the application still refuses the hosts that it does not know.
+        let own = sent.get("host").filter(|it| self.is_called(it)).map(|it| format!("http://{it}"));
+        if own.is_some() || sent.get("host").is_none() {
+            sent.set("Host", &self.application.authority);
+        }
+        if let Some(own) = &own {
+            move_links(sent, own, origin);
+            // Forms and queries send the links of a page back in this encoding.
+            let [own, origin] = [own.as_str(), origin].map(url::encode);
+            move_links(sent, &own, &origin);
+            request.target = request.target.replace(&own, &origin);
+        }
+        sent.remove(&["expect", "keep-alive", "proxy-connection", "proxy-authorization"]);
+        if !sent.has("upgrade", "websocket") {
+            sent.remove(&["upgrade", "http2-settings"]);
+            sent.set("Connection", "close");
+        }
+        // Answers must have bodies, and these must be readable.
+        sent.set("Accept-Encoding", "identity");
+        if request.method == "GET" {
+            sent.remove(&["if-none-match", "if-modified-since"]);
+        }
+        own
+    }
+
+    /// Lets the links and cookies of an answer lead to the recorder at its `own` origin.
+    fn lead_back(&self, answer: &mut Message, own: &str) {
+        for host in self.application.hosts() {
+            let origin = format!(
+                "http://{host}{}",
+                &self.application.authority[self.application.host.len()..]
+            );
+            move_links(answer, &origin, own);
+            // PHP escapes each slash in JSON.
+            move_links(answer, &origin.replace('/', "\\/"), &own.replace('/', "\\/"));
+        }
+        free_cookies(answer);
     }
 
     fn record(&self, entry: &Value) {

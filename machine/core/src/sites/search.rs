@@ -26,6 +26,21 @@ impl Sites {
         self.search = Some(Box::new(state));
     }
 
+    /// Lets the next aimed point fire, also in a run that follows a list.
+    pub fn force(&mut self) {
+        self.is_forced = true;
+    }
+
+    /// Takes over the numbers of the calls so far, for a run that has begun with other points.
+    pub fn continue_counts(&mut self, earlier: &Sites) {
+        for site in earlier.sites.iter().filter(|it| it.run == earlier.run) {
+            let index = self.count(&site.point, 0);
+            self.sites[index].calls.clone_from(&site.calls);
+        }
+        self.passes.clone_from(&earlier.passes);
+        (self.is_closed, self.is_paused) = (earlier.is_closed, earlier.is_paused);
+    }
+
     /// The state of this run, if it has one of this type.
     #[inline]
     pub fn search_state<T: SearchState>(&self) -> Option<&T> {

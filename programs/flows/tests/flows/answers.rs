@@ -102,6 +102,7 @@ fn an_error_under_a_status_of_success_has_a_new_mark() {
         ("200", "200 || no space left", true),
         ("200 || <p class='note green'>", "200 || <p class='note red'>", true),
         ("200 || <p class='a row-1'>one", "200 || <p class=row-22>two", false),
+        ("200 || <p class=level>", "200 || <p class=level2>", true),
         ("302 | Location: /a", "302 | Location: /a?failed", true),
         ("302 | Location: /a?id=1", "302 | Location: /a?id=2", false),
         (r#"200 || {"ok": true}"#, r#"200 || {"ok": false}"#, true),

@@ -14,6 +14,9 @@ use super::{PATIENCE, memory_file};
 use crate::processor::visits;
 use crate::protocol::{self, CHANNEL_SIZE, Message, SIMULATOR, SLEEPER, STUB};
 
+/// Number of the bytes of the file of channels for each copy of the simulator.
+const LANE: u64 = 1 << 30;
+
 /// The memory file with the channels of a node. A forked stub finds its new channel in it.
 pub(crate) struct Channels {
     pub(crate) file: File,
@@ -28,12 +31,21 @@ impl Channels {
         Ok(Rc::new(Channels { file, length: Cell::new(0), free: RefCell::default() }))
     }
 
+    /// Takes all further channels from a part of the file that no other copy of the simulator uses.
+    pub(crate) fn move_to(&self, lane: u32) {
+        self.free.take();
+        self.length.set(LANE * u64::from(lane));
+    }
+
     fn allocate(&self) -> io::Result<u64> {
         if let Some(position) = self.free.borrow_mut().pop() {
             return Ok(position);
         }
         let length = self.length.get() + CHANNEL_SIZE as u64;
-        self.file.set_len(length)?;
+        // Another copy may have channels beyond this one.
+        if self.file.metadata()?.len() < length {
+            self.file.set_len(length)?;
+        }
         Ok(self.length.replace(length))
     }
 }

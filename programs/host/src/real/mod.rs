@@ -22,7 +22,7 @@ pub(crate) use cores::{Pin, share_core};
 pub use cores::{move_to_free_core, release_core};
 pub use fallback::{Fallback, VisitCounts, count_visit, visit_counts};
 pub(crate) use process::RealProcess;
-pub use process::end_all;
+pub use process::{end_all, private_memory};
 
 /// Time after which the simulator checks that a stub is alive.
 pub(crate) const PATIENCE: libc::timespec = libc::timespec { tv_sec: 0, tv_nsec: 100_000_000 };

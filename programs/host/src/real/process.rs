@@ -37,6 +37,17 @@ pub fn end_all() {
     OWNED.take().into_iter().for_each(|(id, handle)| drop(RealProcess { id, handle, end: None }));
 }
 
+/// Number of the bytes that this process and the real processes of its nodes share with no other process.
+pub fn private_memory() -> u64 {
+    let of = |name: String| {
+        let sums = std::fs::read_to_string(format!("/proc/{name}/smaps_rollup")).ok()?;
+        let kilobytes = sums.split_once("Private_Dirty:")?.1.split_whitespace().next()?;
+        Some(kilobytes.parse::<u64>().ok()? << 10)
+    };
+    let stubs = OWNED.with_borrow(|owned| Vec::from_iter(owned.keys().map(i32::to_string)));
+    stubs.into_iter().chain(["self".to_owned()]).filter_map(of).sum()
+}
+
 /// The process of a stub. Dropping it kills it, and waits for its end.
 pub(crate) struct RealProcess {
     id: i32,

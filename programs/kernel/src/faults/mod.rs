@@ -86,6 +86,12 @@ row::families! {
     Error RANDOM_CHOICE: FaultFamily<1> = FaultFamily::new("a random choice is {}", [0..=u64::MAX]).choice(),
         effect(Chooses);
 
+    // Databases.
+
+    /// PostgreSQL or MySQL refuses a write within a transaction of a server, as it does to the victim of a deadlock.
+    Error DEADLOCK_VICTIM: FaultFamily = FaultFamily::new("the transaction is the victim of a deadlock", []).at_most_one_in(8),
+        port(), spares_clients();
+
     // The providers of a manifest's outside world.
 
     /// An outside provider refuses a call with status 429, before any effect.

@@ -214,7 +214,7 @@ macro_rules! families {
             use super::*;
 
             /// A fault family of programs. It has the name of its constant.
-            #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+            #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
             #[expect(non_camel_case_types)]
             pub enum Family {
                 $($name,)*

@@ -15,7 +15,7 @@ use crate::Kernel;
 const LARGEST_RECORD: u64 = 64 * 1024;
 
 /// The places of installed programs, on the computer and in a node.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Installed {
     /// The real folders in which the user's shell searches for programs.
     pub search: Vec<PathBuf>,

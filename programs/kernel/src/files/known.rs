@@ -7,7 +7,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::Bytes;
-use super::lower::Lower;
+use super::lower::{Body, Lower};
 
 /// Number of failed lookups in a folder after which its names are read. Runtimes search each module in many folders.
 const MISSES: u32 = 8;
@@ -19,8 +19,10 @@ type ByPath<T> = std::collections::HashMap<Bytes, T, BuildHasherDefault<DefaultH
 /// The results so far, by path in the node.
 #[derive(Debug, Default)]
 pub(super) struct Known {
-    /// Each with true if it was looked up outside of a listing.
-    files: ByPath<(Option<Arc<Lower>>, bool)>,
+    /// Each with the period of its first lookup outside of a listing.
+    files: ByPath<(Option<Arc<Lower>>, Option<u32>)>,
+    /// Number of the earlier periods.
+    pub(super) period: u32,
     /// Number of the listings under way.
     pub(super) listings: u32,
     folders: ByPath<Searched>,
@@ -34,21 +36,29 @@ struct Searched {
     names: Option<BTreeSet<Vec<u8>>>,
 }
 
+/// True for a real folder whose names were read.
+pub(super) fn is_listed(found: &Option<Arc<Lower>>) -> bool {
+    let body = found.as_ref().map(|found| &found.body);
+    matches!(body, Some(Body::RealFolder(_, list)) if list.get().is_some())
+}
+
 impl Known {
     /// `None` if the path was not looked up yet.
     pub(super) fn get(&mut self, path: &[u8]) -> Option<&Option<Arc<Lower>>> {
-        let (found, is_consulted) = self.files.get_mut(path)?;
-        *is_consulted |= self.listings == 0;
+        let (found, period) = self.files.get_mut(path)?;
+        *period = period.or((self.listings == 0).then_some(self.period));
         Some(found)
     }
 
     pub(super) fn insert(&mut self, path: &[u8], found: Option<Arc<Lower>>) {
-        self.files.insert(path.into(), (found, self.listings == 0));
+        self.files.insert(path.into(), (found, (self.listings == 0).then_some(self.period)));
     }
 
-    /// The lookups outside of listings, in the order of their paths.
-    pub(super) fn consulted(&self) -> Vec<(&Bytes, &Option<Arc<Lower>>)> {
-        let consulted = self.files.iter().filter(|(_, (_, is_consulted))| *is_consulted);
+    /// The lookups outside of listings from a period on, and all listed folders, in the order of their paths.
+    pub(super) fn consulted(&self, since: u32) -> Vec<(&Bytes, &Option<Arc<Lower>>)> {
+        let consulted = self.files.iter().filter(|(_, (found, period))| {
+            period.is_some_and(|it| it >= since || is_listed(found))
+        });
         let mut all = Vec::from_iter(consulted.map(|(path, (found, _))| (path, found)));
         all.sort_unstable_by_key(|(path, _)| *path);
         all

@@ -1,5 +1,6 @@
 //! The files with which nodes start.
 
+use std::hash::{Hash, Hasher};
 use std::path::{Component, Path, PathBuf};
 use std::sync::Arc;
 use std::{env, fs};
@@ -35,6 +36,15 @@ const LINKS_MAX: usize = 40;
 pub struct Layout {
     pub(super) real: Arc<RealDisk>,
     pub(super) tree: Tree,
+}
+
+/// Of real files, only the paths count.
+impl Hash for Layout {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        let Layout { real, tree } = self;
+        // The hash of a tree is a part of the run hash, and lacks its mounts.
+        (real, tree, &tree.mounts).hash(into);
+    }
 }
 
 impl Default for Layout {
@@ -249,7 +259,14 @@ impl Layout {
     /// The real paths that its nodes have looked up, whether they exist or not. Each comes with true if it is
     /// a folder that was listed.
     pub fn consulted(&self) -> Vec<(PathBuf, bool)> {
-        self.real.consulted()
+        self.real.consulted(0)
+    }
+
+    /// Returns a function that gives those paths which its nodes have first looked up after this call, and all listed folders.
+    #[doc(hidden)]
+    pub fn watch_lookups(&self) -> impl Fn() -> Vec<(PathBuf, bool)> + Send + Sync + use<> {
+        let (real, period) = (self.real.clone(), self.real.begin_period());
+        move || real.consulted(period)
     }
 
     /// A hash of the given and prepared files, and of the order of the mounted ones.

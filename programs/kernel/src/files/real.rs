@@ -1,6 +1,7 @@
 //! The visible parts of the real disk. They are only read.
 
 use std::fs::{self, File, Metadata};
+use std::hash::{Hash, Hasher};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
@@ -8,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use super::bytecode::{self, CACHE};
 use super::content::PAGE;
 use super::installed::Installed;
-use super::known::Known;
+use super::known::{Known, is_listed};
 use super::lower::{Body, Lower, is_inside, join, split};
 use super::missed::Missed;
 use super::permissions::ANYONE;
@@ -27,7 +28,7 @@ pub(super) const LOGS: &str = "stormglass-logs";
 pub const UNLISTED: [&str; 2] = [LOGS, CACHE];
 
 /// A real file or folder, and its path in a node.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(super) struct Mount {
     pub(super) at: Bytes,
     /// Only its last part may be a symbolic link.
@@ -78,6 +79,28 @@ impl Clone for RealDisk {
             known,
             ..*self
         }
+    }
+}
+
+/// Leaves out the results of lookups.
+impl Hash for RealDisk {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        let RealDisk {
+            mounts,
+            aliases,
+            package,
+            executable,
+            sdk_library,
+            further_root,
+            order,
+            is_preparing,
+            installed,
+            users,
+            missed: _,
+            known: _,
+        } = self;
+        (mounts, aliases, package, executable, sdk_library, further_root).hash(into);
+        (order, is_preparing, installed, users).hash(into);
     }
 }
 
@@ -206,14 +229,19 @@ impl RealDisk {
     }
 
     /// The real paths that were looked up, whether they exist or not, each with true if it was listed.
-    pub(super) fn consulted(&self) -> Vec<(PathBuf, bool)> {
+    pub(super) fn consulted(&self, since: u32) -> Vec<(PathBuf, bool)> {
         let known = self.known();
-        let consulted = known.consulted().into_iter().filter_map(|(path, found)| {
-            let real = self.real_path(path)?;
-            let body = found.as_ref().map(|found| &found.body);
-            Some((real, matches!(body, Some(Body::RealFolder(_, list)) if list.get().is_some())))
-        });
-        consulted.collect()
+        let consulted = known.consulted(since).into_iter();
+        consulted
+            .filter_map(|(path, found)| Some((self.real_path(path)?, is_listed(found))))
+            .collect()
+    }
+
+    /// Begins a new period of lookups, and returns its number.
+    pub(super) fn begin_period(&self) -> u32 {
+        let mut known = self.known();
+        known.period += 1;
+        known.period
     }
 
     /// The names in a folder that are mounts, or lead to one. Visible folders are left out, since their paths

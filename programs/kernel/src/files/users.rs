@@ -5,8 +5,6 @@ use std::path::Path;
 use std::sync::Arc;
 use std::{fmt, fs};
 
-use stormglass_machine::internal::hash_of;
-
 use super::lower::Lower;
 use super::real::mode_of;
 use super::tree::{ROOT, SHM};
@@ -28,7 +26,7 @@ const OF_THE_NETWORK: [&[u8]; 3] = [b"/etc/hostname", b"/etc/hosts", b"/etc/reso
 /// The owners and modes in an image that was unpacked without privileges.
 ///
 /// A file without an entry belongs to root, and has its real mode.
-#[derive(Clone, Default)]
+#[derive(Clone, Default, Hash)]
 pub struct Owners(BTreeMap<Bytes, ((u32, u32), u32)>);
 
 impl Owners {
@@ -38,15 +36,15 @@ impl Owners {
     }
 }
 
-/// Short, but different for each table: it is a part of the key of prepared files.
+/// An image may have thousands.
 impl fmt::Debug for Owners {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "{} owners with the hash {:x}", self.0.len(), hash_of(&self.0))
+        write!(formatter, "{} owners", self.0.len())
     }
 }
 
 /// The settings of a node in which permissions are enforced.
-#[derive(Debug, Default)]
+#[derive(Debug, Default, Hash)]
 pub(super) struct Users {
     /// The credentials of its first process, and of its commands.
     pub(super) first: Credentials,

@@ -61,6 +61,13 @@ impl Kernel {
         }
     }
 
+    /// Asks for [`DEADLOCK_VICTIM`](crate::faults::DEADLOCK_VICTIM) at a packet, and returns true if it occurs.
+    #[doc(hidden)]
+    pub fn decide_victim(&mut self, packet: &Packet, fires: &mut Fires<'_>) -> bool {
+        let subject = self.subject(packet.kind);
+        self.ask(Family::DEADLOCK_VICTIM, subject, fires).is_some()
+    }
+
     /// Takes the first part of the data in a packet. The rest follows with
     /// [`deliver_rest`](Kernel::deliver_rest).
     pub fn deliver_part(&mut self, from: NodeId, packet: Packet) {

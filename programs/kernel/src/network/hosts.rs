@@ -11,7 +11,7 @@ use crate::Kernel;
 use crate::internal::Family;
 
 /// The records of a cluster besides the names of single nodes.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub struct Zone {
     /// The name of each group of several nodes and each alias, once for each member.
     pub members: Vec<(String, NodeId)>,

@@ -151,7 +151,7 @@ impl Packet {
 
     /// True unless it goes to the port of its service.
     pub fn is_reply(&self) -> bool {
-        self.plane != format!("port {}", self.to)
+        self.plane.strip_prefix("port ").and_then(|it| it.parse().ok()) != Some(self.to)
     }
 
     /// Its data in brief, and whether that is only a count of bytes. `None` if it has none, or only opens a session.

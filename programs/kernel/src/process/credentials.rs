@@ -38,7 +38,7 @@ pub(crate) enum Capability {
 }
 
 /// The ids of the user or of the group of a process.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Ids {
     pub(crate) real: u32,
     pub(crate) effective: u32,
@@ -75,7 +75,7 @@ pub(crate) fn permit(is_permitted: bool) -> Result<()> {
     if is_permitted { Ok(()) } else { Err(Errno::EPERM) }
 }
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) struct Credentials {
     pub(crate) user: Ids,
     pub(crate) group: Ids,

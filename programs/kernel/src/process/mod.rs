@@ -47,7 +47,7 @@ impl ProcessId {
 }
 
 /// The program of a process, and its surroundings at the start.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub struct Launch {
     /// The path of the executable.

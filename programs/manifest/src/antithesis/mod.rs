@@ -14,7 +14,7 @@ pub(crate) use self::templates::{TEMPLATES, find_commands, has_conventions};
 pub(crate) use self::timeline::{SUCCEED, Timeline};
 
 /// The table `[antithesis]`, and the commands that the nodes have.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct SetUp {
     /// In the order of their names.
     pub(crate) commands: Vec<TestCommand>,
@@ -27,7 +27,7 @@ pub(crate) struct SetUp {
 }
 
 /// An executable file of a template.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct TestCommand {
     /// `TEMPLATE/FILE`.
     pub(crate) name: String,
@@ -36,7 +36,7 @@ pub(crate) struct TestCommand {
     pub(crate) nodes: BTreeMap<NodeId, usize>,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Kind {
     First,
     Parallel,

@@ -12,7 +12,7 @@ use stormglass_simulator::{Attempt, ClientEvent, Cluster, Counters, Event, Viola
 
 use super::{Kind, SetUp};
 use crate::Manifest;
-use crate::judges::{Judges, Node};
+use crate::checkers::{Checkers, Node};
 use crate::requests::{Answer, Request, Text};
 use crate::scenario::Simulated;
 
@@ -248,18 +248,18 @@ impl Timeline {
     }
 }
 
-impl Pacing<Node, Judges> for Manifest {
+impl Pacing<Node, Checkers> for Manifest {
     fn paces(&self, request: &Request) -> bool {
         matches!(request, Request::Command(_) | Request::Step(_))
     }
 
-    fn sequel(&self, judges: &mut Judges, cluster: &Cluster<Node>) -> Option<Sequel<Request>> {
-        let is_operated = judges.operators.is_at_work();
-        judges.operators.rollout.sequel(self, cluster, is_operated)
+    fn sequel(&self, checkers: &mut Checkers, cluster: &Cluster<Node>) -> Option<Sequel<Request>> {
+        let is_operated = checkers.operators.is_at_work();
+        checkers.operators.rollout.sequel(self, cluster, is_operated)
     }
 
-    fn version(&self, judges: &Judges, node: NodeId) -> Option<u16> {
-        judges
+    fn version(&self, checkers: &Checkers, node: NodeId) -> Option<u16> {
+        checkers
             .operators
             .rollout
             .has_replaced(node)
@@ -269,7 +269,7 @@ impl Pacing<Node, Judges> for Manifest {
 
     fn admission(
         &self,
-        judges: &Judges,
+        checkers: &Checkers,
         cluster: &Cluster<Node>,
         client: u32,
         node: NodeId,
@@ -284,16 +284,17 @@ impl Pacing<Node, Judges> for Manifest {
             return Admission::Never;
         };
         let is_late = cluster.time_in_recovery().is_some_and(|it| !it.is_zero());
-        let is_operated = set_up.commands[command].kind.is_last() && judges.operators.is_at_work();
-        match judges.timeline.admission(set_up, command, is_late) {
+        let is_operated =
+            set_up.commands[command].kind.is_last() && checkers.operators.is_at_work();
+        match checkers.timeline.admission(set_up, command, is_late) {
             Admission::Now if is_operated || !cluster.is_up(node) => Admission::Later,
             admission => admission,
         }
     }
 
-    fn pauses_faults(&self, judges: &Judges, now: Time) -> bool {
-        let Judges { timeline, assertions, setting_up, .. } = judges;
-        if !setting_up.is_empty() || judges.operators.rollout.is_migrating() {
+    fn pauses_faults(&self, checkers: &Checkers, now: Time) -> bool {
+        let Checkers { timeline, assertions, setting_up, .. } = checkers;
+        if !setting_up.is_empty() || checkers.operators.rollout.is_migrating() {
             return true;
         }
         self.set_up.as_ref().is_some_and(|set_up| {

@@ -1,14 +1,18 @@
-//! Finds the requests that fail far from any fault.
+//! The checker of failed requests. Each is a [race](super::races), an error far from any fault, or no finding.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::Cluster;
 
 use super::faults::Faults;
+use super::races::Races;
 use super::traffic::{Change, Connection, HttpCall};
+use super::{REQUESTS, unit_of};
 use crate::Manifest;
+use crate::checkers::Node;
 use crate::http::Meaning;
 
 /// The status with which a server may shed load on purpose.
@@ -16,7 +20,7 @@ const UNAVAILABLE: u16 = 503;
 
 /// The failure of a request.
 #[derive(Clone, Copy)]
-pub(super) enum Error {
+enum Error {
     Status(u16),
     /// The server has closed or reset a new connection without an answer.
     Closed,
@@ -31,17 +35,97 @@ impl fmt::Display for Error {
     }
 }
 
+/// The name and the detail of a finding.
+pub(super) type Finding = (String, String);
+
+/// The ghost state of this checker.
 #[derive(Default)]
 pub(super) struct Errors {
     /// The time at which the latest successful request of each name to each server was sent.
     successes: BTreeMap<(NodeId, &'static str), Time>,
-    /// The latest time at which several requests were in flight.
-    pub(super) crowded: Option<Time>,
+    /// The names of the requests that have failed, by any cause.
+    failed: BTreeSet<&'static str>,
+    /// Number of the open operations of clients.
+    in_flight: u32,
+    /// The latest time at which several were open.
+    crowded: Option<Time>,
+    races: Races,
+    /// The first error of overlapping replays. Only its client can tell whether it is a race, so it waits for their end.
+    undecided: Option<Finding>,
 }
 
 impl Errors {
+    pub(super) fn is_idle(&self) -> bool {
+        self.in_flight == 0
+    }
+
+    pub(super) fn begin_operation(&mut self) {
+        if !self.is_idle() {
+            self.crowded = Some(Time::MAX);
+        }
+        self.in_flight += 1;
+    }
+
+    /// Returns the error of overlapping replays if they have ended without a race.
+    pub(super) fn end_operation(&mut self, now: Time) -> Option<Finding> {
+        self.in_flight = self.in_flight.saturating_sub(1);
+        if self.in_flight == 1 {
+            self.crowded = Some(now);
+        }
+        self.undecided.take_if(|_| self.in_flight == 0)
+    }
+
+    /// Checks the end of a client's HTTP request, as the server sends it.
+    pub(super) fn check_answer(
+        &mut self,
+        (manifest, cluster): (&Manifest, &Cluster<Node>),
+        (connection, call): (&Connection, HttpCall),
+        change: Change<'_>,
+        faults: &mut Faults,
+    ) -> Option<Finding> {
+        let error = self.note(manifest, (connection, call), change)?;
+        let (subject, times) = (subject_of(call.name), (cluster.now(), manifest.phases.recovery));
+        self.failed.insert(call.name);
+        if self.has_cause((connection.service, call), faults, times)
+            || cluster.bound(&unit_of(&subject)).is_some()
+            || manifest.checks.automatic.fails() && cluster.bound(REQUESTS).is_none()
+        {
+            return None;
+        }
+        let circumstance = match faults.count {
+            0 => "No fault has occurred, and this request has succeeded before",
+            _ => "This request has already succeeded again after the last fault",
+        };
+        let (name, host) = (format!("{subject} {error}"), manifest.host(connection.service));
+        let detail = format!("`{}` to {host} {error}. {circumstance}", call.name);
+        let may_be_race = manifest.flows.is_some() && !self.is_idle() && self.crowded.is_some();
+        if !may_be_race || manifest.checks.automatic.accepts(&name) {
+            return Some((name, detail));
+        }
+        self.undecided.get_or_insert((name, detail));
+        None
+    }
+
+    /// Checks the answers that a client has read in a step. A race takes the place of the undecided error.
+    pub(super) fn check_client(
+        &mut self,
+        (manifest, cluster): (&Manifest, &Cluster<Node>),
+        client: (NodeId, usize),
+        faults: &Faults,
+    ) -> Option<Finding> {
+        let race = self.races.find((manifest, cluster), client, (faults.stall, self.crowded))?;
+        self.undecided = None;
+        // The search learns from the whole fault-free run.
+        cluster.bound(REQUESTS).map(|_| race)
+    }
+
+    /// The subjects of all errors of this run.
+    pub(super) fn subjects(&self) -> impl Iterator<Item = String> {
+        self.failed.iter().map(|request| subject_of(request))
+    }
+
     /// Notes the end of a request, and returns its error unless that is deliberate.
-    pub(super) fn note(
+    fn note(
         &mut self,
         manifest: &Manifest,
         (connection, call): (&Connection, HttpCall),
@@ -70,7 +154,7 @@ impl Errors {
     /// True if a fault may explain the error of a request.
     ///
     /// Back-offs and circuit breakers outlast their faults. So the server must first have shown that it works again.
-    pub(super) fn has_cause(
+    fn has_cause(
         &self,
         (service, call): (NodeId, HttpCall),
         faults: &mut Faults,
@@ -86,6 +170,10 @@ impl Errors {
         faults.note(now);
         true
     }
+}
+
+fn subject_of(request: &str) -> String {
+    format!("error: {request}")
 }
 
 fn has_retry_after(answer: &[u8]) -> bool {

@@ -8,7 +8,7 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::{ClientEvent, Cluster, Event, Fate};
 
 use super::races::Stall;
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::requests::Request;
 
 /// The families that neither fail nor delay anything, and so excuse no error.

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use stormglass_machine::NodeId;
 use stormglass_simulator::Cluster;
 
-use crate::judges::Node;
+use crate::checkers::Node;
 
 /// So many rises, each after a fault of its own, make a leak. A usual pool has ten places.
 const RISES: usize = 8;

@@ -15,8 +15,16 @@ use stormglass_decoders::secrets::masked;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
 use stormglass_simulator::{Counters, Violation};
 
+/// The unit of the bound that tells the runs of seeds from the fault-free run.
+const REQUESTS: &str = "HTTP requests";
+
+/// The unit of the bound which says that the fault-free run shows the subject of a finding.
+fn unit_of(subject: &str) -> String {
+    format!("reason not to report `{subject}`")
+}
+
 /// The effect of a finding.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub(crate) enum Mode {
     Fail,
     /// The report names the finding. The checkers only observe, so runs are those of [`Mode::Off`].
@@ -26,7 +34,7 @@ pub(crate) enum Mode {
 }
 
 /// The keys `automatic` and `accept` of `[checks]`.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Automatic {
     pub(crate) mode: Mode,
     /// The names of intended findings, in which `*` stands for any text.

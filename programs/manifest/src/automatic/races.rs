@@ -11,8 +11,8 @@ use stormglass_process::internal::Peers as _;
 use stormglass_simulator::Cluster;
 
 use crate::Manifest;
+use crate::checkers::Node;
 use crate::flows::{Attempt, Ledger, Refusal};
-use crate::judges::Node;
 
 /// No usual timeout of a lock or a pool is shorter.
 const SHORTEST_TIMEOUT: Duration = Duration::from_secs(1);
@@ -64,29 +64,28 @@ impl Stall {
     }
 }
 
-/// The ghost state of this checker.
 #[derive(Default)]
 pub(super) struct Races {
-    /// Number of the refusals that it has judged, for each client.
-    judged: Vec<usize>,
+    /// Number of the refusals that it has seen, for each client.
+    seen: Vec<usize>,
 }
 
 impl Races {
-    /// Judges a step of a client's node. Returns the name and the detail of a finding.
+    /// The name and the detail of a race that a client has met in a step.
     ///
     /// `crowded` is the latest time at which several replays were under way.
-    pub(super) fn judge(
+    pub(super) fn find(
         &mut self,
         (manifest, cluster): (&Manifest, &Cluster<Node>),
         (node, client): (NodeId, usize),
         (stall, crowded): (Stall, Option<Time>),
     ) -> Option<(String, String)> {
         let flows = manifest.flows.as_ref().filter(|_| stall != Stall::Worse)?;
-        self.judged.resize(self.judged.len().max(client + 1), 0);
-        let (judged, mut refusals) = (&mut self.judged[client], Vec::new());
+        self.seen.resize(self.seen.len().max(client + 1), 0);
+        let (seen, mut refusals) = (&mut self.seen[client], Vec::new());
         cluster.read_notes(node, &mut |notes| {
             let all = notes.downcast_ref::<Ledger>().map_or(&[][..], |it| &it.refusals);
-            refusals.extend(all.iter().skip(std::mem::replace(judged, all.len())).copied());
+            refusals.extend(all.iter().skip(std::mem::replace(seen, all.len())).copied());
         });
         refusals.retain(|it| {
             crowded >= Some(it.attempt.replay_began) && !stall.explains(it, cluster.now())

@@ -8,7 +8,7 @@ use stormglass_simulator::{Cluster, Event, Verdict};
 
 use super::Mode;
 use crate::Manifest;
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::scenario::Simulated;
 
 pub(crate) const TIMERS: &str = "timers keep firing";

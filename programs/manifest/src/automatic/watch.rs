@@ -1,4 +1,4 @@
-//! The checkers of hangs, of errors without a cause, and of leaks.
+//! The checkers of hangs and of leaks. They pass failed requests to [`Errors`].
 //!
 //! They read packets and count the resources of kernels, so they work for all clients that speak plain HTTP. A finding
 //! counts only if the fault-free run does not show the same [`Subject`]. Seeds and logs list those subjects as bounds.
@@ -12,14 +12,13 @@ use stormglass_machine::{Effect, NodeId, Time};
 use stormglass_process::internal::CHANGES;
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned};
 
-use super::errors::Errors;
+use super::errors::{Errors, Finding};
 use super::faults::Faults;
 use super::levels::{Levels, Resource};
-use super::races::Races;
 use super::traffic::{Change, Connection, State, Traffic};
-use super::{Mode, Warnings};
+use super::{Mode, REQUESTS, Warnings, unit_of};
 use crate::Manifest;
-use crate::judges::{Healed, Judges, Node, PROGRESS};
+use crate::checkers::{Checkers, Healed, Node, PROGRESS};
 use crate::scenario::Simulated;
 
 pub(crate) const ANSWERED: &str = "requests are answered or closed";
@@ -33,14 +32,10 @@ const WAIT: Duration = Duration::from_secs(180);
 /// A transaction that is idle for so long without any fault is held on purpose.
 const HELD: Duration = Duration::from_secs(1);
 
-/// The unit of the bound that tells the runs of seeds from the fault-free run.
-const REQUESTS: &str = "HTTP requests";
-
 /// The subject of a finding.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Subject {
     Hang(&'static str),
-    Error(&'static str),
     /// The transactions of one node at another.
     Transaction(NodeId, NodeId),
     Growth(NodeId, Resource),
@@ -51,7 +46,6 @@ impl Subject {
         let group = |node| &manifest.group_of(node).name;
         match self {
             Subject::Hang(request) => format!("hang: {request}"),
-            Subject::Error(request) => format!("error: {request}"),
             Subject::Transaction(from, to) => {
                 format!("leak: transaction of {} at {}", group(from), group(to))
             }
@@ -59,11 +53,6 @@ impl Subject {
                 format!("leak: {}", describe(node, resource, |node| group(node).clone()))
             }
         }
-    }
-
-    /// The unit of the bound which says that the fault-free run shows it.
-    fn unit(self, manifest: &Manifest) -> String {
-        format!("reason not to report `{}`", self.name(manifest))
     }
 }
 
@@ -99,14 +88,10 @@ pub(crate) struct Watch {
     faults: Faults,
     traffic: Traffic,
     errors: Errors,
-    races: Races,
-    /// An error of overlapping replays. It waits for their end, since it may turn out to be a race.
-    postponed: Option<(String, String)>,
     levels: Levels,
-    in_flight: u32,
     /// Number of the HTTP requests of clients that have ended.
     requests: u64,
-    /// The errors, late answers and idle transactions of this run, by any cause.
+    /// The late answers and idle transactions of this run, by any cause.
     seen: BTreeSet<Subject>,
     /// The units of the bounds of this run, once the faults have ended.
     usual: BTreeSet<String>,
@@ -117,14 +102,14 @@ pub(crate) struct Watch {
 }
 
 impl Watch {
-    /// Returns the name and the detail of an error without a cause.
+    /// Returns a race, or an error without a cause.
     fn observe(
         &mut self,
         manifest: &Manifest,
         warm_up: Duration,
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
-    ) -> Option<(String, String)> {
+    ) -> Option<Finding> {
         let clients = self.clients.get_or_insert_with(|| manifest.client_nodes()).clone();
         self.now = cluster.now();
         self.faults.observe(warm_up, cluster, event);
@@ -134,17 +119,7 @@ impl Watch {
                 let (change, before) =
                     self.traffic.follow((node, *to), message, self.now, is_disturbed)?;
                 if clients.contains(&before.dialer.0) {
-                    let finding = self.follow_client(manifest, cluster, change, &before)?;
-                    if manifest.flows.is_none()
-                        || self.in_flight == 0
-                        || self.errors.crowded.is_none()
-                    {
-                        return Some(finding);
-                    }
-                    if !self.accepts(manifest, &finding.0) {
-                        self.postponed.get_or_insert(finding);
-                    }
-                    return None;
+                    return self.follow_client(manifest, cluster, change, &before);
                 }
                 self.follow_server(manifest, change, &before);
             }
@@ -156,23 +131,15 @@ impl Watch {
                 cluster.machine(node).keep_unanswered_connections();
             }
             Event::Client { what: ClientEvent::Invoked { .. }, .. } => {
-                if self.in_flight > 0 {
-                    self.errors.crowded = Some(Time::MAX);
-                } else if !self.faults.reach(self.now, Duration::ZERO) {
+                if self.errors.is_idle() && !self.faults.reach(self.now, Duration::ZERO) {
                     self.levels.count(cluster, clients.start, self.faults.count);
                 }
-                self.in_flight += 1;
+                self.errors.begin_operation();
             }
             Event::Client {
                 what: ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp,
                 ..
-            } => {
-                self.in_flight = self.in_flight.saturating_sub(1);
-                if self.in_flight == 1 {
-                    self.errors.crowded = Some(self.now);
-                }
-                return self.postponed.take_if(|_| self.in_flight == 0);
-            }
+            } => return self.errors.end_operation(self.now),
             Event::Crashed { node, .. } => self.traffic.forget(node),
             Event::Healed => {
                 self.traffic.find_lost(cluster);
@@ -186,11 +153,7 @@ impl Watch {
             }
             Event::Stepped { node, .. } if clients.contains(&node.0) => {
                 let client = (node, (node.0 - clients.start) as usize);
-                let facts = (self.faults.stall, self.errors.crowded);
-                let finding = self.races.judge((manifest, cluster), client, facts)?;
-                self.postponed = None;
-                // The search learns from the whole fault-free run.
-                return cluster.bound(REQUESTS).map(|_| finding);
+                return self.errors.check_client((manifest, cluster), client, &self.faults);
             }
             _ => {}
         }
@@ -203,7 +166,7 @@ impl Watch {
         cluster: &Cluster<Node>,
         change: Change<'_>,
         before: &Connection,
-    ) -> Option<(String, String)> {
+    ) -> Option<Finding> {
         let State::Requested(call) = before.state else { return None };
         if matches!(change, Change::Asked) {
             return None;
@@ -213,22 +176,7 @@ impl Watch {
             self.seen.insert(Subject::Hang(call.name));
         }
         self.seen.extend(self.overdue(manifest, before));
-        let error = self.errors.note(manifest, (before, call), change)?;
-        let (subject, times) = (Subject::Error(call.name), (self.now, manifest.phases.recovery));
-        self.seen.insert(subject);
-        if self.errors.has_cause((before.service, call), &mut self.faults, times)
-            || cluster.bound(&subject.unit(manifest)).is_some()
-            || manifest.checks.automatic.fails() && cluster.bound(REQUESTS).is_none()
-        {
-            return None;
-        }
-        let faults = match self.faults.count {
-            0 => "No fault has occurred, and this request has succeeded before",
-            _ => "This request has already succeeded again after the last fault",
-        };
-        let (request, host) = (call.name, manifest.host(before.service));
-        let detail = format!("`{request}` to {host} {error}. {faults}");
-        Some((format!("{} {error}", subject.name(manifest)), detail))
+        self.errors.check_answer((manifest, cluster), (before, call), change, &mut self.faults)
     }
 
     fn follow_server(&mut self, manifest: &Manifest, change: Change<'_>, before: &Connection) {
@@ -275,7 +223,8 @@ impl Watch {
         let waiting = self.traffic.iter().filter_map(|it| self.overdue(manifest, it));
         let grown = self.levels.grown().map(|(node, resource)| Subject::Growth(node, resource));
         let subjects = self.seen.iter().copied().chain(waiting).chain(grown);
-        let units = BTreeSet::from_iter(subjects.map(|it| it.unit(manifest)));
+        let subjects = subjects.map(|it| it.name(manifest)).chain(self.errors.subjects());
+        let units = BTreeSet::from_iter(subjects.map(|it| unit_of(&it)));
         let requests = [Tuned::bound(self.requests, REQUESTS)];
         units.iter().map(|unit| Tuned::bound(1, unit)).chain(requests).collect()
     }
@@ -336,7 +285,7 @@ impl Watch {
     /// True if the fault-free run shows a subject. Checkers that only warn have no bounds, and ask their own run.
     fn is_usual(&self, manifest: &Manifest, subject: Subject) -> bool {
         match manifest.checks.automatic.fails() {
-            true => self.usual.contains(&subject.unit(manifest)),
+            true => self.usual.contains(&unit_of(&subject.name(manifest))),
             false => self.seen.contains(&subject),
         }
     }
@@ -385,15 +334,15 @@ impl Manifest {
     /// Shows an event to these checkers.
     pub(crate) fn watch(
         &self,
-        judges: &mut Judges,
+        checkers: &mut Checkers,
         warm_up: Duration,
         cluster: &Cluster<Node>,
         event: Event<'_, Node>,
     ) {
         if self.checks.automatic.mode != Mode::Off
-            && let Some((name, detail)) = judges.watch.observe(self, warm_up, cluster, event)
+            && let Some((name, detail)) = checkers.watch.observe(self, warm_up, cluster, event)
         {
-            judges.find(self, CAUSED, &name, || detail);
+            checkers.find(self, CAUSED, &name, || detail);
         }
     }
 
@@ -416,6 +365,6 @@ impl Manifest {
                 violation.map_or(Ok(()), Err)
             });
         }
-        programs.always(CAUSED, |world, _| Judges::verdict(world.ghost(), CAUSED))
+        programs.always(CAUSED, |world, _| Checkers::verdict(world.ghost(), CAUSED))
     }
 }

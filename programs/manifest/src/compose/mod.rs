@@ -19,6 +19,8 @@ mod yaml;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
+use stormglass_process::internal::Key;
+
 use self::network::ContainerNames;
 use self::notes::Notes;
 use self::project::{Loader, Project};
@@ -55,7 +57,7 @@ const OVERRIDE_FILES: [&str; 4] = [
 const LONGEST_NAME: usize = 61;
 
 /// The Compose files of a manifest.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Compose {
     pub(crate) files: Vec<PathBuf>,
     /// The names of the services that run.
@@ -66,6 +68,8 @@ pub(crate) struct Compose {
     lenders: Vec<String>,
     containers: BTreeMap<String, ContainerNames>,
     notes: Vec<String>,
+    /// The key of all their values, with the variables filled in.
+    values: Key,
 }
 
 pub(crate) fn is_compose(file: &Path) -> bool {
@@ -97,11 +101,8 @@ pub(crate) fn tables(
         (loader.files(&files, folder)?, Some(manifest))
     };
     let mut project = loader.project(&files)?;
-    let mut top = extension(&mut project.tree)?;
-    manifest.into_iter().try_for_each(|manifest| lay_over(&mut top, manifest))?;
-    if top.get("name").is_none() {
-        top.set("name", top.new_text(scenario_name(&project.tree, &files[0])));
-    }
+    let values = Key::of(&project.tree);
+    let mut top = manifest_keys(&mut project, manifest, &files[0])?;
     let mut notes = Notes::default();
     if is_compose(name.as_ref()) && project.variables.get("COMPOSE_FILE").is_some() {
         notes.others.insert(format!("{name}: COMPOSE_FILE has no effect; list its files under `compose` in a stormglass.toml"));
@@ -140,22 +141,31 @@ pub(crate) fn tables(
     // The others are groups beside the services.
     nodes.extend(own_keys);
     top.set("nodes", nodes);
-    let lenders = running.iter().flat_map(|(_, keys)| keys.items_of("volumes_from"));
-    let lenders =
-        lenders.filter_map(|it| Some(it.scalar()?.split(':').next()?.to_owned())).collect();
+    let lenders = lenders(&running);
     let (files, services) =
         (loader.texts.into_keys().collect(), running.into_iter().map(|it| it.0).collect());
-    Ok((
-        top,
-        Some(Compose {
-            files,
-            services,
-            builds,
-            lenders,
-            containers,
-            notes: notes.lines(name, &project.variables),
-        }),
-    ))
+    let notes = notes.lines(name, &project.variables);
+    Ok((top, Some(Compose { files, services, builds, lenders, containers, notes, values })))
+}
+
+/// The keys of the project's `x-stormglass`, with those of a manifest over them, and with a name.
+fn manifest_keys(
+    project: &mut Project,
+    manifest: Option<Tree>,
+    file: &Path,
+) -> Result<Tree, Error> {
+    let mut top = extension(&mut project.tree)?;
+    manifest.into_iter().try_for_each(|manifest| lay_over(&mut top, manifest))?;
+    if top.get("name").is_none() {
+        top.set("name", top.new_text(scenario_name(&project.tree, file)));
+    }
+    Ok(top)
+}
+
+/// The names in the `volumes_from` of these services.
+fn lenders(services: &[(String, Tree)]) -> Vec<String> {
+    let items = services.iter().flat_map(|(_, keys)| keys.items_of("volumes_from"));
+    items.filter_map(|it| Some(it.scalar()?.split(':').next()?.to_owned())).collect()
 }
 
 /// Takes the keys of a manifest out of a file or a service.

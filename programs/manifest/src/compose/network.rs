@@ -17,7 +17,7 @@ const GATEWAY: &str = "192.0.2.1";
 const MOST_DERIVED: usize = 100;
 
 /// The parts of the names that Docker derives for the containers of a service.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(super) struct ContainerNames {
     /// `PROJECT-SERVICE`, unless the service has a `container_name`.
     prefix: Option<String>,

@@ -52,7 +52,7 @@ impl Manifest {
         compose.notes.iter().cloned().chain(scope).collect()
     }
 
-    /// True if the user has added a workload or a judge.
+    /// True if the user has added a workload or a checker.
     fn is_judged(&self) -> bool {
         self.nodes().any(|(role, _)| !matches!(role, Role::Server | Role::Operator | Role::Outside))
             || !self.operators.compared.is_empty()

@@ -9,7 +9,7 @@ use super::address::{port_in_code, reachable};
 use super::process::{Process, Role};
 use super::repository::Repository;
 use super::scripts::{self, PROCFILE};
-use super::{Draft, commented, flows, python};
+use super::{Draft, commented, python};
 
 /// Most processes with tables. A manifest has a limited size.
 const PROCESSES: usize = 40;
@@ -28,7 +28,12 @@ pub(super) struct Application<'a> {
 }
 
 impl<'a> Application<'a> {
-    pub(super) fn of(repository: &Repository<'a>, servers: &'a [&'a str]) -> Application<'a> {
+    /// `recorded_port` is the port at which its flows were recorded.
+    pub(super) fn of(
+        repository: &Repository<'a>,
+        servers: &'a [&'a str],
+        recorded_port: Option<u16>,
+    ) -> Application<'a> {
         let mut application = Application {
             folder: repository.folder,
             servers,
@@ -42,7 +47,7 @@ impl<'a> Application<'a> {
             application.add(find(repository));
         }
         application.processes.sort_by_key(|it| (!it.is_active, it.role));
-        application.set_addresses(repository);
+        application.set_addresses(repository, recorded_port);
         application
     }
 
@@ -88,7 +93,7 @@ impl<'a> Application<'a> {
         [name.to_owned()].into_iter().chain(numbered).find(is_free).unwrap_or_default()
     }
 
-    fn set_addresses(&mut self, repository: &Repository) {
+    fn set_addresses(&mut self, repository: &Repository, recorded_port: Option<u16>) {
         for web in self.processes.iter_mut().filter(|it| it.role == Role::Web) {
             let (line, port) = reachable(&web.line);
             if web.is_active {
@@ -97,7 +102,7 @@ impl<'a> Application<'a> {
                 let port = port.or_else(|| files.find_map(|code| port_in_code(&code)));
                 // A program that is told no port probably has the recorded one in its settings.
                 let may_choose = web.source.ends_with(PROCFILE) && !line.contains("PORT");
-                let port = port.or_else(|| may_choose.then(|| flows::port(self.folder)).flatten());
+                let port = port.or(recorded_port.filter(|_| may_choose));
                 self.port = port.unwrap_or(if web.is_of_node() { 3000 } else { self.port });
             }
             if line != web.line {

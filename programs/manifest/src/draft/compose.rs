@@ -3,6 +3,7 @@
 use serde_json::{Map, Value, json};
 
 use super::application::Application;
+use super::flows::Recordings;
 use super::process::{Role, names_worker};
 use super::repository::Repository;
 use super::{DRAFT, Draft, LATENCY, flows, name_of};
@@ -10,10 +11,14 @@ use crate::compose::{USUAL_FILES, with_override};
 use crate::read::tables_of;
 
 /// `None` if the folder has no Compose file, or a faulty one beside an application of its own. `skipped` then gets a note.
-pub(super) fn draft(repository: &Repository, skipped: &mut Vec<String>) -> Option<Draft> {
+pub(super) fn draft(
+    repository: &Repository,
+    recordings: &Recordings,
+    skipped: &mut Vec<String>,
+) -> Option<Draft> {
     let folder = repository.folder;
     let file = USUAL_FILES.iter().find(|name| folder.join(name).is_file())?;
-    let has_programs = Application::of(repository, &[]).address().is_some();
+    let has_programs = Application::of(repository, &[], recordings.port()).address().is_some();
     let tables = match tables_of(&folder.join(file)) {
         Err(error) if has_programs => {
             skipped.push(format!("left out {error}"));
@@ -36,8 +41,10 @@ pub(super) fn draft(repository: &Repository, skipped: &mut Vec<String>) -> Optio
         .find_map(|(name, keys)| Some(format!("{name}:{}", keys["expose"][0].as_u64()?)));
     let names = Vec::from_iter(services.keys().map(String::as_str));
     let notes = Vec::from_iter(names.iter().map(|name| format!("found {name} in {file}")));
-    let (mut draft, mut application) =
-        (Draft { text, notes, can_be_tried: false }, Application::of(repository, &names));
+    let (mut draft, mut application) = (
+        Draft { text, notes, can_be_tried: false },
+        Application::of(repository, &names, recordings.port()),
+    );
     // Many Compose files have only the databases of an application that runs outside of them.
     let has_own = application.address().is_some();
     let server = server.or_else(|| web_server(&services).filter(|_| !has_own));
@@ -69,7 +76,7 @@ pub(super) fn draft(repository: &Repository, skipped: &mut Vec<String>) -> Optio
         draft.text += LATENCY;
     }
     if tables["clients"].is_null() {
-        flows::write(folder, server.or(application.address()).as_deref(), &mut draft);
+        flows::write(recordings, server.or(application.address()).as_deref(), &mut draft);
     }
     Some(draft)
 }

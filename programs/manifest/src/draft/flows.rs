@@ -1,6 +1,5 @@
 //! The workload of a draft: the recordings in the repository, or else flows from its OpenAPI document.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 
 use serde_json::json;
@@ -19,18 +18,60 @@ url = \"http://<server>\"
 headers = { Host = \"<host>\" }
 ";
 
+/// The HAR files of a repository.
+pub(super) struct Recordings<'r> {
+    repository: Repository<'r>,
+    /// The header `Host` of the first one, which the application has accepted.
+    host: Option<String>,
+    /// Those that can be replayed.
+    usable: Vec<String>,
+    notes: Vec<String>,
+}
+
+impl<'r> Recordings<'r> {
+    pub(super) fn find(folder: &'r Path) -> Self {
+        let repository = Repository::with_tests(folder);
+        let (mut host, mut usable, mut notes) = (None, Vec::<String>::new(), Vec::new());
+        let files = repository.files.iter().filter(|it| it.ends_with(".har"));
+        for (nth, file) in files.take(MOST_RECORDINGS).enumerate() {
+            let flow = recording::flow(file, &folder.join(file)).map(|it| it.flow);
+            if nth == 0 {
+                host = flow.as_ref().ok().and_then(plain_host);
+            }
+            let has_its_name =
+                |it: &String| Path::new(it).file_stem() == Path::new(file).file_stem();
+            match flow {
+                Err(error) => notes.push(format!("left out {file}: {}", error.problem)),
+                Ok(_) if usable.iter().any(has_its_name) => {
+                    notes.push(format!("left out {file}, since another recording has its name"));
+                }
+                Ok(flow) => {
+                    notes.extend(notes_on(&flow, usable.is_empty()));
+                    usable.push(file.clone());
+                }
+            }
+        }
+        Recordings { repository, host, usable, notes }
+    }
+
+    /// The port of the application in the first one.
+    pub(super) fn port(&self) -> Option<u16> {
+        self.host.as_ref()?.rsplit(':').next()?.parse().ok()
+    }
+}
+
 /// Adds the table of clients for a host and its port. Without these, the table is a comment.
-pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
-    let repository = Repository::with_tests(folder);
+pub(super) fn write(found: &Recordings, server: Option<&str>, draft: &mut Draft) {
+    let Recordings { repository, host, usable: recordings, notes } = found;
     let clients = CLIENTS
         .replace("<server>", server.unwrap_or("web:8000"))
-        .replace("<host>", recorded_host(&repository).as_deref().unwrap_or("localhost"));
-    let recordings = recordings(&repository, &mut draft.notes);
+        .replace("<host>", host.as_deref().unwrap_or("localhost"));
+    draft.notes.extend_from_slice(notes);
     let table = if !recordings.is_empty() {
         let flows =
             Vec::from_iter(recordings.iter().map(|file| json!(file).to_string())).join(", ");
         format!("# The recorded flows that clients replay.\n{clients}flows = [{flows}]\n")
-    } else if let Some(flows) = openapi::flows(&repository, &mut draft.notes) {
+    } else if let Some(flows) = openapi::flows(repository, &mut draft.notes) {
         format!("# The flows that clients go through.\n{clients}{flows}")
     } else {
         let port = server.and_then(|it| it.rsplit(':').next()).unwrap_or("8000");
@@ -48,51 +89,23 @@ pub(super) fn write(folder: &Path, server: Option<&str>, draft: &mut Draft) {
     draft.text += &format!("\n{}", if server.is_some() { table } else { commented(&table) });
 }
 
-/// The port of the application in the first recording.
-pub(super) fn port(folder: &Path) -> Option<u16> {
-    recorded_host(&Repository::with_tests(folder))?.rsplit(':').next()?.parse().ok()
-}
-
-fn open(repository: &Repository, file: &str) -> Result<Flow, String> {
-    let recording = recording::open(&repository.folder.join(file)).map_err(|it| it.problem)?;
-    Flow::recorded(file, recording.entries).map_err(|it| it.to_string())
-}
-
-/// The header `Host` of the first recording, which the application has accepted.
-fn recorded_host(repository: &Repository) -> Option<String> {
-    let file = repository.files.iter().find(|it| it.ends_with(".har"))?;
-    let flow = open(repository, file).ok()?;
+fn plain_host(flow: &Flow) -> Option<String> {
     let is_plain =
         |host: &&str| host.chars().all(|it| it.is_ascii_alphanumeric() || ".:-[]".contains(it));
     flow.recorded_host().filter(is_plain).map(str::to_owned)
 }
 
-/// The files that can be replayed.
-fn recordings<'r>(repository: &'r Repository, notes: &mut Vec<String>) -> Vec<&'r str> {
-    let (mut usable, mut names) = (Vec::new(), BTreeSet::new());
-    for file in repository.files.iter().filter(|it| it.ends_with(".har")).take(MOST_RECORDINGS) {
-        match open(repository, file) {
-            Err(error) => notes.push(format!("left out {file}: {error}")),
-            Ok(_) if !names.insert(Path::new(file).file_stem()) => {
-                notes.push(format!("left out {file}, since another recording has its name"));
-            }
-            Ok(flow) => {
-                notes.push(format!("found a flow in {file}, up to step {}", flow.steps().len()));
-                let writes = flow.dropped().iter().filter(|it| it.is_write);
-                notes.extend(
-                    writes.map(|it| format!("left out {}, since {}", it.label, it.obstacle)),
-                );
-                notes.extend(flow.secrets().first().map(|secret| {
-                    format!(
-                        "commit {file} only if its passwords and tokens are for tests; see {secret}"
-                    )
-                }));
-                if usable.is_empty() && !flow.secrets().is_empty() {
-                    notes.push("if the flow logs in, create its user in a node with `once`, and choose a cheap password hash, or hashing takes most of the time".into());
-                }
-                usable.push(file.as_str());
-            }
-        }
+/// The lines for the user about a flow, which has the name of its file.
+fn notes_on(flow: &Flow, is_first: bool) -> Vec<String> {
+    let file = flow.name();
+    let mut notes = vec![format!("found a flow in {file}, up to step {}", flow.steps().len())];
+    let writes = flow.dropped().iter().filter(|it| it.is_write);
+    notes.extend(writes.map(|it| format!("left out {}, since {}", it.label, it.obstacle)));
+    notes.extend(flow.secrets().first().map(|secret| {
+        format!("commit {file} only if its passwords and tokens are for tests; see {secret}")
+    }));
+    if is_first && !flow.secrets().is_empty() {
+        notes.push("if the flow logs in, create its user in a node with `once`, and choose a cheap password hash, or hashing takes most of the time".into());
     }
-    usable
+    notes
 }

@@ -16,6 +16,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use self::application::Application;
+use self::flows::Recordings;
 use self::repository::Repository;
 use self::servers::{SERVERS, Server};
 pub use self::trial::try_out;
@@ -71,10 +72,10 @@ pub struct Draft {
 ///
 /// If a server is unknown or not installed.
 pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
-    let repository = Repository::at(folder);
+    let (repository, recordings) = (Repository::at(folder), Recordings::find(folder));
     let mut notes = Vec::new();
     if let Some(draft) =
-        servers.is_empty().then(|| compose::draft(&repository, &mut notes)).flatten()
+        servers.is_empty().then(|| compose::draft(&repository, &recordings, &mut notes)).flatten()
     {
         return Ok(draft);
     }
@@ -94,7 +95,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     notes.extend(servers::other_variables(&repository, &servers));
     notes.extend(servers::local_addresses(&repository));
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
-    let mut application = Application::of(&repository, &names);
+    let mut application = Application::of(&repository, &names, recordings.port());
     application.caches_jobs = true;
     if !servers.iter().any(|it| it.is_sql()) {
         application.share(&files);
@@ -124,7 +125,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     application.write(&mut draft);
     application.write_missing(&mut draft);
     draft.text += LATENCY;
-    flows::write(folder, application.address().as_deref(), &mut draft);
+    flows::write(&recordings, application.address().as_deref(), &mut draft);
     Ok(draft)
 }
 

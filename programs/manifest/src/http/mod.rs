@@ -20,7 +20,7 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b
 const CONFLICTS: [u16; 3] = [409, 410, 412];
 
 /// A request with placeholders, and the meaning of its response.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Endpoint {
     pub(crate) method: String,
     pub(crate) url: Url,
@@ -39,7 +39,7 @@ pub(crate) struct Endpoint {
     pub(crate) retries: u32,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) enum Body {
     Json(Value),
     Form(Vec<(String, String)>),
@@ -47,7 +47,7 @@ pub(crate) enum Body {
 }
 
 /// The outcome for which a status stands.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Meaning {
     Ok,
     /// The request has had no effect, and never will.

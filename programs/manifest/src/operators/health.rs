@@ -9,11 +9,11 @@ use stormglass_simulator::internal::strategy::effort::COMPLETED;
 use stormglass_simulator::{Cluster, Counters, Verdict, Violation};
 
 use crate::Manifest;
-use crate::judges::Node;
+use crate::checkers::Node;
 
 pub(crate) const HEALTHY: &str = "nodes become healthy after the faults";
 
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 pub(crate) struct HealthCheck {
     /// Its position among the inner commands of its node.
     pub(crate) command: usize,

@@ -1,4 +1,4 @@
-//! Commands that seeds run at random moments, and the judges of the servers after the faults.
+//! Commands that seeds run at random moments, and the checkers of the servers after the faults.
 
 mod comparison;
 mod health;
@@ -23,7 +23,7 @@ use crate::workload::time_within;
 pub(crate) type Targets = BTreeMap<NodeId, Option<usize>>;
 
 /// The table `[operators]`, and the keys of groups that belong to it.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Operators {
     pub(crate) all: Vec<Operator>,
     /// The nodes that begin without their servers.
@@ -37,7 +37,7 @@ pub(crate) struct Operators {
     pub(crate) platform: Platform,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Operator {
     pub(crate) name: String,
     /// The servers in which it may run, or its own node.
@@ -50,7 +50,7 @@ pub(crate) struct Operator {
 }
 
 /// The effect of an operator on its server.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Effect {
     Restart,
     NewDisk,

@@ -1,6 +1,6 @@
 //! Judges if each server comes back after the faults: it opens its port again, stops ending with errors, and has not given up.
 //!
-//! The judge sends no request. It lengthens a run only while a server is down, or has lately failed.
+//! The checker sends no request. It lengthens a run only while a server is down, or has lately failed.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -10,7 +10,7 @@ use stormglass_process::internal::CHANGES;
 use stormglass_simulator::{Cluster, Event, Tuned, Verdict, Violation};
 
 use crate::Manifest;
-use crate::judges::{Healed, Node, PROGRESS};
+use crate::checkers::{Healed, Node, PROGRESS};
 
 pub(crate) const UP: &str = "servers stay up after the faults";
 

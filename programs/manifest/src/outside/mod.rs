@@ -10,17 +10,16 @@ use std::time::Duration;
 
 use stormglass_decoders::secrets::tokens_in_path;
 use stormglass_history::{CallId, Outcome};
-use stormglass_machine::internal::hash_of;
 use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
 use stormglass_process::Executable;
-use stormglass_process::internal::{Peers, Rules, Service, ServicePlan};
+use stormglass_process::internal::{Key, Peers, Rules, Service, ServicePlan};
 use stormglass_simulator::internal::{CounterKind, ScopePart};
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Violation};
 
 use self::node::Server;
 use crate::change::Change;
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
 use crate::protocol::body;
 use crate::scenario::Simulated;
@@ -32,6 +31,7 @@ pub(crate) const ONCE: &str = "outside calls take effect once";
 const NAMES: [&str; 2] = ["outside", "stormglass-outside"];
 
 /// The settings of the outside world.
+#[derive(Hash)]
 pub(crate) struct Outside {
     config: Arc<Config>,
     /// The files from which answers come.
@@ -45,7 +45,7 @@ pub(crate) struct Outside {
 impl fmt::Debug for Outside {
     /// A recording can be large.
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(formatter, "Outside({:x})", hash_of(&self.config))
+        formatter.debug_struct("Outside").finish_non_exhaustive()
     }
 }
 
@@ -53,6 +53,10 @@ impl ServicePlan for Outside {
     fn start(&self) -> Box<dyn Service> {
         let ledger = Ledger::new(self.round_trip, self.has_clients);
         Box::new(Server::new(self.config.clone(), self.servers.clone(), ledger))
+    }
+
+    fn key(&self) -> Key {
+        Key::of(self)
     }
 }
 

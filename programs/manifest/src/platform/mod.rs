@@ -37,7 +37,7 @@ pub(crate) const FINISH: &str = "deploys and failovers finish";
 pub(crate) const WITHIN: Duration = Duration::from_secs(60);
 
 /// The table `[deploy]`, and the keys `failover` of groups.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Platform {
     pub(crate) deploy: Option<Deploy>,
     pub(crate) failovers: Vec<Failover>,
@@ -47,7 +47,7 @@ pub(crate) struct Platform {
     pub(crate) gaps: BTreeSet<String>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Deploy {
     pub(crate) steps: Vec<Step>,
     /// The times from the beginning of a replacement to the stop signal, to the removal from the balancer, and to the kill.
@@ -62,7 +62,7 @@ pub(crate) struct Deploy {
     pub(crate) commit: Option<String>,
 }
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Failover {
     pub(crate) group: String,
     /// The first primary, its successor, and the other nodes of the group.
@@ -72,7 +72,7 @@ pub(crate) struct Failover {
 }
 
 /// A step of a procedure. A command is a position among the inner ones of the node.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Hash)]
 pub(crate) enum Step {
     /// Stops a node, and starts it with the new release.
     Replace {

@@ -9,7 +9,7 @@ use stormglass_simulator::{ClientEvent, Cluster, Verdict, Violation, span_in_wor
 use super::Step;
 use super::rollout::Schedule;
 use crate::Manifest;
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 use crate::workload::type_of;

@@ -17,7 +17,7 @@ use super::promise::Promise;
 use super::traffic::Traffic;
 use super::{Deploy, Step};
 use crate::Manifest;
-use crate::judges::{Healed, Node};
+use crate::checkers::{Healed, Node};
 use crate::requests::{Answer, Request, Text};
 
 /// Time for each try of a command, and for a database to stop.

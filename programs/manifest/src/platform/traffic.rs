@@ -11,7 +11,7 @@ use stormglass_simulator::Cluster;
 use stormglass_simulator::internal::Sequel;
 
 use crate::Manifest;
-use crate::judges::Node;
+use crate::checkers::Node;
 use crate::requests::{Request, Text};
 
 /// Time between two requests of a client.

@@ -1,4 +1,4 @@
-//! The keys that refer to both the servers and the workload: HTTP requests, the judges of work, and the history.
+//! The keys that refer to both the servers and the workload: HTTP requests, the checkers of work, and the history.
 
 use std::path::Path;
 use std::time::Duration;

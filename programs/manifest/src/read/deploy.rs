@@ -155,42 +155,18 @@ pub(super) fn add_old_side(
             .error("a group has the key `upgrade`; remove that key, or the old side"));
     }
     let earlier = read(&with_old_keys(tables, &names)?)?;
-    let image = |node: &Node| node.image.as_ref().map(|it| it.name().to_owned());
     for (group, earlier) in manifest.groups.iter_mut().zip(earlier.groups) {
         let Some(item) = names.iter().position(|it| *it == group.name).map(|nth| &items[nth])
         else {
             continue;
         };
         for (node, mut old) in group.nodes.iter_mut().zip(earlier.nodes) {
-            if !node.prepare.is_empty() {
-                return Err(item.error(format!(
-                    "the new release of `{}` would get the files that the old one has prepared; move its `prepare` into `run`",
-                    group.name
-                )));
+            if let Some(problem) = obstacle(&group.name, [node, &old], files.is_some(), tables) {
+                return Err(item.error(problem));
             }
-            match &files {
-                Some(_) if node.is_service && image(node) == image(&old) => {
-                    return Err(item.error(format!(
-                        "the service `{}` takes its code from its image, and not from a folder or a revision; name the old one in `deploy.old.image`",
-                        group.name
-                    )));
-                }
-                Some(_)
-                    if ["nodes", &group.name, "volumes", "/project"]
-                        .iter()
-                        .try_fold(tables, |it, key| it.get(key))
-                        .is_some() =>
-                {
-                    return Err(item.error(format!(
-                        "the volume at /project would hide the old code of `{}`; move its data to a folder, and mount only that",
-                        group.name
-                    )));
-                }
-                Some((files, _)) => {
-                    manifest.operators.platform.gaps.extend(gaps_of_mounts(&old, files));
-                    super::failover::change(&mut old, Change::new(files.clone(), OldFiles::apply))
-                }
-                None => {}
+            if let Some((files, _)) = &files {
+                manifest.operators.platform.gaps.extend(gaps_of_mounts(&old, files));
+                super::failover::change(&mut old, Change::new(files.clone(), OldFiles::apply));
             }
             // Orders name these commands by their positions.
             old.inner.clone_from(&node.inner);
@@ -200,11 +176,8 @@ pub(super) fn add_old_side(
     let has_keys =
         old.is_some_and(|old| ["image", "env", "nodes"].iter().any(|key| old.get(key).is_some()));
     if !has_keys && files.as_ref().is_some_and(|(it, commit)| it.is_today(commit.as_deref())) {
-        manifest
-            .operators
-            .platform
-            .gaps
-            .insert("the deploy's old release is today's code".to_owned());
+        let gap = "the deploy's old release is today's code";
+        manifest.operators.platform.gaps.insert(gap.to_owned());
     }
     // Only the deploy changes versions.
     manifest.faults.upgrade = false;
@@ -213,6 +186,33 @@ pub(super) fn add_old_side(
     }
     manifest.named_files = manifest.checksums();
     Ok(())
+}
+
+/// The reason why a node of a group cannot begin as the old one. `has_files` is true if the old side has its own files.
+fn obstacle(
+    group: &str,
+    [node, old]: [&Node; 2],
+    has_files: bool,
+    tables: &Tree,
+) -> Option<String> {
+    let image = |node: &Node| node.image.as_ref().map(|it| it.name().to_owned());
+    let volume =
+        ["nodes", group, "volumes", "/project"].iter().try_fold(tables, |it, key| it.get(key));
+    if !node.prepare.is_empty() {
+        Some(format!(
+            "the new release of `{group}` would get the files that the old one has prepared; move its `prepare` into `run`"
+        ))
+    } else if has_files && node.is_service && image(node) == image(old) {
+        Some(format!(
+            "the service `{group}` takes its code from its image, and not from a folder or a revision; name the old one in `deploy.old.image`"
+        ))
+    } else if has_files && volume.is_some() {
+        Some(format!(
+            "the volume at /project would hide the old code of `{group}`; move its data to a folder, and mount only that"
+        ))
+    } else {
+        None
+    }
 }
 
 /// Describes the `files` of a node that the old side lacks, such as a build that git ignores.

@@ -70,10 +70,10 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
                 return Err(value
                     .error(format!("there is no file `{path}`; `stormglass record` writes one")));
             }
-            let Recording { entries, checksum, secrets: own } = recording::open(&file)?;
+            let Recording { flow, checksum, secrets: own } = recording::flow(&name, &file)?;
             secrets.extend(own);
-            files.push((file.clone(), checksum));
-            Flow::recorded(&name, entries).map_err(|it| Error::new(&file, None, it.to_string()))?
+            files.push((file, checksum));
+            flow
         } else {
             let steps = value.items().iter().map(step).collect::<Result<_, _>>()?;
             Flow::written(&name, steps).map_err(|error| value.error(error.to_string()))?

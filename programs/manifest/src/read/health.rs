@@ -21,7 +21,7 @@ const RETRIES: u32 = 3;
 /// Most time in which a node must become healthy, unless `checks.within` is longer.
 const LONGEST: Duration = Duration::from_mins(10);
 
-/// Adds the judges of single servers to a manifest that has its groups.
+/// Adds the checkers of single servers to a manifest that has its groups.
 pub(super) fn complete(
     manifest: &mut Manifest,
     cluster: &Cluster,

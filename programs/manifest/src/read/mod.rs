@@ -269,7 +269,7 @@ pub fn tables_of(file: &Path) -> Result<serde_json::Value, Error> {
     Value::root(&compose::tables(file, &name, &text, whole.parent().unwrap_or(file))?.0).json()
 }
 
-/// The values of a file of TOML, except for the findings that it accepts. Users edit those most often.
+/// The values of a file of TOML, except for the findings that it accepts.
 pub(crate) fn without_accepted(file: &Path, text: &str) -> Option<String> {
     let mut values = Value::root(&Tree::of_toml(file, text).ok()?).json().ok()?;
     values["checks"]["accept"].take();

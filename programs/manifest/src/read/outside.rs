@@ -36,7 +36,7 @@ pub(super) fn complete(manifest: &mut Manifest, top: &Table, is_usual: bool) -> 
             let remedy = "write its path from the folder of the manifest";
             return Err(value.error(format!("there is no file `{name}`; {remedy}")));
         }
-        config.add_entries(recording::open(&file)?.entries);
+        config.add_entries(recording::calls(&file)?);
         recordings.push(file);
     }
     manifest.turn_outside_on(config, recordings);

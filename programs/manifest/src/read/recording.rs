@@ -8,6 +8,7 @@ use std::path::{Component, Path};
 use flate2::read::DeflateDecoder;
 use rawzip::{CompressionMethod, ZipArchive};
 use stormglass_decoders::secrets::add_secret;
+use stormglass_flows::{Exchanges, Flow, secret_values};
 use stormglass_http::har::{self, Entries, LARGEST};
 
 use super::env_file::text_of;
@@ -17,13 +18,36 @@ const TOO_LARGE: &str =
     "the recording is too large; record a shorter flow, or save it without images";
 
 pub(crate) struct Recording {
-    pub(crate) entries: Entries,
+    pub(crate) flow: Flow,
     pub(crate) checksum: u32,
     pub(crate) secrets: BTreeSet<String>,
 }
 
-/// Reads a recording. All outputs hide its secrets from now on.
-pub(crate) fn open(file: &Path) -> Result<Recording, Error> {
+/// Reads the recording of a flow. All outputs hide its secrets from now on.
+pub(crate) fn flow(name: &str, file: &Path) -> Result<Recording, Error> {
+    let (entries, checksum) = open(file)?;
+    let exchanges = Exchanges::of(entries);
+    let secrets = hide_secrets(&exchanges);
+    let flow =
+        Flow::recorded(name, exchanges).map_err(|it| Error::new(file, None, it.to_string()))?;
+    Ok(Recording { flow, checksum, secrets })
+}
+
+/// Reads a recording of outside calls. All outputs hide its secrets from now on.
+pub(super) fn calls(file: &Path) -> Result<Entries, Error> {
+    let (entries, _) = open(file)?;
+    hide_secrets(&Exchanges::of(entries.clone()));
+    Ok(entries)
+}
+
+fn hide_secrets(exchanges: &Exchanges) -> BTreeSet<String> {
+    let secrets = secret_values(exchanges);
+    secrets.iter().for_each(|it| add_secret(it));
+    secrets
+}
+
+/// The entries of a recording, and its checksum.
+fn open(file: &Path) -> Result<(Entries, u32), Error> {
     let (wrong, mut room) = (|problem: String| Error::new(file, None, problem), LARGEST);
     let is_archive = file.extension().is_some_and(|it| it.eq_ignore_ascii_case("zip"));
     let packed = is_archive.then(|| unpack(file)).transpose();
@@ -52,9 +76,7 @@ pub(crate) fn open(file: &Path) -> Result<Recording, Error> {
     let entries = entries
         .and_then(|it| if room == 0 { Err(TOO_LARGE.to_owned()) } else { Ok(it) })
         .map_err(wrong)?;
-    let secrets = stormglass_flows::secret_values(entries.iter().flatten());
-    secrets.iter().for_each(|it| add_secret(it));
-    Ok(Recording { entries, checksum: checksum.finalize(), secrets })
+    Ok((entries, checksum.finalize()))
 }
 
 /// Reads to the end, and takes the bytes off the room that is left.

@@ -18,7 +18,7 @@ const DONE: &str = "done = \"GET /done\" or done = { command = \"…\" }";
 /// Queues commonly take up to a minute to notice that a worker has died with a job.
 const WITHIN: Duration = Duration::from_secs(120);
 
-/// The command of each judge's node, or its `done` if it has none.
+/// The command of each checker's node, or its `done` if it has none.
 pub(super) fn commands<'m>(checks: &Table<'m>) -> Result<Vec<Value<'m>>, Error> {
     let command = |work: &Value<'m>| {
         let done = work.table(KEYS)?.require("done", DONE)?.clone();
@@ -30,7 +30,7 @@ pub(super) fn commands<'m>(checks: &Table<'m>) -> Result<Vec<Value<'m>>, Error> 
     checks.items("work").iter().map(command).collect()
 }
 
-/// Reads a judge of some of the `listed` requests.
+/// Reads a checker of some of the `listed` requests.
 pub(super) fn work(
     value: &Value,
     listed: &[serde_json::Value],

@@ -1,10 +1,10 @@
-//! The judge of work that a system accepts first and does later, such as jobs, orders and messages.
+//! The checker of work that a system accepts first and does later, such as jobs, orders and messages.
 //!
 //! It is a `finally` check that knows the history. It runs before the last changes of the clients, which could wake a
 //! stuck worker, and again after them, since a worker may have died with an empty queue.
 
+pub(crate) mod checker;
 mod jobs;
-pub(crate) mod judge;
 mod singles;
 
 use std::sync::Arc;
@@ -32,7 +32,7 @@ const STATUSES: &str = "if its body shows the work, list it in `checks.work.done
 pub(crate) const SECOND_CHECK: Duration = Duration::from_millis(10);
 
 /// A table `[checks.work]`.
-#[derive(Debug)]
+#[derive(Debug, Hash)]
 pub(crate) struct Work {
     /// The types of the requests that ask for it.
     pub(crate) types: Vec<String>,
@@ -49,8 +49,8 @@ pub(crate) struct Work {
     pub(crate) within: Duration,
 }
 
-/// The place where the judge reads the effects.
-#[derive(Debug)]
+/// The place where the checker reads the effects.
+#[derive(Debug, Hash)]
 pub(crate) enum Source {
     /// The output of the node's command lists all.
     Command,

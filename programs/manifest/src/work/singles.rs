@@ -1,6 +1,6 @@
-//! Reads the answers of a source that the judge asks for each id.
+//! Reads the answers of a source that the checker asks for each id.
 //!
-//! An answer such as `{"status": "pending"}` looks like one that says "done". The judge takes an answer for done work
+//! An answer such as `{"status": "pending"}` looks like one that says "done". The checker takes an answer for done work
 //! only if its form or the manifest says so.
 
 use serde_json::Value;

@@ -5,7 +5,7 @@ mod whole;
 use stormglass_campaign::{Options, Report, campaign};
 
 use crate::Project;
-use crate::judges::assertion;
+use crate::checkers::assertion;
 
 const COMPLETE: &str =
     r#"echo '{"antithesis_setup":{"status":"complete"}}' >>$ANTITHESIS_OUTPUT_DIR/sdk.jsonl"#;

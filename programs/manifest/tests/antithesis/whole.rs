@@ -8,7 +8,7 @@ use stormglass_replay::RawLog;
 
 use super::COMPLETE;
 use crate::Project;
-use crate::judges::assertion;
+use crate::checkers::assertion;
 
 const ADD: &str = "until counter $$; do sleep 1; done; echo >>$ANTITHESIS_OUTPUT_DIR/added.log";
 

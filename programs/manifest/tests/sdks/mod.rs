@@ -6,7 +6,7 @@ use stormglass_campaign::{Options, Runnable as _, campaign};
 use stormglass_replay::RawLog;
 
 use crate::Project;
-use crate::judges::{assertion, project};
+use crate::checkers::{assertion, project};
 
 /// A node that runs statements in C, and then waits.
 fn compiled(keys: &str, flags: &str, body: &str) -> Project {

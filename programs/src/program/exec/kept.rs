@@ -1,7 +1,7 @@
 //! Keeps the branch of a command in a process that outlives it, so that the user's next command only needs a copy.
 //!
-//! A user has one such process for each working directory. Each connection begins with the hash of the branch that it
-//! wants. Another hash ends the process, so no outdated run holds memory.
+//! A user has one such process for each working directory. Each connection begins with the key of the branch that it
+//! wants. Another key ends the process, so no outdated run holds memory.
 
 use std::cell::RefCell;
 use std::fmt::Debug;
@@ -16,13 +16,14 @@ use serde::{Deserialize, Serialize};
 use serde_bytes::ByteBuf;
 use stormglass_machine::internal::hash_of;
 use stormglass_machine::{Kind, NodeId};
-use stormglass_simulator::internal::{Branch, cancel};
+use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::execution::Branch;
 use stormglass_simulator::{Checker, LoggedRequest};
 use stormglass_symbols::internal::{Connection, ForkServer, Listener};
 
 use super::{Console, Exec};
+use crate::cache::{Key, Moment, Sources, encode};
 use crate::isolation::{Mix, fork_for_each};
-use crate::preparation::{Moment, Sources, encode};
 use crate::running::Running;
 use crate::{Program, Programs};
 
@@ -81,13 +82,12 @@ where
     #[doc(hidden)]
     pub fn exec_in_kept<'s>(
         &'s self,
-        (key, make): (&str, Maker<'_, 's, Self>),
+        (key, make): (Key, Maker<'_, 's, Self>),
         (command, node): (&Exec, NodeId),
         console: &mut dyn Console,
     ) -> Option<Result<i32, String>> {
         self.shared_state()?;
-        let state = format!("{key} {:?} {}", command.keep, self.prepared().stamp()?);
-        let state = blake3::hash(state.as_bytes());
+        let state = Key::of((key, command.keep, self.system()?.key_of_checkout()?));
         let (user, folder) = (rustix::process::geteuid().as_raw(), std::env::current_dir().ok()?);
         let name = &format!("stormglass-exec-{user}-{:x}", hash_of(folder));
         let copy = connect(name, state).or_else(|| {
@@ -106,7 +106,7 @@ where
     fn serve_commands(
         listener: &mut Listener,
         make: Maker<'_, '_, Self>,
-        state: blake3::Hash,
+        state: Key,
         keep: Duration,
     ) -> Option<()> {
         let (began, mut layouts) = (Moment::now(), Vec::new());
@@ -125,8 +125,10 @@ where
         });
         let sources = Sources::of(&layouts, began);
         let is_outdated = |mut stream: &UnixStream| {
-            let mut wanted = [0; blake3::OUT_LEN];
-            stream.read_exact(&mut wanted).is_err() || state != wanted || !sources.are_unchanged()
+            let mut wanted = *state.as_bytes();
+            stream.read_exact(&mut wanted).is_err()
+                || *state.as_bytes() != wanted
+                || !sources.are_unchanged()
         };
         let detach = || all_nodes(&mut |it| it.running.as_mut().is_none_or(Running::detach));
         listener.linger(keep);
@@ -143,7 +145,7 @@ where
 }
 
 /// The connection to a new copy, if the kept branch has this state.
-fn connect(name: &str, state: blake3::Hash) -> Option<Peer<Connection>> {
+fn connect(name: &str, state: Key) -> Option<Peer<Connection>> {
     let mut connection = Connection::open(name, cancel::is_due)?;
     connection.write_all(state.as_bytes()).ok()?;
     let mut copy = Peer(BufReader::new(connection));

@@ -9,7 +9,7 @@ use stormglass_kernel::files::S_IFREG;
 use stormglass_kernel::internal::Installed;
 use stormglass_kernel::{Launch, ProcessId};
 use stormglass_machine::{Machine, NodeId, Time};
-use stormglass_simulator::internal::Branch;
+use stormglass_simulator::internal::execution::Branch;
 use stormglass_simulator::{Scenario, TIME_GOES_ON};
 
 use super::{Program, Wake};

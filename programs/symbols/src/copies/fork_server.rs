@@ -263,7 +263,7 @@ fn leave_session() -> io::Result<()> {
     Ok(())
 }
 
-fn is_of_this_user(stream: &UnixStream) -> bool {
+pub(super) fn is_of_this_user(stream: &UnixStream) -> bool {
     let mut peer = libc::ucred { pid: 0, uid: 0, gid: 0 };
     let (socket, mut length) = (stream.as_raw_fd(), size_of_val(&peer) as libc::socklen_t);
     // SAFETY: the pointer comes with the size of its structure.

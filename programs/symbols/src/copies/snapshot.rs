@@ -1,14 +1,17 @@
 //! Processes that wait in the middle of a run, and exact copies of them.
 
-use std::io::{self, Read, Write};
+use std::cell::RefCell;
+use std::io::{self, PipeWriter, Read, Write};
 use std::net::Shutdown;
-use std::os::unix::net::UnixStream;
+use std::os::linux::net::SocketAddrExt as _;
+use std::os::unix::net::{SocketAddr, UnixListener, UnixStream};
 
 use stormglass_kernel::calls::Sysno;
 
 #[cfg(target_arch = "aarch64")]
 use crate::aarch64::on_linux;
-use crate::copies::fork::Child;
+use crate::copies::fork::{Child, wait_for_input};
+use crate::copies::fork_server::is_of_this_user;
 use crate::system::coverage;
 use crate::system::forked::has_other_threads;
 #[cfg(target_arch = "x86_64")]
@@ -65,14 +68,106 @@ impl Drop for Server {
     }
 }
 
-/// Copies a process of [`serve`] between two steps of its nodes. Returns true in the copy. The original reaps all its
-/// children until the copy has ended, and then returns false.
+thread_local! {
+    /// The copies of this process that have not been reaped.
+    static COPIES: RefCell<Vec<libc::pid_t>> = const { RefCell::new(Vec::new()) };
+}
+
+/// The stream on which a snapshot gets its orders. Its copies answer on it, too.
+pub struct Orders(UnixStream);
+
+impl Orders {
+    /// Listens under a name, calls `announce`, and waits for a connection of this user.
+    ///
+    /// # Errors
+    ///
+    /// If the name is taken.
+    pub fn accept(name: &str, announce: &mut dyn FnMut()) -> io::Result<Orders> {
+        let listener = UnixListener::bind_addr(&SocketAddr::from_abstract_name(name)?)?;
+        announce();
+        loop {
+            let (stream, _) = listener.accept()?;
+            if is_of_this_user(&stream) {
+                return Ok(Orders(stream));
+            }
+        }
+    }
+}
+
+impl Read for Orders {
+    fn read(&mut self, into: &mut [u8]) -> io::Result<usize> {
+        wait_for_input(&self.0, keeps_reaping);
+        self.0.read(into)
+    }
+}
+
+impl Write for Orders {
+    fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> io::Result<()> {
+        Ok(())
+    }
+}
+
+/// The result of [`split`].
+pub enum Side {
+    /// This process is the copy.
+    Copy(Release),
+    /// This process is the original, and the copy has released it.
+    Original,
+    /// The same, and the copy has died before that.
+    Bereft,
+}
+
+/// Lets the original of a copy continue.
+pub struct Release(PipeWriter);
+
+impl Release {
+    /// Does so.
+    pub fn send(mut self) {
+        // Without an original, this process ends, too.
+        let _ = self.0.write_all(&[0]);
+    }
+}
+
+/// Copies a process of [`serve`] between two steps of its nodes. The original waits until the copy releases it.
 ///
 /// # Errors
 ///
-/// If the process cannot be copied, or if the copy has not ended by itself.
-pub fn split() -> io::Result<bool> {
-    copy_process()?.map_or(Ok(true), |copy| wait_for(copy).map(|()| false))
+/// If the process cannot be copied.
+pub fn split() -> io::Result<Side> {
+    let (mut from_copy, to_original) = io::pipe()?;
+    let Some(copy) = copy_process()? else {
+        COPIES.take();
+        return Ok(Side::Copy(Release(to_original)));
+    };
+    drop(to_original);
+    COPIES.with_borrow_mut(|all| all.push(copy));
+    wait_for_input(&from_copy, keeps_reaping);
+    Ok(if from_copy.read_exact(&mut [0]).is_ok() { Side::Original } else { Side::Bereft })
+}
+
+/// Ends the copies of this process, so that none stays a zombie in a container whose first process reaps no orphans.
+pub fn end_copies() {
+    for copy in COPIES.take() {
+        // SAFETY: the copy has not been reaped, so the id is still its own. The second call takes a null pointer.
+        unsafe {
+            libc::kill(copy, libc::SIGKILL);
+            libc::waitpid(copy, std::ptr::null_mut(), 0);
+        }
+    }
+    keeps_reaping();
+}
+
+/// Reaps the children that have ended: copies, and the real processes of their executables. It cancels no wait.
+fn keeps_reaping() -> bool {
+    // SAFETY: the call takes a null pointer.
+    while let child @ 1.. = unsafe { libc::waitpid(-1, std::ptr::null_mut(), libc::WNOHANG) } {
+        COPIES.with_borrow_mut(|all| all.retain(|it| *it != child));
+    }
+    false
 }
 
 /// Returns the id of the copy in the original, and nothing in the copy.
@@ -101,22 +196,4 @@ pub(super) fn copy_process() -> io::Result<Option<libc::pid_t>> {
     crate::calls::traps::after_split();
     coverage::reset();
     Ok(None)
-}
-
-/// Waits for a child. The others that end meanwhile are the real processes of its executables.
-fn wait_for(child: libc::pid_t) -> io::Result<()> {
-    let mut status = 0;
-    // SAFETY: the pointer is valid during each call.
-    let mut reap = |options| unsafe { (libc::waitpid(-1, &raw mut status, options), status) };
-    let status = loop {
-        match reap(0) {
-            (id, status) if id == child => break status,
-            (-1, _) if io::Error::last_os_error().kind() != io::ErrorKind::Interrupted => {
-                return Err(io::Error::last_os_error());
-            }
-            _ => {}
-        }
-    };
-    while reap(libc::WNOHANG).0 > 0 {}
-    if status == 0 { Ok(()) } else { Err(io::Error::other("the copy of a process has died")) }
 }

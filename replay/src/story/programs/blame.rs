@@ -45,7 +45,7 @@ enum Evidence {
 }
 
 /// The likely causes of a violation, the most likely first. Empty if the run has too few faults to choose among.
-pub(crate) fn likely_causes(trace: &Trace) -> Vec<LikelyCause> {
+pub(super) fn likely_causes(trace: &Trace) -> Vec<LikelyCause> {
     let Some(violation) = trace.violation.as_ref().filter(|_| trace.of_manifest) else {
         return Vec::new();
     };
@@ -54,7 +54,7 @@ pub(crate) fn likely_causes(trace: &Trace) -> Vec<LikelyCause> {
         return Vec::new();
     }
     let mut all = match violation.at.filter(|it| trace.is_server(trace.entry(*it).actor)) {
-        Some(step) if violation.panic.is_some() || !trace.is_of_judge(step) => {
+        Some(step) if violation.panic.is_some() || !trace.is_of_check(step) => {
             before_violation(trace, &faults, step)
         }
         _ => Vec::new(),
@@ -104,7 +104,7 @@ fn ending_successes(trace: &Trace, faults: &[usize]) -> Option<Vec<LikelyCause>>
     let kind = |it: &Operation| Some(pattern(&trace.get(it.begins)?.detail));
     let begins = trace.entry(trace.violation.as_ref()?.at?).owner?;
     let failed = trace.operations.iter().find(|it| it.begins == begins && !has_succeeded(it));
-    let failed = failed.filter(|_| begins > trace.recovery() && !trace.judges.contains(&begins))?;
+    let failed = failed.filter(|_| begins > trace.recovery() && !trace.checks.contains(&begins))?;
     let failing = kind(failed);
     let last = trace.operations.iter().rfind(|it| has_succeeded(it) && kind(it) == failing)?;
     let (later, answer) = (&faults[faults.partition_point(|it| *it < last.begins)..], last.ends?);

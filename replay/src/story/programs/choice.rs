@@ -6,6 +6,7 @@ use std::iter::successors;
 use stormglass_machine::Time;
 use stormglass_simulator::internal::Payload;
 
+use super::analysis::Analysis;
 use super::words::pattern;
 use crate::story::causal_chain::CausalChain;
 use crate::story::hits;
@@ -29,13 +30,18 @@ const MOST_OPAQUE: usize = 4;
 const OFTEN: usize = 3;
 
 /// The steps to list. `printing` are those with unusual output, the most telling first.
-pub(crate) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) -> BTreeSet<usize> {
+pub(crate) fn chosen(
+    trace: &Trace,
+    analysis: &Analysis,
+    irrelevant: &[usize],
+    printing: &[usize],
+) -> BTreeSet<usize> {
     let violation = trace.violation.iter();
     let violating =
         violation.flat_map(|it| it.at.into_iter().chain(it.contradicts.iter().copied()));
     let violating = Vec::from_iter(violating.take(MOST_OF_CLIENTS / 2));
     let mut chosen = BTreeSet::from_iter(violating.iter().map(|number| trace.step_of(*number)));
-    let telling = printing.iter().find(|it| !trace.is_of_judge(**it));
+    let telling = printing.iter().find(|it| !trace.is_of_check(**it));
     let wrong = violating.iter().chain(telling).filter_map(|it| trace.get(*it)?.owner);
     let wrong = BTreeSet::from_iter(wrong);
     chosen.extend(&wrong);
@@ -61,7 +67,7 @@ pub(crate) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) ->
             chosen.extend(causes.filter(|it| serves(trace, *it)).take(MOST_CAUSES));
         }
     } else {
-        let chain = CausalChain::without(trace, irrelevant);
+        let chain = CausalChain::without(trace, analysis, irrelevant);
         let causes = trace.numbers().filter(|it| chain.has(*it)).map(|it| trace.step_of(it));
         let causes = BTreeSet::from_iter(causes);
         chosen.extend(latest(trace, MOST_CAUSES, |it, entry| causes.contains(&it) && acts(entry)));
@@ -73,13 +79,13 @@ pub(crate) fn chosen(trace: &Trace, irrelevant: &[usize], printing: &[usize]) ->
     chosen
 }
 
-/// So many of the last entries of a sort, without those of judges. Equal steps count once.
+/// So many of the last entries of a sort, without those of checks. Equal steps count once.
 fn latest(trace: &Trace, most: usize, is_chosen: impl Fn(usize, &Entry) -> bool) -> Vec<usize> {
     let mut seen = BTreeSet::new();
     let all = trace.numbers().rev().filter(|number| {
         let entry = trace.entry(*number);
         is_chosen(*number, entry)
-            && (!trace.is_of_judge(*number) || entry.kind == EntryKind::Note)
+            && (!trace.is_of_check(*number) || entry.kind == EntryKind::Note)
             && (!entry.is_step() || seen.insert(entry.content()))
     });
     all.take(most).collect()
@@ -163,7 +169,7 @@ fn serving(trace: &Trace, wrong: &BTreeSet<usize>) -> Vec<usize> {
     opaque.into_iter().take(MOST_OPAQUE).chain(readable.into_iter().take(MOST_SERVING)).collect()
 }
 
-/// True for a step in which a server acts on data, or answers a client. No judge has asked for it.
+/// True for a step in which a server acts on data, or answers a client. No check has asked for it.
 fn serves(trace: &Trace, number: usize) -> bool {
     let entry = trace.entry(number);
     let mut receivers =
@@ -175,7 +181,7 @@ fn serves(trace: &Trace, number: usize) -> bool {
         Some(Payload::Data { .. }) => trace.of_manifest || acts(entry),
         _ => answers,
     };
-    tells && trace.is_server(entry.actor) && !trace.is_of_judge(number)
+    tells && trace.is_server(entry.actor) && !trace.is_of_check(number)
 }
 
 /// True for a step in which a program prints, uses a file, or sends data. Handshakes tell less.

@@ -1,5 +1,6 @@
 //! Runs of programs in the terms of their authors: output, requests and answers, calls on files, and waiting threads.
 
+pub(crate) mod analysis;
 pub(crate) mod blame;
 pub(crate) mod choice;
 pub(crate) mod comparison;

@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use super::blame::likely_causes;
+use super::blame::LikelyCause;
 use super::words::pattern;
 use crate::text::escape::shown_line;
 use crate::text::wrap::{shortened, without_middle};
@@ -72,7 +72,7 @@ pub(super) fn unusual(trace: &Trace, baseline: Option<&Trace>) -> Vec<Passage> {
         let mut earlier = (trace.forgotten..it.step).map(|number| trace.entry(number));
         let actor = trace.entry(it.step).actor;
         let has_crashed = earlier.any(|it| it.kind == EntryKind::Crash && it.actor == actor);
-        (!it.is_last_words, !it.has_stack, trace.is_of_judge(it.step), has_crashed, it.step)
+        (!it.is_last_words, !it.has_stack, trace.is_of_check(it.step), has_crashed, it.step)
     });
     passages
 }
@@ -97,7 +97,7 @@ impl Passage {
         }
         let mut later = (self.step..trace.numbers().end).map(|number| trace.entry(number));
         owner.is_some()
-            && named.iter().any(|it| !trace.judges.contains(it) && *it < trace.recovery())
+            && named.iter().any(|it| !trace.checks.contains(it) && *it < trace.recovery())
             || later.any(|it| it.kind == EntryKind::Crash && it.actor == actor)
     }
 
@@ -161,10 +161,10 @@ fn first_deviation(trace: &Trace) -> usize {
     first.map_or(trace.numbers().end, |first| trace.cause(first).unwrap_or(first))
 }
 
-/// The most telling passage with a stack in a failing run of programs, as far as this run alone shows.
-pub(crate) fn first_traceback(trace: &Trace) -> Option<Passage> {
+/// The most telling passage with a stack in a failing run of programs, as far as this run alone shows. If there are
+/// `causes`, it follows one of them or belongs to the failure itself.
+pub(super) fn first_traceback(trace: &Trace, causes: &[LikelyCause]) -> Option<Passage> {
     trace.violation.as_ref().filter(|_| trace.of_programs)?;
-    let causes = if trace.is_crowded() { likely_causes(trace) } else { Vec::new() };
     let follows_cause = |passage: &Passage| {
         let steps = causes.iter().flat_map(|it| [vec![it.fault], it.steps()].concat());
         let mut times = steps.map(|it| trace.entry(it).time);
@@ -177,9 +177,9 @@ pub(crate) fn first_traceback(trace: &Trace) -> Option<Passage> {
     })
 }
 
-/// That passage as a section of a story. Empty if there is none.
-pub(crate) fn section(trace: &Trace) -> Vec<String> {
-    let Some(Passage { step, lines, .. }) = first_traceback(trace) else { return Vec::new() };
+/// A traceback as a section of a story. Empty if there is none.
+pub(crate) fn section(trace: &Trace, traceback: Option<&Passage>) -> Vec<String> {
+    let Some(&Passage { step, ref lines, .. }) = traceback else { return Vec::new() };
     let head = format!("  {} prints in {}:", trace.entry(step).subject, step + 1);
     let lines = lines.iter().map(|line| shown_line(&format!("    {line}")));
     [String::new(), head].into_iter().chain(lines).collect()

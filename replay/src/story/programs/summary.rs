@@ -6,7 +6,7 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::internal::quotes::strip_quote;
 use stormglass_simulator::internal::{DEADLOCK, Payload, Stacks};
 
-use super::blame::likely_causes;
+use super::analysis::Analysis;
 use super::choice::chosen;
 use super::output::{Passage, unusual};
 use super::words::{describe, losses, pattern, without_output};
@@ -40,11 +40,16 @@ pub(crate) fn violated(trace: &Trace) -> Option<String> {
 }
 
 /// The steps in order of time. Unusual output is an item of several lines.
-pub(crate) fn steps(trace: &Trace, baseline: Option<&Trace>, irrelevant: &[usize]) -> Vec<String> {
+pub(crate) fn steps(
+    trace: &Trace,
+    analysis: &Analysis,
+    baseline: Option<&Trace>,
+    irrelevant: &[usize],
+) -> Vec<String> {
     let passages = shown_passages(trace, baseline);
     let printing = Vec::from_iter(passages.iter().map(|passage| passage.step));
-    let mut chosen = chosen(trace, irrelevant, &printing);
-    chosen.retain(|it| trace.is_server(trace.entry(*it).actor) || !trace.is_of_judge(*it));
+    let mut chosen = chosen(trace, analysis, irrelevant, &printing);
+    chosen.retain(|it| trace.is_server(trace.entry(*it).actor) || !trace.is_of_check(*it));
     let mut items = Vec::from_iter(chosen.into_iter().map(|number| {
         let text = match trace.of_manifest || printing.contains(&number) {
             true => without_output(trace, number),
@@ -53,12 +58,11 @@ pub(crate) fn steps(trace: &Trace, baseline: Option<&Trace>, irrelevant: &[usize
         (number, text + &losses(trace, number) + &panic(trace, number))
     }));
     // The summary of a shorter list has the outcome without each fault.
-    let causes = if trace.is_crowded() { likely_causes(trace) } else { Vec::new() };
-    items.extend(causes.iter().map(|it| {
+    items.extend(analysis.causes.iter().filter(|_| trace.is_crowded()).map(|it| {
         let fault = &trace.entry(it.fault).name;
         (it.fault, shown(&format!("LIKELY CAUSE: {fault}; {}", it.reason(trace))))
     }));
-    items.extend(trace.judges.iter().map(|begins| (*begins, polls(trace, *begins))));
+    items.extend(trace.checks.iter().map(|begins| (*begins, polls(trace, *begins))));
     items.extend(passages.into_iter().map(|Passage { step, lines, times, .. }| {
         let times =
             if times > 1 { format!(", for the first of {times} times") } else { String::new() };
@@ -147,7 +151,7 @@ pub(crate) fn stops(trace: &Trace, without_faults: &Trace) -> Vec<String> {
 /// The steps in which a server receives a request of another, by the kind of the request.
 fn requests(trace: &Trace) -> BTreeMap<&str, Vec<usize>> {
     let mut kinds = BTreeMap::<_, Vec<_>>::new();
-    for number in trace.numbers().filter(|number| !trace.is_of_judge(*number)) {
+    for number in trace.numbers().filter(|number| !trace.is_of_check(*number)) {
         let entry = trace.entry(number);
         if let Some((from, Payload::Data { is_reply: false, .. })) = entry.packet
             && trace.is_server(Actor::Node(from.0))
@@ -165,7 +169,7 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
         .numbers()
         .rev()
         .take_while(|it| trace.entry(*it).kind != EntryKind::Heal)
-        .filter(|it| !trace.is_of_judge(*it));
+        .filter(|it| !trace.is_of_check(*it));
     let has_effects = |number: &usize| trace.is_stuck() && !trace.entry(*number).summary.is_empty();
     let steps = Vec::from_iter(recovery.filter(has_effects).take(200));
     let shape = |step: &usize| {

@@ -120,8 +120,7 @@ impl Recorder {
         let (actor, lasting) = faults::of(deviation);
         let text = as_it_is(&text);
         let entry = Entry::new(now, actor, EntryKind::Begin, text.clone());
-        let is_bound = matches!(deviation, Deviation::Knob(it) if it.is_bound());
-        let weight = if is_bound { Weight::Quiet } else { Weight::Deviates };
+        let weight = if deviation.is_bound() { Weight::Quiet } else { Weight::Deviates };
         let from = self.trace.push(Entry { weight, ..entry });
         self.rank_episode(position);
         if let Some(state) = lasting {

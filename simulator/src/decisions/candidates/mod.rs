@@ -54,7 +54,7 @@ impl<S: Scenario> World<'_, S> {
         let mut list = Listing::new(&self.settings, &recording);
         list.heal = self.cluster.heal;
         list.fill(&recording, self.scenario, &self.cluster.knobs);
-        if let Some(strategy) = Scenario::strategy(self.scenario) {
+        if let Some(strategy) = Scenario::hooks(self.scenario).strategy() {
             list.deviations.retain_mut(|deviation| strategy.limits.narrow(deviation));
         }
         if Deviation::cluster_size(plan).is_none() {

@@ -2,22 +2,22 @@
 //!
 //! Only a search has this state. It turns each [`Strike`] into ordinary deviations.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::internal::SearchState;
 use stormglass_machine::{NodeId, Rng, Sites};
 
+use crate::steps::Tracker;
 use crate::strategy::PlacePlan;
-use crate::strategy::sweep::Tracker;
 
 /// The state of a run that all nodes share, and that outlasts their crashes. Times count from the start of the run.
 #[derive(Clone, Debug)]
 pub struct Aims {
     /// The seed of the run.
     pub seed: u64,
-    /// `None` if the seed only follows the aims of the test.
+    /// `None` unless the seed tries places.
     pub plan: Option<PlacePlan>,
     /// The source of all choices.
     pub rng: Rng,
@@ -33,12 +33,10 @@ pub struct Aims {
     pub outage: Range<Duration>,
     /// The strikes of the current step.
     pub strikes: Vec<Strike>,
-    /// If the run only lists places: these, by their keys in `passes`.
-    pub list: Option<BTreeMap<u64, Listed>>,
-    /// The place of that list with which the seed begins.
-    pub trial: Option<Trial>,
-    /// The state of a swept run.
-    pub sweep: Option<Tracker>,
+    /// The run follows the aims of the test.
+    pub follows_test: bool,
+    /// Only a run that names its steps has one.
+    pub tracker: Option<Tracker>,
     /// The faults that each node may get, of [`Harm::all`].
     allowed: Vec<(NodeId, Harm)>,
 }
@@ -60,9 +58,8 @@ impl Aims {
             passes: BTreeMap::new(),
             tries: 0,
             strikes: Vec::new(),
-            list: None,
-            trial: None,
-            sweep: None,
+            follows_test: false,
+            tracker: None,
             allowed,
         }
     }
@@ -86,32 +83,6 @@ pub struct Reached {
     pub name: String,
     /// A fault has hit it.
     pub is_tried: bool,
-}
-
-/// A place of the run without faults.
-#[derive(Clone, Copy, Debug)]
-pub struct Listed {
-    /// Number of its passes.
-    pub passes: u32,
-    /// Number of the distinct faults that it may get.
-    pub faults: u32,
-    /// The time of its last pass.
-    pub last: Duration,
-}
-
-/// One fault at a [`Listed`] place.
-#[derive(Clone, Debug)]
-pub struct Trial {
-    /// The key of the place.
-    pub key: u64,
-    /// Number of its passes that are still to be spared.
-    pub skipped: u32,
-    /// The time by which the run should reach it.
-    pub expected: Duration,
-    /// The number of the fault.
-    pub fault: usize,
-    /// If the new places of the recovery get faults, too: the keys of the others.
-    pub known: Option<BTreeSet<u64>>,
 }
 
 /// A fault of the node that has just made a step.

@@ -1,14 +1,13 @@
 //! Chooses the passes of places that get a fault.
 //!
 //! The chance of a pass falls with the number of earlier ones. So each place gets about as many faults as any other,
-//! however frequent it is. That also reaches the places that no [list](mod@super::list) has.
+//! however frequent it is.
 
 use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::internal::hash_of;
 
-use super::trial::{Step, distinct, follow};
 use super::{Aims, Reached};
 use crate::strategy::Class;
 
@@ -68,49 +67,16 @@ pub fn reach(aims: &mut Aims, place: u64, name: impl FnOnce() -> String) {
     }
 }
 
-/// A pass that gets a fault.
-#[derive(Clone, Copy)]
-pub struct Chosen {
-    /// Its position among those of the step.
-    pub position: usize,
-    /// The number of its fault, unless that is drawn.
-    nth: Option<usize>,
-}
-
-impl Chosen {
-    /// Takes the fault from all those that fit the pass.
-    pub fn fault<T: Copy + PartialEq>(self, aims: &mut Aims, all: &[T]) -> Option<T> {
-        match self.nth {
-            Some(nth) => distinct(all).into_iter().cycle().nth(nth),
-            None => (!all.is_empty()).then(|| *aims.rng.pick(all)),
-        }
-    }
-}
-
-/// Counts the passes of one step. Returns the one that gets a fault.
+/// Counts the passes of one step. Returns the position of the one that gets a fault.
 pub fn choose(
     aims: &mut Aims,
     now: Duration,
     passes: impl Iterator<Item = Pass> + Clone,
-) -> Option<Chosen> {
+) -> Option<usize> {
     passes.clone().for_each(|pass| *aims.passes.entry(pass.key).or_default() += 1);
-    if aims.tries >= MOST_DENSE || now <= aims.phase.start || aims.list.is_some() {
+    if aims.tries >= MOST_DENSE || now <= aims.phase.start {
         return None;
     }
-    match follow(aims, now, passes.clone()) {
-        Step::Strikes(position, nth) => {
-            (aims.tries < MOST_TRIES).then_some(Chosen { position, nth })
-        }
-        Step::Waits => None,
-        Step::Free => draw(aims, now, passes).map(|position| Chosen { position, nth: None }),
-    }
-}
-
-fn draw(
-    aims: &mut Aims,
-    now: Duration,
-    passes: impl Iterator<Item = Pass> + Clone,
-) -> Option<usize> {
     // Further output must not change the seeds that try no lines.
     passes.clone().find(|pass| pass.is_tried(aims))?;
     let pace = Pace::of(aims);

@@ -5,10 +5,6 @@
 
 mod aims;
 mod choice;
-mod list;
-mod trial;
 
-pub use self::aims::{Aiming, Aims, Harm, Listed, Moment, Reached, Strike, Trial};
-pub use self::choice::{Chosen, MOST_TRIES, Pass, choose, reach, recovery};
-pub(crate) use self::list::Trials;
-pub use self::trial::{distinct, list};
+pub use self::aims::{Aiming, Aims, Harm, Moment, Reached, Strike};
+pub use self::choice::{MOST_TRIES, Pass, choose, reach, recovery};

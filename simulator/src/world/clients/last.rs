@@ -9,6 +9,7 @@ use std::time::Duration;
 use stormglass_history::CallId;
 use stormglass_machine::{Machine, NodeId, Time};
 
+use crate::execution::Example;
 use crate::{Asked, Cluster, Verdict, Violation};
 
 /// The rules for the last requests of a scenario with the ghost state `G`.
@@ -26,14 +27,8 @@ pub trait LastRequests<M: Machine, G> {
     /// True for an error that a working system may give. It counts as an answer to a steady load.
     fn allows_error(&self, request: &M::Request, response: &M::Response) -> bool;
 
-    /// A request of a client for the sweep: that of a type in a round. The requests of a round fit each other, and
-    /// each round has new values.
-    fn example(
-        &self,
-        round_and_type: (u32, u32),
-        client: u32,
-        at: Duration,
-    ) -> Option<Asked<M::Request>>;
+    /// The request of a [schedule](crate::execution::Schedule).
+    fn example(&self, example: Example) -> Option<Asked<M::Request>>;
 
     /// The position of a request's type among the [examples](LastRequests::example).
     fn type_of(&self, request: &M::Request) -> Option<u32>;
@@ -41,7 +36,7 @@ pub trait LastRequests<M: Machine, G> {
     /// The request that repeats the current step of this one, if that has several steps.
     fn double_click(&self, request: &M::Request) -> Option<M::Request>;
 
-    /// The request that begins one of the [procedures](crate::internal::strategy::sweep::Workload::procedures).
+    /// The request that begins one of the [procedures](crate::strategy::Workload::procedures).
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<M::Request>>;
 
     /// True if this last request must still wait. `None` stands for the end of the run.

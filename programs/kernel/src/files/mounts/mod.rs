@@ -51,7 +51,7 @@ impl Ino {
 }
 
 /// The mounts of a node. They never change in a run.
-#[derive(Clone, Default, PartialEq, Eq)]
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
 pub(super) struct Mounts {
     /// A mount comes after those in which it lies.
     all: Vec<Mount>,
@@ -60,7 +60,7 @@ pub(super) struct Mounts {
     pub(super) fresh: BTreeMap<VolumeId, Inodes>,
 }
 
-#[derive(Clone, PartialEq, Eq)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) struct Mount {
     /// The path of `root`. If another mount of the node shows that inode, too, both have the path in the wider one.
     pub(super) at: Bytes,

@@ -37,7 +37,7 @@ const FIRST_PAUSE: Duration = Duration::from_millis(1);
 /// The first data are read so long before the faults, or in the last quarter of a short warm-up.
 const LEAD: Duration = Duration::from_secs(1);
 
-/// The results of the checker, for the [ghost state](crate::judges::Judges).
+/// The results of the checker, for the [ghost state](crate::checkers::Checkers).
 #[derive(Default)]
 pub(crate) struct Notes {
     pub(crate) finding: Option<Finding>,

@@ -9,6 +9,7 @@ use stormglass_process::internal::{Commits, Exchange, HttpRequest, Laboratory};
 
 use super::LATE;
 use super::survey::Survey;
+use super::waiting::Waiting;
 use crate::Manifest;
 use crate::automatic::footprint::conduct::{Conduct, Course};
 use crate::automatic::footprint::snapshot::{Change, Snapshot};
@@ -78,42 +79,6 @@ impl<'s, 'l> Bench<'s, 'l> {
             awaits_late_work: false,
             watch: None,
         })
-    }
-
-    pub(super) fn now(&mut self) -> Time {
-        self.laboratory.kernel().now()
-    }
-
-    pub(super) fn sleep(&mut self, duration: Duration) -> Result<(), String> {
-        let end = self.now() + duration;
-        while self.now() < end {
-            self.wait(end)?;
-        }
-        Ok(())
-    }
-
-    /// Waits for a packet or a time. During a [watched step](Self::watched_step), it reads the data after each commit.
-    fn wait(&mut self, latest: Time) -> Result<(), String> {
-        let Some(watch) = self.watch.as_mut().filter(|it| it.readings < MOST_COMMITS) else {
-            return self.laboratory.wait(latest);
-        };
-        let Commits { has_sync, embedded } = self.laboratory.wait_for_commit(latest)?;
-        let of_servers = (has_sync && !self.survey.stores.servers.is_empty()).then_some(None);
-        for files in embedded.into_iter().map(Some).chain(of_servers) {
-            let mut snapshot =
-                Snapshot { calls: self.survey.calls(self.laboratory), ..watch.latest.clone() };
-            watch.add(snapshot.clone(), &self.survey.base);
-            match files {
-                Some((node, files)) => self.survey.renew_files(node, &files, &mut snapshot),
-                None => {
-                    self.conduct.has_gaps |=
-                        !self.survey.renew_servers(self.laboratory, &mut snapshot)?
-                }
-            }
-            watch.add(snapshot, &self.survey.base);
-            watch.readings += 1;
-        }
-        Ok(())
     }
 
     pub(super) fn ask(&mut self, request: HttpRequest) -> Result<Result<Response, Stuck>, String> {
@@ -240,6 +205,36 @@ impl<'s, 'l> Bench<'s, 'l> {
         let change = self.latest.since(&before, &self.survey.base);
         self.conduct.seen.add(&change, false);
         Ok(change)
+    }
+}
+
+impl Waiting for Bench<'_, '_> {
+    fn now(&mut self) -> Time {
+        self.laboratory.now()
+    }
+
+    /// During a [watched step](Self::watched_step), it reads the data after each commit.
+    fn wait(&mut self, latest: Time) -> Result<(), String> {
+        let Some(watch) = self.watch.as_mut().filter(|it| it.readings < MOST_COMMITS) else {
+            return self.laboratory.wait(latest);
+        };
+        let Commits { has_sync, embedded } = self.laboratory.wait_for_commit(latest)?;
+        let of_servers = (has_sync && !self.survey.stores.servers.is_empty()).then_some(None);
+        for files in embedded.into_iter().map(Some).chain(of_servers) {
+            let mut snapshot =
+                Snapshot { calls: self.survey.calls(self.laboratory), ..watch.latest.clone() };
+            watch.add(snapshot.clone(), &self.survey.base);
+            match files {
+                Some((node, files)) => self.survey.renew_files(node, &files, &mut snapshot),
+                None => {
+                    self.conduct.has_gaps |=
+                        !self.survey.renew_servers(self.laboratory, &mut snapshot)?
+                }
+            }
+            watch.add(snapshot, &self.survey.base);
+            watch.readings += 1;
+        }
+        Ok(())
     }
 }
 

@@ -9,6 +9,7 @@ use stormglass_stores::Cell;
 
 use super::bench::QUIET;
 use super::student::Student;
+use super::waiting::Waiting as _;
 use crate::automatic::footprint::snapshot::Row;
 use crate::flows::StepId;
 

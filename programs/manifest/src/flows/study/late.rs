@@ -7,6 +7,7 @@ use stormglass_flows::Replay;
 
 use super::bench::QUIET;
 use super::student::{MOST_INTERRUPTIONS, Student};
+use super::waiting::Waiting as _;
 use crate::automatic::footprint::census::Census;
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::snapshot::Change;
@@ -138,13 +139,7 @@ impl Student<'_, '_> {
         let (mut replays, mut ledger) =
             (Vec::from([0, 1].map(|_| self.replay(flow))), Ledger::default());
         for step in self.steps(flow) {
-            for mut replay in std::mem::take(&mut replays) {
-                match self.bench.step(&mut replay)? {
-                    Ok(_) => replays.push(replay),
-                    Err(_) => ledger.tally(step).unanswered += 1,
-                }
-            }
-            ledger.tally(step).answered = replays.len() as u32;
+            self.step_in_each(step, &mut replays, &mut ledger)?;
         }
         trials.add(ledger, self.bench.settle(true)?);
         Ok(())

@@ -17,6 +17,7 @@ mod extent;
 mod late;
 mod student;
 mod survey;
+mod waiting;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -25,7 +26,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Form, Marks};
 use stormglass_machine::NodeId;
-use stormglass_process::internal::{Laboratory, Study};
+use stormglass_process::internal::{Key, Laboratory, Study};
 
 use self::bench::{Bench, Stuck};
 pub(crate) use self::extent::Extent;
@@ -34,7 +35,6 @@ use super::{Attempt, Refusal, StepId};
 use crate::Manifest;
 use crate::automatic::footprint::model::Footprints;
 use crate::automatic::footprint::stores::Stores;
-use crate::read::without_accepted;
 
 /// The time within which late work begins or goes on. It covers a job that runs once a minute.
 pub(crate) const LATE: Duration = Duration::from_secs(65);
@@ -114,11 +114,8 @@ impl Study for Manifest {
         NodeId(self.client_nodes().start)
     }
 
-    fn inputs(&self) -> String {
-        let files = self.flows.iter().flat_map(|it| &it.files);
-        let order = Vec::from_iter(self.flows.iter().flat_map(|it| it.all()).map(|it| it.name()));
-        let keys = without_accepted(&self.file, &self.text).unwrap_or_else(|| self.text.clone());
-        format!("{:?}", (keys, order, &self.named_files, Vec::from_iter(files)))
+    fn key(&self) -> Key {
+        self.key_without_accepted()
     }
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {

@@ -9,6 +9,7 @@ use stormglass_http::Response;
 use super::bench::{Bench, Stuck};
 use super::bookkeeping::Visit;
 use super::survey::has_large_table;
+use super::waiting::Waiting as _;
 use super::{Extent, INTERNAL_ERROR, InTurns, Studied};
 use crate::automatic::footprint::learning::Trials;
 use crate::flows::{Flows, Ledger, StepId};
@@ -298,20 +299,35 @@ impl<'s, 'l> Student<'s, 'l> {
         let mut replays = Vec::from([0, 1].map(|_| self.replay(flow)));
         for step in self.steps(flow) {
             let mut ledger = Ledger::default();
-            for mut replay in std::mem::take(&mut replays) {
-                match self.step(step, &mut replay)? {
-                    Ok(()) => replays.push(replay),
-                    Err(stuck) => {
-                        self.in_turns.note_failure(step, &stuck);
-                        ledger.tally(step).unanswered += 1;
-                    }
+            for answer in self.step_in_each(step, &mut replays, &mut ledger)? {
+                match answer {
+                    Ok(response) => self.note_answer(step, &response),
+                    Err(stuck) => self.in_turns.note_failure(step, &stuck),
                 }
             }
-            ledger.tally(step).answered = replays.len() as u32;
             let change = self.bench.settle(!self.is_read(step))?;
             self.trials.add(ledger, change);
         }
         Ok(())
+    }
+
+    /// Makes a step in each replay, tallies it, and returns the answers. A replay ends at its failure.
+    pub(super) fn step_in_each(
+        &mut self,
+        step: StepId,
+        replays: &mut Vec<Replay>,
+        ledger: &mut Ledger,
+    ) -> Result<Vec<Result<Response, Stuck>>, String> {
+        let mut answers = Vec::new();
+        for mut replay in std::mem::take(replays) {
+            let answer = self.bench.step(&mut replay)?;
+            replays.extend(answer.is_ok().then_some(replay));
+            answers.push(answer);
+        }
+        let tally = ledger.tally(step);
+        tally.answered = replays.len() as u32;
+        tally.unanswered = answers.len() as u32 - tally.answered;
+        Ok(answers)
     }
 
     /// Advances one replay of each flow from write to write, and replays all flows between these writes.

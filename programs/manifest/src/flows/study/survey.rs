@@ -10,6 +10,7 @@ use stormglass_process::internal::Laboratory;
 use stormglass_stores::{Address, Contents, Error, Kind, MAX_ROWS, Read};
 
 use super::extent::Reason;
+use super::waiting::Waiting as _;
 use crate::Manifest;
 use crate::automatic::footprint::snapshot::Snapshot;
 use crate::automatic::footprint::stores::{Session, Stores, Unread, sqlite, sqlite_paths};
@@ -311,10 +312,7 @@ impl Survey {
                 Err(Unread::Server(Error::LargeTable(name)))
                     if self.stores.counted.insert(name.clone()) => {}
                 Err(Unread::Server(Error::NotReady(_) | Error::Locked(_))) if tries > 1 => {
-                    let end = laboratory.kernel().now() + TRIES.1;
-                    while laboratory.kernel().now() < end {
-                        laboratory.wait(end)?;
-                    }
+                    laboratory.sleep(TRIES.1)?;
                     tries -= 1;
                 }
                 result => return Ok(result),
@@ -328,18 +326,18 @@ impl Survey {
         laboratory: &mut Laboratory<'_>,
         address: &Address,
     ) -> Result<Result<Read, Unread>, String> {
-        let deadline = laboratory.kernel().now() + TIMEOUT;
+        let deadline = laboratory.now() + TIMEOUT;
         let mut session = match Session::open(address, &self.stores.counted, laboratory.kernel()) {
             Ok(session) => session,
             Err(error) => return Ok(Err(error)),
         };
-        let thaws = laboratory.kernel().now() + self.longest_hold;
+        let thaws = laboratory.now() + self.longest_hold;
         laboratory.hold_packets();
         let result = loop {
             match session.advance(laboratory.kernel()).transpose() {
                 Some(result) => break result,
-                None if laboratory.kernel().now() >= deadline => break Err(Unread::Unreachable),
-                None if laboratory.kernel().now() < thaws => laboratory.wait(thaws)?,
+                None if laboratory.now() >= deadline => break Err(Unread::Unreachable),
+                None if laboratory.now() < thaws => laboratory.wait(thaws)?,
                 None => {
                     self.has_thawed |= laboratory.release_packets();
                     laboratory.wait(deadline)?;

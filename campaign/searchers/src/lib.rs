@@ -1,0 +1,29 @@
+//! The systematic searches of a campaign, and the scheduler that shares its work between them and the seeds.
+//!
+//! A [`Searcher`] proposes runs and observes their results. It does no I/O, and knows no type of a scenario. So the same
+//! searcher serves threads, parts and exchanges, and its tests take milliseconds. A new one is a module here, and a line in
+//! [`SEARCHERS`].
+//!
+//! Only the other crates of Stormglass use this crate, and its items may change in any release.
+
+#![forbid(unsafe_code)]
+
+mod results;
+mod scheduler;
+mod searcher;
+mod sweep;
+mod system;
+#[cfg(test)]
+mod toy_system;
+
+#[doc(hidden)]
+pub use self::{
+    results::{Made, Results},
+    scheduler::{Progress, Rules, Run, Scheduler, Work},
+    searcher::{Claim, Coverage, NewSearcher, Proposal, Searcher, Target},
+    system::{Depth, System},
+};
+
+/// The searchers of each campaign.
+#[doc(hidden)]
+pub const SEARCHERS: &[NewSearcher] = &[sweep::searcher];

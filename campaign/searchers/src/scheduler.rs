@@ -1,0 +1,351 @@
+//! Shares the work of a campaign between its searchers and its seeds.
+//!
+//! It counts the [cost](Observed::cost) of runs, and no real time. Each searcher gets the results of a wave in the order of its
+//! proposals, and proposes the next wave when all are in. So neither the number of threads nor the load of a computer changes
+//! a run.
+//!
+//! A campaign in parts needs no messages. Each part makes the runs that explore, and its share of the others. It then continues
+//! as if there were no other parts. Its [sequels](Proposal::is_sequel) include those that the whole search needs, since a searcher
+//! follows up the first of equal results. The merge gives all results to a new scheduler, which ignores the rest.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::Signature;
+use stormglass_simulator::internal::execution::End;
+#[cfg(doc)]
+use stormglass_simulator::internal::execution::Observed;
+
+use crate::{Coverage, Made, NewSearcher, Proposal, Results, Searcher, System};
+
+/// Within a time limit, a head start is so many times shorter, so that seeds run in a short campaign, too.
+const HASTE: u64 = 10;
+/// It then has at most the cost of about half a minute.
+const LONGEST_HEAD_START: u64 = 3_000_000;
+
+/// The options of a campaign that concern its searchers.
+#[derive(Clone, Debug, Default)]
+pub struct Rules {
+    /// Most runs of each searcher.
+    pub most: u64,
+    /// This is the part with the first number, from 0, of so many parts.
+    pub part: Option<(u64, u64)>,
+    /// The failures that are not new.
+    pub known: Vec<Signature>,
+    /// The known defects of the scenario are new, too.
+    pub strict: bool,
+    /// The campaign has a time limit.
+    pub is_timed: bool,
+}
+
+/// A proposed run, with its place in the search.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Run {
+    /// The position of its searcher.
+    pub searcher: usize,
+    /// Number of that searcher's earlier runs.
+    pub position: u64,
+    /// The run.
+    pub proposal: Proposal,
+}
+
+/// The next work for a thread.
+#[derive(Debug)]
+pub enum Work {
+    /// It makes this run, and then [adds](Scheduler::add) its result.
+    Run(Box<Run>),
+    /// It runs seeds, and [charges](Scheduler::charge_seeds) their cost.
+    Seeds,
+    /// It asks again soon, since other threads are completing a wave.
+    Wait,
+    /// Nothing is left.
+    Done,
+}
+
+/// The progress of all searchers.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Progress {
+    /// The part of the system that they know.
+    pub coverage: Coverage,
+    /// Number of the [targets](crate::Target) that are known so far.
+    pub steps: u64,
+    /// Number of those that have had all their faults.
+    pub broken: u64,
+    /// Number of the runs that have a result.
+    pub made: u64,
+    /// Number of those with a fault that has had no effect, such as a torn write within one sector.
+    pub idle: u64,
+    /// Number of the runs that are known to be left.
+    pub left: u64,
+    /// Number of the probes among the runs that have a result.
+    pub probes: u64,
+    /// Number of the [samples](Proposal::is_sample) among them.
+    pub samples: u64,
+    /// The [weight](Proposal::weight) of the runs that have a result, and that of those that are expected.
+    pub weights: [u64; 2],
+    /// For each type of request, the number of its runs that are left, and of those that have failed.
+    pub unsettled: BTreeMap<u32, [u64; 2]>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum State {
+    Waiting,
+    Taken,
+    Made,
+    /// It was made, and has shown a known failure.
+    Known,
+    /// It was made, and has failed anew.
+    Failed,
+    /// Another part makes it, or the caller does not want it.
+    Skipped,
+}
+
+impl State {
+    fn has_result(self) -> bool {
+        matches!(self, State::Made | State::Known | State::Failed)
+    }
+}
+
+/// A searcher with its runs so far.
+struct Account {
+    searcher: Box<dyn Searcher>,
+    runs: Vec<(Proposal, State)>,
+    /// The position of the first run of its latest wave.
+    wave: usize,
+    /// Number of the runs that are observed or skipped.
+    observed: usize,
+    /// Number of the runs that the parts have shared.
+    shared: u64,
+    /// The cost and the idle faults of its results.
+    cost: u64,
+    idle: u64,
+    is_done: bool,
+}
+
+/// The state of the searchers of one campaign.
+pub struct Scheduler {
+    accounts: Vec<Account>,
+    rules: Rules,
+    results: Results,
+    cost_of_seeds: u64,
+}
+
+impl Account {
+    fn new(searcher: Box<dyn Searcher>) -> Account {
+        let (runs, wave, observed, shared, cost, idle, is_done) = Default::default();
+        Account { searcher, runs, wave, observed, shared, cost, idle, is_done }
+    }
+
+    /// Notes that a run has a result.
+    fn count(&mut self, position: usize, made: &Made, rules: &Rules) {
+        let ((proposal, state), observed) = (&mut self.runs[position], &made.observed);
+        let lacks_fault = (observed.faults as usize) < proposal.spec.faults.len();
+        *state = match observed.outcome.failure {
+            None => State::Made,
+            Some(_) if rules.is_new_failure(made) => State::Failed,
+            Some(_) => State::Known,
+        };
+        self.cost = self.cost.saturating_add(observed.cost);
+        self.idle += u64::from(lacks_fault && observed.outcome.failure.is_none());
+    }
+
+    fn begin_wave(&mut self, rules: &Rules, results: &Results) {
+        let wave = self.searcher.propose();
+        (self.wave, self.is_done) = (self.runs.len(), wave.is_empty());
+        for proposal in wave {
+            let is_shared = proposal.target.is_some() && !proposal.is_sequel;
+            let is_of_other = |(nth, of)| is_shared && self.shared % of != nth;
+            let state =
+                if rules.part.is_some_and(is_of_other) { State::Skipped } else { State::Waiting };
+            let (position, made) = (self.runs.len(), results.get(&proposal.spec));
+            self.shared += u64::from(is_shared);
+            self.runs.push((proposal, state));
+            made.inspect(|made| self.count(position, made, rules));
+        }
+    }
+
+    /// Gives the searcher the results that are due, and takes its next waves.
+    fn advance(&mut self, rules: &Rules, results: &mut Results) {
+        while !self.is_done {
+            match self.runs.get(self.observed) {
+                None => self.begin_wave(rules, results),
+                Some((_, State::Waiting | State::Taken)) => return,
+                Some((proposal, state)) => {
+                    if let Some(made) =
+                        results.get_mut(&proposal.spec).filter(|_| state.has_result())
+                    {
+                        let position = self.observed - self.wave;
+                        self.searcher.observe(
+                            position,
+                            &mut made.observed,
+                            *state == State::Failed,
+                        );
+                    }
+                    self.observed += 1;
+                }
+            }
+        }
+    }
+
+    /// Adds its runs to the progress.
+    fn add_to(&self, all: &mut Progress) {
+        let mut targets = BTreeMap::new();
+        for (proposal, state) in &self.runs {
+            let is_left = !state.has_result() && !proposal.is_sample;
+            if state.has_result() {
+                all.made += 1;
+                all.probes += u64::from(proposal.spec.end == End::Reaction);
+                all.samples += u64::from(proposal.is_sample);
+                all.weights[0] += proposal.weight();
+            }
+            all.left += u64::from(is_left);
+            all.weights[1] += proposal.weight() * u64::from(is_left);
+            if let Some(target) = proposal.target.as_ref().filter(|_| !proposal.is_sample) {
+                *targets.entry(target.number).or_insert(false) |= is_left;
+            }
+            if let Some(request) = proposal.request {
+                let [left, failed] = all.unsettled.entry(request).or_default();
+                (*left, *failed) = (
+                    *left + u64::from(is_left),
+                    *failed + u64::from(matches!(state, State::Known | State::Failed)),
+                );
+            }
+        }
+        all.steps += targets.len() as u64;
+        all.broken += targets.values().filter(|is_left| !**is_left).count() as u64;
+        all.idle += self.idle;
+    }
+
+    /// The first run in a state, among those that are allowed.
+    fn first(&self, state: State, rules: &Rules) -> Option<usize> {
+        let end = self.runs.len().min(rules.most.try_into().unwrap_or(usize::MAX));
+        (self.observed..end).find(|it| self.runs[*it].1 == state)
+    }
+
+    /// Its cost beyond its head start.
+    fn debt(&self, rules: &Rules) -> i128 {
+        let whole = self.searcher.head_start();
+        let head_start = if rules.is_timed { LONGEST_HEAD_START.min(whole / HASTE) } else { whole };
+        i128::from(self.cost) - i128::from(head_start)
+    }
+}
+
+impl Rules {
+    fn is_new_failure(&self, made: &Made) -> bool {
+        made.observed.outcome.failure.as_ref().is_some_and(|it| {
+            (self.strict || !it.violation.known) && !self.known.contains(&it.signature())
+        })
+    }
+}
+
+impl Scheduler {
+    /// Begins the searches of a system, and continues them as far as there are `results`.
+    pub fn new(
+        searchers: &[NewSearcher],
+        system: &System,
+        rules: Rules,
+        mut results: Results,
+    ) -> Scheduler {
+        results.drop_damaged();
+        let searchers = searchers.iter().filter_map(|new| new(system));
+        let mut accounts = Vec::from_iter(searchers.map(Account::new));
+        accounts.iter_mut().for_each(|it| it.advance(&rules, &mut results));
+        Scheduler { accounts, rules, results, cost_of_seeds: 0 }
+    }
+
+    /// The work of the searcher with the least cost so far, or else of the seeds if any are left.
+    pub fn next(&mut self, has_seeds: bool) -> Work {
+        let rules = &self.rules;
+        let is_due = |it: &Account| !has_seeds || it.debt(rules) <= self.cost_of_seeds.into();
+        let due = || self.accounts.iter().enumerate().filter(|(_, it)| is_due(it));
+        let waiting = |(nth, it): (usize, &Account)| {
+            Some((it.debt(rules), nth, it.first(State::Waiting, rules)?))
+        };
+        match due().filter_map(waiting).min() {
+            Some((_, searcher, position)) => {
+                self.accounts[searcher].runs[position].1 = State::Taken;
+                Work::Run(Box::new(self.run(searcher, position)))
+            }
+            None if due().any(|(_, it)| it.first(State::Taken, rules).is_some()) => Work::Wait,
+            None if has_seeds => Work::Seeds,
+            None => Work::Done,
+        }
+    }
+
+    fn run(&self, searcher: usize, position: usize) -> Run {
+        let proposal = self.accounts[searcher].runs[position].0.clone();
+        Run { searcher, position: position as u64, proposal }
+    }
+
+    /// Takes the result of a run.
+    pub fn add(&mut self, run: &Run, made: Made) {
+        self.accounts[run.searcher].count(run.position as usize, &made, &self.rules);
+        self.results.add(&run.proposal.spec, made);
+        self.accounts[run.searcher].advance(&self.rules, &mut self.results);
+    }
+
+    /// Takes a run back that was cancelled.
+    pub fn put_back(&mut self, run: &Run) {
+        self.accounts[run.searcher].runs[run.position as usize].1 = State::Waiting;
+    }
+
+    /// Goes on without the result of a run.
+    pub fn skip(&mut self, run: &Run) {
+        self.accounts[run.searcher].runs[run.position as usize].1 = State::Skipped;
+        self.accounts[run.searcher].advance(&self.rules, &mut self.results);
+    }
+
+    /// Adds to the cost of the seeds.
+    pub fn charge_seeds(&mut self, cost: u64) {
+        self.cost_of_seeds = self.cost_of_seeds.saturating_add(cost);
+    }
+
+    /// True if none of the allowed runs is left.
+    pub fn is_done(&self) -> bool {
+        let has = |state| self.accounts.iter().any(|it| it.first(state, &self.rules).is_some());
+        !has(State::Waiting) && !has(State::Taken)
+    }
+
+    /// All results, with those that no searcher has asked for.
+    pub fn results(&self) -> &Results {
+        &self.results
+    }
+
+    /// The results of the proposed runs that test a type of request, or none.
+    pub fn results_of(&self, request: Option<u32>) -> Results {
+        let runs =
+            self.accounts.iter().flat_map(|it| &it.runs).filter(|it| it.0.request == request);
+        let mut results = Results::default();
+        for (Proposal { spec, .. }, _) in runs {
+            self.results.get(spec).inspect(|made| results.add(spec, Made::clone(made)));
+        }
+        results
+    }
+
+    /// The proposed runs that have failed, each with its result.
+    pub fn failures(&self) -> impl Iterator<Item = (Run, &Made)> {
+        self.accounts.iter().enumerate().flat_map(move |(searcher, account)| {
+            account.runs.iter().enumerate().filter_map(move |(position, (proposal, _))| {
+                let made = self.results.get(&proposal.spec)?;
+                made.observed.outcome.failure.as_ref().map(|_| (self.run(searcher, position), made))
+            })
+        })
+    }
+
+    /// The progress of all searchers.
+    pub fn progress(&self) -> Progress {
+        let mut all = Progress::default();
+        for it in &self.accounts {
+            let Coverage { requests, unlisted, weight_to_come, claims } = it.searcher.coverage();
+            all.coverage.requests = all.coverage.requests.max(requests);
+            all.coverage.unlisted += unlisted;
+            all.coverage.claims.extend(claims);
+            all.weights[1] += weight_to_come;
+            it.add_to(&mut all);
+        }
+        all
+    }
+}
+
+#[cfg(test)]
+mod tests;

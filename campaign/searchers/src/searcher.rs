@@ -1,0 +1,117 @@
+//! The interface of a search.
+
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::internal::execution::{End, Observed, RunSpec};
+use stormglass_simulator::internal::steps::{Repetition, StepFault, Way};
+
+use crate::System;
+
+/// Creates a searcher, unless it has nothing to do for a system.
+pub type NewSearcher = fn(&System) -> Option<Box<dyn Searcher>>;
+
+/// A search whose runs follow from the results of its earlier runs, and from nothing else.
+///
+/// So its state is never stored: a campaign that continues gives it the same results again.
+pub trait Searcher: Send {
+    /// The next wave of runs, the most promising first. The results of all earlier waves are in. An empty wave ends the search.
+    fn propose(&mut self) -> Vec<Proposal>;
+
+    /// Takes the result of the run at a position of the latest wave. The results come in that order, but a part of a campaign
+    /// makes only some runs. If a run `has_failed` anew, the campaign reports that.
+    ///
+    /// The result is stored afterwards, so a searcher should remove the steps that it does not need.
+    fn observe(&mut self, _position: usize, _observed: &mut Observed, _has_failed: bool) {}
+
+    /// The part of the system that it knows so far.
+    fn coverage(&self) -> Coverage {
+        Coverage::default()
+    }
+
+    /// The [cost](Observed::cost) that its runs may have before the seeds get their share.
+    fn head_start(&self) -> u64 {
+        0
+    }
+}
+
+/// A run that a searcher wants.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Proposal {
+    /// Its description.
+    pub spec: RunSpec,
+    /// The subject of its last fault. A run without one only explores, and each part of a campaign makes it.
+    pub target: Option<Target>,
+    /// The type of the request that it tests.
+    pub request: Option<u32>,
+    /// It follows from the result of a run with a target, so only the part that has made that run proposes it.
+    pub is_sequel: bool,
+    /// The search is complete without it. It checks an assumption of its searcher.
+    pub is_sample: bool,
+}
+
+impl Proposal {
+    /// A run that each part proposes, and that the search needs.
+    pub fn new(spec: RunSpec, target: Option<Target>) -> Proposal {
+        Proposal { spec, target, request: None, is_sequel: false, is_sample: false }
+    }
+
+    /// Its expected time, in tenths of a run without faults.
+    pub fn weight(&self) -> u64 {
+        let of_fault = |it: &StepFault| match it.repetition {
+            Some(Repetition { times, .. }) => 3 * u64::from(times),
+            None => RESTART * u64::from(it.way.is_crash() || it.way == Way::Stop),
+        };
+        match self.spec.end {
+            End::Reaction => 2,
+            _ => WHOLE + self.spec.faults.iter().map(of_fault).sum::<u64>(),
+        }
+    }
+}
+
+/// The [weight](Proposal::weight) of a whole run, and the further one of a restart.
+pub(crate) const WHOLE: u64 = 10;
+pub(crate) const RESTART: u64 = 15;
+
+/// A step or a procedure that gets faults.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Target {
+    /// Tells it from the other targets of its searcher.
+    pub number: usize,
+    /// Its name for people, such as `db receives COMMIT`.
+    pub name: String,
+}
+
+/// The part of a system that a searcher knows.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Coverage {
+    /// Number of the types of requests.
+    pub requests: u64,
+    /// Number of the runs without faults that have not listed all their steps, for example since they have failed.
+    pub unlisted: u64,
+    /// The [weight](Proposal::weight) of the runs that it will probably propose later.
+    pub weight_to_come: u64,
+    /// The types of requests whose sweep is reduced.
+    pub claims: Vec<Claim>,
+}
+
+/// The effects of a type of request, and the faults that they get.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Claim {
+    /// The position of the type.
+    pub request: u32,
+    /// Its name.
+    pub name: String,
+    /// Number of its commits in SQL databases.
+    pub commits: u64,
+    /// Number of its writes to other stores, such as Redis.
+    pub writes: u64,
+    /// Number of its calls to the outside world.
+    pub calls: u64,
+    /// Number of the files that it changes.
+    pub files: u64,
+    /// Number of the runs with an error, such as a lost connection.
+    pub errors: u64,
+    /// Number of those with a crash.
+    pub crashes: u64,
+    /// Number of those with a second request.
+    pub races: u64,
+}

@@ -1,0 +1,89 @@
+//! The faults of one step, with their lengths and their sequels.
+
+use std::time::Duration;
+
+use stormglass_simulator::internal::LONGEST_DELAY;
+use stormglass_simulator::internal::steps::{Repetition, Step, StepFault, Way};
+use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
+
+use super::lists::Listed;
+use super::trial::Sequel;
+use crate::System;
+
+/// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
+const DOWN: Duration = Duration::from_millis(100);
+/// The length of a silence. It outlasts the usual limits of 30 s, also if a program only polls for them.
+const SILENCE: Duration = Duration::from_secs(35);
+/// The longest hold of a thread that a log can name.
+const LONGEST_HOLD: Duration = Duration::from_secs(1);
+/// Number of the repetitions of a fault: twice the usual size of a pool.
+const REPETITIONS: u32 = 20;
+/// Fewer repetitions are not worth a run.
+const FEWEST_REPETITIONS: u32 = 5;
+
+/// The faults that fit a step, with the lengths of crashes.
+pub(super) fn fitting(step: &Step) -> impl Iterator<Item = StepFault> {
+    step.faults().map(|it| StepFault { lasts: DOWN * it.way.is_crash().into(), ..it })
+}
+
+/// A step with the knowledge about its system.
+pub(super) struct Breaker<'b> {
+    pub(super) system: &'b System,
+    /// The lists of the idle system, and then of each type of request.
+    pub(super) lists: &'b [Listed],
+    pub(super) step: &'b Step,
+    /// The type of the request that is in flight.
+    pub(super) awaiting: Option<u32>,
+}
+
+impl Breaker<'_> {
+    fn took(&self, request: u32) -> Duration {
+        self.lists[request as usize + 1].took().unwrap_or(self.system.settings.latency)
+    }
+
+    pub(super) fn longest_delay(&self) -> Duration {
+        let (room, settings) = (self.system.room(self.step.at), &self.system.settings);
+        if settings.faults.clog { room } else { room.min(settings.latency * LONGEST_DELAY) }
+    }
+
+    /// Gives a silence its length.
+    pub(super) fn with_length(&self, fault: StepFault) -> StepFault {
+        let lasts = whole_millis(SILENCE.min(self.system.room(self.step.at)));
+        if fault.way == Way::Silence { StepFault { lasts, ..fault } } else { fault }
+    }
+
+    /// The run in which the request and its fault are repeated, if there is time for enough of them.
+    pub(super) fn repeated(&self, fault: StepFault) -> Option<(StepFault, Sequel)> {
+        let request = self.awaiting?;
+        let interval = whole_millis(self.took(request) * 2 + fault.lasts) + MILLISECOND;
+        let room = self.system.room(self.step.at).saturating_sub(fault.lasts);
+        let times = (room.as_millis() / interval.as_millis()).min(REPETITIONS.into()) as u32;
+        let steps = self.lists[request as usize + 1].steps.iter();
+        // If no other step of the request has this place, the fault may hit it in any context.
+        let is_only_pass = steps.filter(|it| it.place == self.step.place).count() == 1;
+        let place = is_only_pass.then_some(self.step.place);
+        let repetition = Some(Repetition { times, within: interval * times, place });
+        (times >= FEWEST_REPETITIONS)
+            .then_some((StepFault { repetition, ..fault }, Sequel::Repetition(interval)))
+    }
+
+    /// The runs in which a delay or a hold stalls the request that is in flight, while a second client sends one of each type.
+    pub(super) fn beside(&self, fault: StepFault) -> Vec<(StepFault, Sequel)> {
+        let workload = &self.system.workload;
+        let Some(own) = self.awaiting.filter(|_| workload.has_second_client) else { return vec![] };
+        let held = |other| {
+            // The second request ends in this time, even if it needs a new connection.
+            let enough =
+                whole_millis(self.took(other) * 2 + self.system.settings.latency * 8) + MILLISECOND;
+            let lasts = match fault.way {
+                Way::Hold(lasts) => lasts,
+                Way::HoldBefore { .. } => enough.min(LONGEST_HOLD),
+                _ => enough.min(self.longest_delay()),
+            };
+            StepFault { lasts, ..fault }
+        };
+        let double_click = workload.is_self_contained.then(|| (held(own), Sequel::DoubleClick));
+        let others = (0..self.system.types()).map(|other| (held(other), Sequel::Request(other)));
+        double_click.into_iter().chain(others).collect()
+    }
+}

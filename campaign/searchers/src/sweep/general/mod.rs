@@ -1,0 +1,185 @@
+//! Each fault at each step. It assumes nothing about a system, and costs a large application hours.
+
+mod order;
+#[cfg(test)]
+mod tests;
+
+use std::collections::BTreeSet;
+
+use stormglass_simulator::internal::execution::{Observed, RunSpec};
+use stormglass_simulator::internal::steps::{Action, Listing, Step, StepFault, Way};
+
+use self::order::{Tactic, distance, in_order};
+use super::faults::{Breaker, fitting};
+use super::lists::{Listed, sampled};
+use super::procedures::procedures;
+use super::trial::{Sequel, Trial};
+use super::waves::{Planned, Targets};
+use crate::System;
+
+/// Number of the timeouts that a late message exceeds, each in a run of its own. The longest ones count, since most of
+/// the short ones are ticks.
+const TIMEOUTS: usize = 2;
+
+#[derive(Default)]
+pub(super) struct General {
+    /// The keys of the steps without faults.
+    known: BTreeSet<u64>,
+    /// The new steps of recoveries, each with the first run that has shown it. A retry has the key of the broken step.
+    recoveries: Vec<(Trial, Step)>,
+    recovered: BTreeSet<u64>,
+}
+
+/// The faults of a step. A power failure before a message differs from a kill only for the peer, which a silence tests.
+fn faults_of(step: &Step) -> impl Iterator<Item = StepFault> {
+    let is_message = matches!(step.action, Action::Sends(_));
+    // The log of a kill is easier to read.
+    let (harsh, others): (Vec<_>, Vec<_>) =
+        fitting(step).partition(|it| it.way == Way::PowerFailure);
+    others.into_iter().chain(harsh.into_iter().filter(move |_| !is_message))
+}
+
+/// The runs that break a step.
+fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
+    let (Breaker { system, step, awaiting, .. }, mut runs) = (breaker, Vec::new());
+    let beside = |fault| {
+        breaker.beside(fault).into_iter().map(|run| match run.1 {
+            Sequel::DoubleClick => (Tactic::DoubleClick, run),
+            Sequel::Request(other) if Some(other) == *awaiting => (Tactic::BesideCopy, run),
+            _ => (Tactic::BesideOther, run),
+        })
+    };
+    let with_repetition = |[once, again]: [Tactic; 2], fault| {
+        let repeated = breaker.repeated(fault).map(|run| (again, run));
+        [(once, (fault, Sequel::Nothing))].into_iter().chain(repeated)
+    };
+    for fault in faults_of(step) {
+        match fault.way {
+            Way::Error if step.action == Action::Calls => {
+                runs.extend(with_repetition(
+                    [Tactic::FailedCall, Tactic::RepeatedFailedCall],
+                    fault,
+                ));
+            }
+            Way::Error => {
+                runs.extend(with_repetition([Tactic::Reset, Tactic::RepeatedReset], fault))
+            }
+            Way::Victim => runs
+                .extend(with_repetition([Tactic::FailedCall, Tactic::RepeatedFailedCall], fault)),
+            Way::Delay(to) => {
+                let (latency, longest) = (system.settings.latency, breaker.longest_delay());
+                let lengths = system.profile.beyond_timeouts([step.id.node, to], latency, longest);
+                for lasts in lengths.into_iter().rev().take(TIMEOUTS) {
+                    let tactics = [Tactic::Delay, Tactic::RepeatedDelay];
+                    runs.extend(with_repetition(tactics, StepFault { lasts, ..fault }));
+                }
+                runs.extend(beside(fault));
+            }
+            Way::Hold(_) | Way::HoldBefore { .. } => runs.extend(beside(fault)),
+            Way::Silence => runs.push((Tactic::Silence, (fault, Sequel::Nothing))),
+            Way::Stop if awaiting.is_none() => {}
+            Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {
+                runs.push((Tactic::Restart, (fault, Sequel::Nothing)));
+            }
+        }
+    }
+    runs.into_iter()
+        .map(|(tactic, (fault, sequel))| (tactic, (breaker.with_length(fault), sequel)))
+        .collect()
+}
+
+/// True for a step that the idle system makes without the request, too.
+fn is_housekeeping(system: &System, step: &Step, own: Option<&Listed>, idle: &Listed) -> bool {
+    let is_late = system.is_late(step.at);
+    let passes = |of: &Listed| {
+        let is_like = |it: &&Step| it.id.key == step.id.key && system.is_late(it.at) == is_late;
+        of.steps.iter().filter(is_like).count()
+    };
+    match own {
+        None => is_late,
+        Some(own) if own.awaits(step) => false,
+        Some(own) if is_late => passes(own) <= passes(idle),
+        Some(_) => passes(idle) > 0,
+    }
+}
+
+impl General {
+    /// The runs with one fault, in the order of their [tactics](Tactic), with or without the [procedures].
+    pub(super) fn first_faults(
+        &mut self,
+        system: &System,
+        lists: &[Listed],
+        has_procedures: bool,
+        targets: &mut Targets,
+    ) -> Vec<Planned> {
+        let thinned = |it: &Listed| Listed { steps: sampled(&it.steps, system), ..*it };
+        let lists = Vec::from_iter(lists.iter().map(thinned));
+        self.known.extend(lists.iter().flat_map(|it| &it.steps).map(|it| it.id.key));
+        let [early, late] =
+            if has_procedures { procedures(system, targets) } else { Default::default() };
+        // The requests come before the idle system.
+        let requests = (0..system.types()).map(Some).chain([None]);
+        let steps = requests.flat_map(|request| first_faults_of(system, &lists, request, targets));
+        let steps = in_order(steps.collect(), system.workload.is_self_contained);
+        early.into_iter().chain(steps).chain(late).collect()
+    }
+
+    /// Takes the steps that follow a first fault, and keeps the new ones.
+    pub(super) fn observe(&mut self, Planned { trial, .. }: &Planned, observed: &mut Observed) {
+        let Some(fault) = trial.faults.first() else { return };
+        let is_retry = |step: &Step| fault.way == Way::Error && step.id.key == fault.step.key;
+        observed.steps.retain(|step| {
+            (!self.known.contains(&step.id.key) || is_retry(step))
+                && self.recovered.insert(step.id.key)
+        });
+        self.recoveries.extend(observed.steps.iter().map(|step| (trial.clone(), step.clone())));
+    }
+
+    pub(super) fn second_faults(&mut self, system: &System, targets: &mut Targets) -> Vec<Planned> {
+        let mut runs = Vec::new();
+        for (first, step) in std::mem::take(&mut self.recoveries) {
+            let target = targets.add(&step.name);
+            for second in faults_of(&step).filter(|it| it.way == Way::Error || it.way.is_crash()) {
+                let trial =
+                    Trial { faults: [&first.faults[..], &[second]].concat(), ..first.clone() };
+                runs.push(Planned { spec: trial.spec(system), trial, target: target.clone() });
+            }
+        }
+        runs.sort_by_key(|it| it.spec.faults.last().is_some_and(|it| it.way.is_crash()));
+        runs
+    }
+}
+
+/// The runs that break the steps of one list, with their ranks.
+fn first_faults_of(
+    system: &System,
+    lists: &[Listed],
+    request: Option<u32>,
+    targets: &mut Targets,
+) -> Vec<((Tactic, usize), Planned)> {
+    let own = &lists[request.map_or(0, |it| it as usize + 1)];
+    let (mut silenced, mut runs) = (BTreeSet::new(), Vec::new());
+    for (nth, step) in own.steps.iter().enumerate() {
+        if is_housekeeping(system, step, request.map(|_| own), &lists[0]) {
+            continue;
+        }
+        let awaiting = request.filter(|_| own.awaits(step));
+        let mut choices = choices(&Breaker { system, lists, step, awaiting });
+        // The moment matters little for so long a fault.
+        choices.retain(|(tactic, _)| *tactic != Tactic::Silence || silenced.insert(step.id.node));
+        let target = targets.add(&step.name);
+        runs.extend(choices.into_iter().map(|(tactic, (fault, sequel))| {
+            let trial = Trial { request, faults: vec![fault], sequel, ..Trial::default() };
+            // A recovery has many steps, so only their first passes count. After a silence, a second fault could
+            // double the back-off.
+            let listing = (sequel == Sequel::Nothing && fault.way != Way::Silence)
+                .then_some(Listing { first: 1, ..Listing::default() });
+            let spec = RunSpec { listing, ..trial.spec(system) };
+            (
+                (tactic, distance(tactic, &own.steps, nth)),
+                Planned { trial, spec, target: target.clone() },
+            )
+        }));
+    }
+    runs
+}

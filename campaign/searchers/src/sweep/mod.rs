@@ -1,0 +1,25 @@
+//! The sweep: runs each type of request alone, and breaks its steps one at a time.
+//!
+//! Most bugs of applications need one or two requests and one fault. Random seeds find them among hundreds of other
+//! deviations, which an expensive system cannot shrink in time. The sweep tries the small runs in order instead. All of them
+//! have the random numbers of seed 0, and share their start.
+//!
+//! | module | job |
+//! |---|---|
+//! | `waves` | the order of the waves of runs; begin here |
+//! | `lists` | the steps of the runs without faults |
+//! | `reduced` | the runs that follow from the durable effects of an application |
+//! | `general` | each fault at each step, for servers and for the check of that reduction |
+//! | `trial` | one run: its requests, its faults and its length |
+//! | `faults` | the lengths and sequels of the faults of one step |
+//! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
+
+mod faults;
+mod general;
+mod lists;
+mod procedures;
+mod reduced;
+mod trial;
+mod waves;
+
+pub(crate) use self::waves::searcher;

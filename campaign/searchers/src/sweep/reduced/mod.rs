@@ -1,0 +1,201 @@
+//! The reduced sweep of an application: faults at its durable effects, and a probe at each other statement.
+//!
+//! All errors between two effects leave the same data, unless the application catches them. A *probe* looks for that: it breaks
+//! a statement, and ends with the next answer. Only a new reaction gets a whole run.
+//!
+//! | module | job |
+//! |---|---|
+//! | `trace` | finds the statements and the effects among the steps |
+//! | `uses` | one use of a request |
+//! | `plan` | the runs that its work gets |
+//! | `links` | the runs that each connection between two nodes gets once |
+//! | `reactions` | the classes of errors |
+
+mod links;
+mod plan;
+mod reactions;
+#[cfg(test)]
+mod tests;
+mod trace;
+mod uses;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use stormglass_simulator::internal::execution::{End, Observed};
+use stormglass_simulator::internal::steps::Way;
+use stormglass_simulator::internal::strategy::whole_millis;
+
+use self::links::Links;
+use self::reactions::{Reaction, Site};
+pub(super) use self::trace::drop_needless;
+use self::trace::has_stock_database;
+use self::uses::Use;
+use super::lists::Listed;
+use super::procedures::procedures;
+use super::trial::{Sequel, Trial};
+use super::waves::{Planned, Targets};
+use crate::searcher::{RESTART, WHOLE};
+use crate::{Claim, Coverage, System};
+
+/// The time from the end of a first use to the beginning of a later one.
+const PAUSE: Duration = Duration::from_millis(500);
+
+/// A run of the first wave, with the runs that may follow from its result.
+struct Entry {
+    run: Planned,
+    /// The number of the earlier predictions of its kind, if its list predicts a bug.
+    prediction: Option<usize>,
+    /// The place of its error, if it lists the reaction.
+    site: Option<Site>,
+    /// For a probe, the whole run. For a lost answer, the kill after the same effect.
+    sequel: Option<Planned>,
+    /// For a probe, the run that repeats its error.
+    repetition: Option<Planned>,
+}
+
+impl Entry {
+    fn of(run: Planned) -> Entry {
+        Entry { run, prediction: None, site: None, sequel: None, repetition: None }
+    }
+
+    fn is_probe(&self) -> bool {
+        self.run.spec.end == End::Reaction
+    }
+}
+
+#[derive(Default)]
+pub(super) struct Reduction {
+    /// The later use of each type of request that has one.
+    later: BTreeMap<u32, (Trial, Listed)>,
+    /// The keys of the steps of the idle system.
+    idle: BTreeSet<u64>,
+    claims: Vec<Claim>,
+    entries: Vec<Entry>,
+    /// The classes of the errors that have had a whole run.
+    classes: BTreeSet<u64>,
+    /// The runs that may follow, each with the class of its error.
+    sequels: Vec<(Option<u64>, Planned)>,
+    /// The paths of errors that get a repetition.
+    paths: BTreeSet<u64>,
+}
+
+impl Reduction {
+    /// Returns nothing unless the system is an application. The steps of a server under test all count.
+    pub(super) fn of(system: &System, lists: &[Listed]) -> Option<Reduction> {
+        let all = Vec::from_iter(lists.iter().flat_map(|it| it.steps.iter().cloned()));
+        let is_application =
+            system.workload.is_self_contained || system.types() > 0 && has_stock_database(&all);
+        let idle = lists[0].steps.iter().map(|it| it.id.key).collect();
+        is_application.then(|| Reduction { idle, ..Reduction::default() })
+    }
+
+    /// The runs without faults in which each type of request is used a second time.
+    pub(super) fn later_uses(lists: &[Listed]) -> Vec<Trial> {
+        let trial = |(listed, request): (&Listed, u32)| {
+            let later = Some(whole_millis(listed.took().filter(|_| listed.is_whole)?) + PAUSE);
+            Some(Trial { request: Some(request), later, is_alone: true, ..Trial::default() })
+        };
+        lists[1..].iter().zip(0..).filter_map(trial).collect()
+    }
+
+    pub(super) fn add_later_use(&mut self, request: u32, later: (Trial, Listed)) {
+        if later.1.is_whole {
+            self.later.insert(request, later);
+        }
+    }
+
+    /// The first wave. The predicted bugs come first. The other runs follow in the order of their faults, so that each continues
+    /// from a snapshot of the one before.
+    pub(super) fn plan(
+        &mut self,
+        system: &System,
+        lists: &[Listed],
+        targets: &mut Targets,
+    ) -> Vec<Planned> {
+        let ([early, late], mut links) = (procedures(system, targets), Links::default());
+        let mut all = Vec::new();
+        for request in (0..system.types()).map(Some).chain([None]) {
+            let listed = &lists[request.map_or(0, |it| it as usize + 1)];
+            let first = Use::new(
+                system,
+                lists,
+                Trial { request, is_alone: true, ..Trial::default() },
+                listed,
+            );
+            let later = request.and_then(|it| self.later.get(&it));
+            let later = later.map(|(trial, listed)| Use::new(system, lists, trial.clone(), listed));
+            let mut own = first.entries(later.as_ref(), targets);
+            own.extend(later.iter().flat_map(|it| it.entries(None, targets)));
+            own.extend(later.iter().chain([&first]).flat_map(|it| links.entries(it, targets)));
+            own.sort_by_key(|it| (it.run.trial.later.is_some(), it.run.trial.faults[0].at));
+            self.claims.extend(request.map(|it| claim(first.claim(it, later.as_ref()), &own)));
+            all.extend(own);
+        }
+        all.sort_by_key(|it| it.prediction.unwrap_or(usize::MAX));
+        self.entries = early
+            .into_iter()
+            .map(Entry::of)
+            .chain(all)
+            .chain(late.into_iter().map(Entry::of))
+            .collect();
+        self.entries.iter().map(|it| it.run.clone()).collect()
+    }
+
+    /// Takes a result of the first wave.
+    pub(super) fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
+        let entry = &mut self.entries[position];
+        let reaction =
+            entry.site.map(|site| (Reaction::of(&mut observed.steps, &site, &self.idle), site));
+        let class = reaction.as_ref().map(|(it, site)| it.class(site));
+        // A kill would leave the same data as the lost answer, and so end with the same failure.
+        let sequel = entry.sequel.take().filter(|_| !has_failed);
+        if !entry.is_probe() || has_failed {
+            self.classes.extend(class);
+        }
+        self.sequels.extend(sequel.map(|it| (class.filter(|_| entry.is_probe()), it)));
+        if let Some((reaction, site)) = reaction.filter(|_| !has_failed)
+            && let Some(repetition) = entry.repetition.take()
+            && self.paths.insert(reaction.path(&site))
+        {
+            self.sequels.push((None, repetition));
+        }
+    }
+
+    /// The second wave.
+    pub(super) fn take_sequels(&mut self) -> Vec<Planned> {
+        self.entries.clear();
+        let all = std::mem::take(&mut self.sequels).into_iter();
+        let new = all.filter(|(class, _)| class.is_none_or(|it| self.classes.insert(it)));
+        new.map(|(_, run)| run).collect()
+    }
+
+    pub(super) fn coverage(&self) -> Coverage {
+        let kills = self.entries.iter().filter(|it| !it.is_probe() && it.sequel.is_some()).count();
+        let sites = self.entries.iter().filter(|it| it.is_probe() && it.sequel.is_some());
+        // Most stretches between two effects have one reaction.
+        let stretches =
+            BTreeSet::from_iter(sites.filter_map(|it| it.site).map(|it| (it.request, it.effects)));
+        let known = self.sequels.iter().filter(|it| it.0.is_none()).count();
+        let weight_to_come =
+            (kills + known) as u64 * (WHOLE + RESTART) + stretches.len() as u64 * WHOLE;
+        Coverage { weight_to_come, claims: self.claims.clone(), ..Coverage::default() }
+    }
+}
+
+/// Adds the numbers of the runs to the effects of a type of request.
+fn claim(effects: Claim, entries: &[Entry]) -> Claim {
+    let trials = || {
+        entries
+            .iter()
+            .flat_map(|it| [&it.run].into_iter().chain(it.sequel.as_ref()))
+            .map(|it| &it.trial)
+    };
+    let count = |has: &dyn Fn(&Trial) -> bool| trials().filter(|it| has(it)).count() as u64;
+    Claim {
+        errors: count(&|it| it.faults[0].way == Way::Error),
+        crashes: count(&|it| it.faults[0].way.is_crash()),
+        races: count(&|it| matches!(it.sequel, Sequel::Request(_) | Sequel::DoubleClick)),
+        ..effects
+    }
+}

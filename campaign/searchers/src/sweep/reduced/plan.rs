@@ -1,0 +1,228 @@
+//! The runs that the work of one use gets.
+
+use std::collections::BTreeSet;
+
+use stormglass_simulator::internal::execution::{End, RunSpec};
+use stormglass_simulator::internal::steps::{Action, Listing, StepFault, Way};
+
+use super::Entry;
+use super::reactions::Site;
+use super::trace::{Item, Kind, next_with};
+use super::uses::{Job, Use};
+use crate::Target;
+use crate::sweep::faults::fitting;
+use crate::sweep::trial::Sequel;
+use crate::sweep::waves::{Planned, Targets};
+
+/// Of the equal steps of a reaction, so many are listed.
+const PASSES_OF_REACTION: u32 = 4;
+/// Number of the system calls before which a change of a file is stalled.
+const HOLDS: usize = 2;
+
+/// The runs of a use so far.
+pub(super) struct Plan<'p> {
+    used: &'p Use<'p>,
+    targets: &'p mut Targets,
+    pub(super) entries: Vec<Entry>,
+    /// Number of the predictions of half-done work, and of races.
+    predicted: [usize; 2],
+    /// The places of files that have had their power failures.
+    powered: BTreeSet<u64>,
+}
+
+impl<'p> Plan<'p> {
+    pub(super) fn new(used: &'p Use<'p>, targets: &'p mut Targets) -> Self {
+        Plan { used, targets, entries: Vec::new(), predicted: [0; 2], powered: BTreeSet::new() }
+    }
+
+    fn target(&mut self, position: usize) -> Option<Target> {
+        self.targets.add(&self.used.steps()[position].name)
+    }
+
+    /// Adds an entry, which may be a prediction of the kind with this number.
+    fn add(&mut self, entry: Entry, kind: Option<usize>) {
+        let prediction = kind.map(|it| self.predicted[it]);
+        kind.inspect(|it| self.predicted[*it] += 1);
+        self.entries.push(Entry { prediction, ..entry });
+    }
+
+    /// Adds a run for each fault of these kinds at a step.
+    pub(super) fn add_faults(&mut self, position: usize, ways: &[Way]) {
+        let target = self.target(position);
+        let faults = fitting(&self.used.steps()[position]).filter(|it| ways.contains(&it.way));
+        self.entries
+            .extend(faults.map(|it| Entry::of(self.used.run((it, Sequel::Nothing), &target))));
+    }
+
+    pub(super) fn add_job(&mut self, job: Job, items: &[Item], is_new: &dyn Fn(&Item) -> bool) {
+        let (used, mut read, mut written) = (self.used, BTreeSet::new(), BTreeSet::new());
+        let count = items.iter().filter(|it| it.kind.is_effect()).count();
+        let (mut effects, mut is_window_open) = (0, false);
+        for item in items {
+            let meaning = &used.step(item).meaning;
+            // The first write to a table that the request has read may rely on that read.
+            let relies = meaning.writes.iter().any(|it| read.contains(it) && !written.contains(it));
+            read.extend(&meaning.reads);
+            written.extend(meaning.writes.iter().filter(|it| read.contains(it)));
+            if item.kind != Kind::Request && (relies || item.kind.is_effect() && is_new(item)) {
+                // A double click meets the locks of a transaction in the same way as at its earlier stall.
+                let has_double_click =
+                    matches!(job, Job::Request(_)) && (relies || !is_window_open);
+                self.add_stalls(item, relies, has_double_click);
+            }
+            is_window_open = (is_window_open || relies) && !item.kind.is_effect();
+            match item.kind {
+                _ if !is_new(item) => {}
+                Kind::Request if count > 0 => self.add_answer(item, items),
+                Kind::Request => {}
+                Kind::Statement => self.add_probes(item, (job, effects)),
+                Kind::File => self.add_file(item),
+                _ => self.add_effect(item, (job, effects), count),
+            }
+            effects += usize::from(item.kind.is_effect());
+        }
+    }
+
+    /// The run with an error at the arrival of a statement, which lists its reaction.
+    fn error(&mut self, item: &Item, (job, effects): (Job, usize), way: Way) -> Option<Entry> {
+        let (used, received) = (self.used, item.exchange?.received?);
+        let (fault, target) = (used.fault(Some(received), way)?, self.target(received));
+        let number = if let Job::Request(number) = job { Some(number) } else { None };
+        let site = Site {
+            request: (used.trial.request, number),
+            link: (used.step(item).id.node, fault.step.node),
+            effects,
+            way,
+            statement: fault.step.key,
+            is_in_transaction: used.step(item).meaning.transaction.is_some(),
+        };
+        let reaction = Some(used.time_of_reaction(received));
+        let listing = Some(Listing { first: PASSES_OF_REACTION, reaction, ..Listing::default() });
+        let mut run = used.run((fault, Sequel::Nothing), &target);
+        run.spec.listing = listing;
+        let repeated = used.breaker(received).repeated(fault).filter(|_| way == Way::Error);
+        let repetition = repeated.map(|it| used.run(it, &target));
+        Some(Entry { site: Some(site), repetition, ..Entry::of(run) })
+    }
+
+    fn add_probes(&mut self, item: &Item, place: (Job, usize)) {
+        // Without a reply, as at the end of a session, the application cannot notice an error.
+        if item.exchange.is_none_or(|it| it.replied.is_none()) {
+            return;
+        }
+        for way in [Way::Error, Way::Victim] {
+            if let Some(mut entry) = self.error(item, place, way) {
+                let spec = RunSpec { listing: None, ..entry.run.spec.clone() };
+                entry.sequel = Some(Planned { spec, ..entry.run.clone() });
+                entry.run.spec.end = End::Reaction;
+                self.entries.push(entry);
+            }
+        }
+    }
+
+    /// Lets an effect fail before it happens, lose its answer, and meet a kill. Its work has so many effects.
+    fn add_effect(&mut self, item: &Item, place @ (job, earlier): (Job, usize), count: usize) {
+        let (used, target) = (self.used, self.target(item.position));
+        let single = |fault| used.run((fault, Sequel::Nothing), &target);
+        let is_between = (earlier > 0).then_some(0);
+        let mut lost = None;
+        if matches!(item.kind, Kind::Commit | Kind::Write) {
+            self.error(item, place, Way::Error).into_iter().for_each(|it| self.add(it, is_between));
+            lost = used.fault(item.exchange.and_then(|it| it.answered), Way::Error);
+        } else {
+            for fault in self.failing_calls(item) {
+                self.add(Entry::of(single(fault)), is_between);
+            }
+        }
+        let (node, end) = (used.step(item).id.node, item.exchange.and_then(|it| it.answered));
+        let next = next_with(used.steps(), (node, end.unwrap_or(item.position)), Way::Kill);
+        let at_once =
+            || used.fault(Some(item.exchange.map_or(item.position, |it| it.sent)), Way::CrashAfter);
+        let kill = used.fault(next, Way::Kill).or_else(at_once).map(single);
+        match (lost.map(single), kill) {
+            // No client repeats background work, so the application must do that after its restart.
+            (lost, Some(kill)) if matches!(job, Job::Background(_)) || lost.is_none() => {
+                self.add(Entry::of(kill), (earlier + 1 < count).then_some(0));
+                self.entries.extend(lost.map(Entry::of));
+            }
+            (lost, sequel) => self.entries.extend(lost.map(|it| Entry { sequel, ..Entry::of(it) })),
+        }
+    }
+
+    /// The errors of the calls that make an effect: those of an outside provider, or the first one of a disk.
+    fn failing_calls(&self, item: &Item) -> Vec<StepFault> {
+        let (used, steps) = (self.used, self.used.steps());
+        let own = &steps[item.position];
+        let is_call = |it: &usize| steps[*it].action == Action::Calls;
+        let error = |position| used.fault(Some(position), Way::Error);
+        if item.kind == Kind::Call {
+            return (item.position..steps.len()).take_while(is_call).filter_map(error).collect();
+        }
+        let is_of_input = |it: &usize| (steps[*it].id.node, steps[*it].at) == (own.id.node, own.at);
+        let first =
+            (0..item.position).rev().take_while(is_of_input).last().unwrap_or(item.position);
+        (first..item.position).filter(is_call).find_map(error).into_iter().collect()
+    }
+
+    fn add_file(&mut self, item: &Item) {
+        let step = self.used.step(item);
+        if !self.powered.insert(step.place) {
+            return self.add_faults(item.position, &[Way::Kill]);
+        }
+        self.add_faults(item.position, &[Way::Kill, Way::PowerFailure, Way::CrashAfter]);
+        let target = self.target(item.position);
+        let errors = self.failing_calls(item).into_iter();
+        self.entries
+            .extend(errors.map(|it| Entry::of(self.used.run((it, Sequel::Nothing), &target))));
+    }
+
+    /// Loses the answer to a request that has had effects. If those are in files, the power also fails after the answer.
+    fn add_answer(&mut self, request: &Item, items: &[Item]) {
+        let Some(exchange) = request.exchange else { return };
+        exchange.answered.into_iter().for_each(|it| self.add_faults(it, &[Way::Error]));
+        if items.iter().any(|it| matches!(it.kind, Kind::File | Kind::EmbeddedCommit)) {
+            exchange.replied.into_iter().for_each(|it| self.add_faults(it, &[Way::CrashAfter]));
+        }
+    }
+
+    /// Stalls an item beside each request that conflicts with it. A write that `relies` on a read predicts a race.
+    fn add_stalls(&mut self, item: &Item, relies: bool, has_double_click: bool) {
+        let (used, steps, step) = (self.used, self.used.steps(), self.used.step(item));
+        let is_hold = |it: &StepFault| matches!(it.way, Way::Delay(_) | Way::HoldBefore { .. });
+        let places = match item.exchange {
+            Some(exchange) => vec![exchange.sent],
+            None => {
+                // The holds of an input follow its other steps. The first pass of each call comes before the change.
+                let is_of_input =
+                    |it: &usize| (steps[*it].id.node, steps[*it].at) == (step.id.node, step.at);
+                let mut holds =
+                    Vec::from_iter((item.position..steps.len()).take_while(is_of_input));
+                holds.retain(|it| {
+                    steps[*it].action == Action::Calls
+                        && fitting(&steps[*it]).any(|it| is_hold(&it))
+                });
+                holds.dedup_by_key(|it| steps[*it].place);
+                holds.into_iter().take(HOLDS).collect()
+            }
+        };
+        for position in places {
+            let Some(fault) = fitting(&steps[position]).find(is_hold) else { continue };
+            if self.entries.iter().any(|it| {
+                (it.run.trial.faults[0].step, it.run.trial.faults[0].way) == (fault.step, fault.way)
+            }) {
+                continue;
+            }
+            let target = self.target(position);
+            for run @ (_, sequel) in used.breaker(position).beside(fault) {
+                match sequel {
+                    Sequel::Request(other) if Some(other) != used.trial.request => {
+                        let conflicts = used.conflicts(other, &step.meaning);
+                        self.entries.extend(conflicts.then(|| Entry::of(used.run(run, &target))));
+                    }
+                    Sequel::DoubleClick if !has_double_click => {}
+                    _ => self.add(Entry::of(used.run(run, &target)), relies.then_some(1)),
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,254 @@
+//! The plan for a shop whose runs are a function.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use stormglass_machine::internal::hash_of;
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::internal::execution::{Ask, End, Observed, Plan, RunSpec};
+use stormglass_simulator::internal::steps::{
+    Action, Actor, Change, Meaning, Passage, Protocol, Status, Step, StepId, Way,
+};
+use stormglass_simulator::{Failure, Outcome, Violation};
+
+use crate::toy_system::{DB, WEB, system, unlimited};
+use crate::{Depth, Made, Results, Rules, Run, SEARCHERS, Scheduler, Work};
+
+const CLIENT: NodeId = NodeId(2);
+
+/// Each statement with its table. The shop ignores an error of `SELECT banner`.
+const STATEMENTS: [(&str, &str, Change); 9] = [
+    ("SELECT user", "users", Change::Nothing),
+    ("SELECT banner", "banners", Change::Nothing),
+    ("SELECT stock", "stock", Change::Nothing),
+    ("UPDATE stock", "stock", Change::Pending),
+    ("COMMIT stock", "stock", Change::Durable),
+    ("SELECT price", "prices", Change::Nothing),
+    ("INSERT order", "orders", Change::Durable),
+    ("SELECT order", "orders", Change::Nothing),
+    ("SELECT total", "orders", Change::Nothing),
+];
+
+/// The steps of a run so far.
+struct Trace {
+    steps: Vec<Step>,
+    now: Duration,
+}
+
+impl Trace {
+    /// Adds the steps of a message at its sender and at its receiver.
+    fn message(&mut self, name: &str, [from, to]: [NodeId; 2], is_reply: bool, meaning: &Meaning) {
+        let connection = Some(from.0 + to.0);
+        let passage =
+            |peer| Passage { peer, connection, is_reply, position: self.steps.len() as u32 };
+        let victim = (meaning.change == Change::Pending && !is_reply).then_some(Way::Victim);
+        let power = is_reply.then_some(Way::PowerFailure);
+        let sends = (
+            "sends",
+            from,
+            Action::Sends(passage(to)),
+            [Some(Way::Delay(to)), Some(Way::Kill), power],
+        );
+        let receives =
+            ("receives", to, Action::Receives(passage(from)), [Some(Way::Error), victim, None]);
+        for (verb, node, action, ways) in [sends, receives] {
+            let name = format!("{verb} {}{name}", if is_reply { "reply to " } else { "" });
+            let key = hash_of(&name);
+            let nth = self.steps.iter().filter(|it| it.id.key == key).count() as u32;
+            self.now += Duration::from_millis(1);
+            self.steps.push(Step {
+                id: StepId { node, key, nth },
+                place: key,
+                name,
+                at: self.now,
+                actor: if node == CLIENT { Actor::Client } else { Actor::Server },
+                action,
+                request: Some(nth),
+                meaning: meaning.clone(),
+                timeout: None,
+                ways: ways.into_iter().flatten().collect(),
+            });
+        }
+    }
+
+    fn answer(&mut self, status: u16) {
+        let meaning = Meaning {
+            protocol: Protocol::Http,
+            status: Some(Status::Http(status)),
+            ..Meaning::default()
+        };
+        self.message("POST", [WEB, CLIENT], true, &meaning);
+    }
+
+    fn request(&mut self) {
+        self.message(
+            "POST",
+            [CLIENT, WEB],
+            false,
+            &Meaning { protocol: Protocol::Http, ..Meaning::default() },
+        );
+        for (name, table, change) in STATEMENTS {
+            let mut meaning =
+                Meaning { protocol: Protocol::Postgres, change, ..Meaning::default() };
+            let tables =
+                if change == Change::Nothing { &mut meaning.reads } else { &mut meaning.writes };
+            tables.insert(table.to_owned());
+            self.message(name, [WEB, DB], false, &meaning);
+            self.message(name, [DB, WEB], true, &meaning);
+        }
+        self.answer(200);
+    }
+}
+
+/// A run fails if its fault hits a step with one of these names.
+fn execute(spec: &RunSpec, failing: &[&str]) -> Made {
+    let Plan::Scheduled(schedule) = &spec.plan else { panic!("searchers schedule their runs") };
+    let (mut trace, mut requests) = (Trace { steps: Vec::new(), now: Duration::ZERO }, Vec::new());
+    for at in schedule.asks.iter().flatten().map(Ask::at) {
+        trace.now = at;
+        trace.request();
+        requests.push(at..trace.now);
+    }
+    let broken =
+        spec.faults.first().and_then(|fault| trace.steps.iter().find(|it| it.id == fault.step));
+    let broken = broken.map(|it| it.name.clone());
+    match (spec.listing, &broken) {
+        (Some(listing), None) => trace.steps.retain(|it| it.id.nth + 1 >= listing.after_requests),
+        (listing, _) => {
+            trace.steps.clear();
+            if listing.is_some_and(|it| it.reaction.is_some()) {
+                trace.answer(if broken.as_deref() == Some("receives SELECT banner") {
+                    200
+                } else {
+                    500
+                });
+            }
+        }
+    }
+    let fails =
+        spec.end != End::Reaction && broken.as_ref().is_some_and(|it| failing.contains(&&**it));
+    let violation = Violation::new(String::new());
+    let failure = fails.then(|| Failure { property: "atomic".to_owned(), violation, event: 1 });
+    let outcome = Outcome { failure, chain: 0, events: 1, time: Time::ZERO };
+    let observed = Observed { steps: trace.steps, requests, faults: 1, ..Observed::of(outcome) };
+    Made { observed, fatal: None }
+}
+
+fn scheduler(depth: Depth, rules: Rules, results: Results) -> Scheduler {
+    let mut system = crate::System { depth, ..system() };
+    system.workload.is_self_contained = true;
+    Scheduler::new(SEARCHERS, &system, rules, results)
+}
+
+fn search(scheduler: &mut Scheduler, failing: &[&str]) -> Vec<Run> {
+    let mut all = Vec::new();
+    while let Work::Run(run) = scheduler.next(false) {
+        scheduler.add(&run, execute(&run.proposal.spec, failing));
+        all.push(*run);
+    }
+    all
+}
+
+fn reduced(failing: &[&str]) -> Vec<Run> {
+    search(&mut scheduler(Depth::Reduced, unlimited(), Results::default()), failing)
+}
+
+/// The names of the steps that single faults of this kind break, in whole runs or in probes.
+fn broken(runs: &[Run], way: Way, is_probe: bool) -> Vec<String> {
+    let mut trace = Trace { steps: Vec::new(), now: Duration::ZERO };
+    trace.request();
+    let name = |run: &Run| {
+        let RunSpec { faults, end, .. } = &run.proposal.spec;
+        let fault = faults.first().filter(|it| it.way == way && it.repetition.is_none())?;
+        let step = trace.steps.iter().find(|it| it.id.key == fault.step.key);
+        step.filter(|_| is_probe == (*end == End::Reaction)).map(|it| it.name.clone())
+    };
+    runs.iter().filter_map(name).collect()
+}
+
+#[test]
+fn each_commit_fails_loses_its_answer_and_meets_a_kill() {
+    let runs = reduced(&[]);
+    let (errors, kills) = (broken(&runs, Way::Error, false), broken(&runs, Way::Kill, false));
+    for (commit, next) in [("COMMIT stock", "SELECT price"), ("INSERT order", "SELECT order")] {
+        assert!(errors.contains(&format!("receives {commit}")), "{errors:?}");
+        assert!(errors.contains(&format!("receives reply to {commit}")), "{errors:?}");
+        assert!(kills.contains(&format!("sends {next}")), "{kills:?}");
+    }
+    assert_eq!(broken(&runs, Way::PowerFailure, false), ["sends reply to INSERT order"]);
+}
+
+#[test]
+fn predictions_come_first() {
+    let runs = reduced(&[]);
+    let first = Vec::from_iter(runs.into_iter().filter(|it| it.proposal.target.is_some()).take(3));
+    assert_eq!(broken(&first, Way::Error, false), ["receives INSERT order"]);
+    assert_eq!(broken(&first, Way::Delay(DB), false), ["sends UPDATE stock"; 2]);
+}
+
+#[test]
+fn both_uses_are_stalled_between_a_read_and_its_write() {
+    let stalls = reduced(&[]).into_iter().filter_map(|it| it.proposal.spec.faults.first().copied());
+    let stalls = stalls.filter(|it| {
+        (it.way, it.step.key) == (Way::Delay(DB), hash_of("sends UPDATE stock".to_owned()))
+    });
+    assert_eq!(BTreeSet::from_iter(stalls.map(|it| it.step.nth)), [0, 1].into());
+}
+
+#[test]
+fn only_a_new_reaction_gets_a_whole_run() {
+    let runs = reduced(&[]);
+    assert_eq!(broken(&runs, Way::Error, true).len(), 7);
+    let sequels = Vec::from_iter(runs.into_iter().filter(|it| it.proposal.is_sequel));
+    // The errors before each commit are like those of that commit.
+    assert_eq!(
+        broken(&sequels, Way::Error, false),
+        ["receives SELECT banner", "receives SELECT order"]
+    );
+    assert_eq!(broken(&sequels, Way::Victim, false), ["receives UPDATE stock"]);
+}
+
+#[test]
+fn no_kill_repeats_the_failure_of_a_lost_answer() {
+    let kills = broken(&reduced(&["receives reply to COMMIT stock"]), Way::Kill, false);
+    let has = |name: &str| kills.iter().any(|it| it == name);
+    assert!(!has("sends SELECT price") && has("sends SELECT order"), "{kills:?}");
+}
+
+#[test]
+fn omitted_runs_follow_as_samples() {
+    let mut checked = scheduler(Depth::Checked, unlimited(), Results::default());
+    let runs = search(&mut checked, &["sends SELECT total"]);
+    let own = runs.iter().take_while(|it| !it.proposal.is_sample).count();
+    assert!(own == reduced(&[]).len() && runs.len() > 3 * own, "{own} of {}", runs.len());
+    assert_eq!(checked.failures().map(|(it, _)| it.proposal.is_sample).min(), Some(true));
+    let mut short = scheduler(
+        Depth::Checked,
+        Rules { most: own as u64 + 1, ..unlimited() },
+        Results::default(),
+    );
+    search(&mut short, &[]);
+    assert_eq!((short.progress().left, short.progress().samples), (0, 1));
+}
+
+#[test]
+fn parts_and_stored_results_give_the_whole_sweep() {
+    let failing = ["receives reply to COMMIT stock"];
+    let mut whole = scheduler(Depth::Reduced, unlimited(), Results::default());
+    search(&mut whole, &failing);
+    let claim = &whole.progress().coverage.claims[0];
+    assert!(
+        claim.commits == 2 && claim.errors.min(claim.crashes).min(claim.races) > 0,
+        "{claim:?}"
+    );
+    for parts in 1..6 {
+        let mut results = Results::default();
+        for nth in 0..parts {
+            let rules = Rules { part: Some((nth, parts)), ..unlimited() };
+            let mut part = scheduler(Depth::Reduced, rules, Results::default());
+            search(&mut part, &failing);
+            results.merge(part.results().clone());
+        }
+        assert_eq!(scheduler(Depth::Reduced, unlimited(), results).progress(), whole.progress());
+    }
+}

@@ -1,0 +1,196 @@
+//! One use of a type of request.
+//!
+//! A later use is warm, so its runs are cheaper. It gets all faults. The first use gets them where its work differs, as when it
+//! creates a row that later ones update. It also has the work that follows the answer.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use stormglass_machine::NodeId;
+use stormglass_simulator::internal::steps::{Action, Actor, Meaning, Step, StepFault, Way};
+
+use super::Entry;
+use super::plan::Plan;
+use super::trace::{Item, Kind, drop_housekeeping, items};
+use crate::sweep::faults::{Breaker, fitting};
+use crate::sweep::lists::Listed;
+use crate::sweep::trial::{Sequel, Trial};
+use crate::sweep::waves::{Planned, Targets};
+use crate::{Claim, System, Target};
+
+/// A reaction may take so much longer than the rest of its request, as for a new connection.
+const GRACE: Duration = Duration::from_millis(300);
+/// The time in which background work reacts. It may first wait for its next poll.
+const REACTION_OF_BACKGROUND: Duration = Duration::from_secs(2);
+/// Of the files that only a first use changes, so many get a fault. Most are caches, such as compiled code.
+const FIRST_FILES: usize = 2;
+
+/// The work for one message of a client, or else the background work of a node.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Job {
+    /// With the number of the earlier messages of this use.
+    Request(u32),
+    Background(NodeId),
+}
+
+pub(super) struct Use<'u> {
+    pub(super) system: &'u System,
+    lists: &'u [Listed],
+    pub(super) trial: Trial,
+    listed: &'u Listed,
+    pub(super) items: Vec<Item>,
+}
+
+impl<'u> Use<'u> {
+    pub(super) fn new(
+        system: &'u System,
+        lists: &'u [Listed],
+        trial: Trial,
+        listed: &'u Listed,
+    ) -> Self {
+        let (steps, mut items) = (&listed.steps, items(&listed.steps, system));
+        match trial.request {
+            Some(_) => drop_housekeeping(&mut items, steps, &lists[0].steps, system),
+            // Each poll of the idle system gets one probe.
+            None => {
+                let mut keys = BTreeSet::new();
+                items.retain(|it| it.exchange.is_some() && keys.insert(steps[it.position].id.key));
+                items.iter_mut().for_each(|it| it.kind = Kind::Statement);
+            }
+        }
+        items.retain(|it| trial.later.is_none() || listed.awaits(&steps[it.position]));
+        Use { system, lists, trial, listed, items }
+    }
+
+    pub(super) fn steps(&self) -> &'u [Step] {
+        &self.listed.steps
+    }
+
+    /// The step of an item in the application.
+    pub(super) fn step(&self, item: &Item) -> &'u Step {
+        &self.steps()[item.exchange.map_or(item.position, |it| it.sent)]
+    }
+
+    fn job(&self, item: &Item) -> Job {
+        let first = self
+            .items
+            .iter()
+            .find(|it| it.kind == Kind::Request)
+            .and_then(|it| self.step(it).request);
+        let step = self.step(item);
+        let request = step.request.zip(first).and_then(|(own, first)| own.checked_sub(first));
+        request
+            .filter(|_| self.listed.awaits(step))
+            .map_or(Job::Background(step.id.node), Job::Request)
+    }
+
+    fn jobs(&self) -> BTreeMap<Job, Vec<Item>> {
+        let mut jobs = BTreeMap::<_, Vec<_>>::new();
+        self.items.iter().for_each(|it| jobs.entry(self.job(it)).or_default().push(*it));
+        jobs
+    }
+
+    /// The numbers of the effects of a first use.
+    pub(super) fn claim(&self, request: u32, later: Option<&Use<'_>>) -> Claim {
+        let count =
+            |kinds: &[Kind]| self.items.iter().filter(|it| kinds.contains(&it.kind)).count() as u64;
+        let files =
+            self.items.iter().filter(|it| it.kind == Kind::File && !self.is_first_file(it, later));
+        Claim {
+            request,
+            name: self.system.workload.requests[request as usize].clone(),
+            commits: count(&[Kind::Commit, Kind::EmbeddedCommit]),
+            writes: count(&[Kind::Write]),
+            calls: count(&[Kind::Call]),
+            files: BTreeSet::from_iter(files.map(|it| &self.step(it).meaning.writes)).len() as u64,
+            ..Claim::default()
+        }
+    }
+
+    /// True for a change of a file that a request makes only in its first use.
+    fn is_first_file(&self, item: &Item, later: Option<&Use<'_>>) -> bool {
+        let step = self.step(item);
+        let lacks_it = |later: &Use<'_>| later.steps().iter().all(|it| it.place != step.place);
+        item.kind == Kind::File && self.listed.awaits(step) && later.is_some_and(lacks_it)
+    }
+
+    /// The positions of the items that a `later` use lacks. An effect that it has less often counts, too.
+    fn new_items(&self, later: Option<&Use<'_>>) -> BTreeSet<usize> {
+        let mut spare = BTreeMap::<u64, u32>::new();
+        for (used, item) in later.iter().flat_map(|it| it.items.iter().map(move |item| (it, item)))
+        {
+            *spare.entry(used.step(item).id.key).or_default() += 1;
+        }
+        let is_new = |item: &&Item| match spare.get_mut(&self.step(item).id.key) {
+            Some(left) if item.kind.is_effect() => {
+                std::mem::replace(left, left.saturating_sub(1)) == 0
+            }
+            found => found.is_none(),
+        };
+        self.items.iter().filter(is_new).map(|it| it.position).collect()
+    }
+
+    /// Its runs, apart from those that a `later` use has, too.
+    pub(super) fn entries(&self, later: Option<&Use<'_>>, targets: &mut Targets) -> Vec<Entry> {
+        let mut plan = Plan::new(self, targets);
+        let firsts = Vec::from_iter(self.items.iter().filter(|it| self.is_first_file(it, later)));
+        for item in firsts.iter().step_by(firsts.len().div_ceil(FIRST_FILES).max(1)) {
+            plan.add_faults(item.position, &[Way::Kill]);
+        }
+        let new = self.new_items(later);
+        for (job, mut items) in self.jobs() {
+            items.retain(|it| !self.is_first_file(it, later));
+            plan.add_job(job, &items, &|it| new.contains(&it.position));
+        }
+        plan.entries
+    }
+
+    pub(super) fn breaker(&self, position: usize) -> Breaker<'u> {
+        let step = &self.steps()[position];
+        let awaiting = self.trial.request.filter(|_| self.listed.awaits(step));
+        Breaker { system: self.system, lists: self.lists, step, awaiting }
+    }
+
+    /// The first fault of a kind that fits a step.
+    pub(super) fn fault(&self, position: Option<usize>, way: Way) -> Option<StepFault> {
+        let fault = fitting(&self.steps()[position?]).find(|it| it.way == way)?;
+        Some(self.breaker(position?).with_length(fault))
+    }
+
+    pub(super) fn run(
+        &self,
+        (fault, sequel): (StepFault, Sequel),
+        target: &Option<Target>,
+    ) -> Planned {
+        let is_alone =
+            !matches!(sequel, Sequel::Request(other) if Some(other) != self.trial.request);
+        let trial = Trial { faults: vec![fault], sequel, is_alone, ..self.trial.clone() };
+        Planned { spec: trial.spec(self.system), trial, target: target.clone() }
+    }
+
+    /// The time in which the application reacts to an error at a step.
+    pub(super) fn time_of_reaction(&self, position: usize) -> Duration {
+        let (step, later) = (&self.steps()[position], &self.steps()[position..]);
+        let is_answer =
+            |it: &&Step| it.actor == Actor::Client && matches!(it.action, Action::Receives(_));
+        let answer = later
+            .iter()
+            .find(is_answer)
+            .filter(|it| it.request == step.request && it.request.is_some());
+        answer.map_or(REACTION_OF_BACKGROUND, |it| (it.at.saturating_sub(step.at)) * 2 + GRACE)
+    }
+
+    /// True if the work of another type of request conflicts with a statement.
+    pub(super) fn conflicts(&self, other: u32, meaning: &Meaning) -> bool {
+        let steps =
+            self.lists[other as usize + 1].steps.iter().filter(|it| it.actor == Actor::Server);
+        let mut requests = steps.filter(|it| match it.action {
+            Action::Sends(passage) => !passage.is_reply && it.meaning.protocol == meaning.protocol,
+            action => action.is_on_file() && !it.meaning.writes.is_disjoint(&meaning.writes),
+        });
+        let is_opaque = |it: &Meaning| it.is_effect() && it.writes.is_empty();
+        requests.any(|it| {
+            it.meaning.conflicts_with(meaning) || is_opaque(&it.meaning) || is_opaque(meaning)
+        })
+    }
+}

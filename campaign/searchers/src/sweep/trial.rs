@@ -1,0 +1,153 @@
+//! One run of the sweep: its requests, its faults and its length.
+
+use std::time::Duration;
+
+use stormglass_simulator::internal::execution::{Ask, Example, Plan, RunSpec, Schedule};
+use stormglass_simulator::internal::steps::{Listing, StepFault, Way};
+use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
+
+use crate::System;
+
+/// The seed of all swept runs, and of their logs.
+const SEED: u64 = 0;
+/// The longest time between the requests of two types.
+const INTERVAL: Duration = Duration::from_millis(500);
+/// The first request waits for this fraction of the fault phase, in which a cluster finds its leader.
+const LEAD: u32 = 10;
+/// All types of requests begin within this fraction of it.
+const SHARE: u32 = 4;
+/// The time after a restart in which the steps of the recovery are listed.
+const RECOVERY: Duration = Duration::from_secs(2);
+/// The time after the fault phase in which the steps of flows are still listed. It covers a job that runs once a minute.
+const LATE_WORK: Duration = Duration::from_secs(65);
+/// Of equal steps, so many of the first ones are listed, and the last one.
+const FIRST_PASSES: u32 = 256;
+
+/// A run of the sweep.
+#[derive(Clone, Debug, Default)]
+pub(super) struct Trial {
+    /// The type of its request. Without a type, the run shows the background work of the idle system.
+    pub(super) request: Option<u32>,
+    /// It tests a later use of its type, which begins so long after the first one.
+    pub(super) later: Option<Duration>,
+    /// The last requests repeat only its own type, since that needs no others.
+    pub(super) is_alone: bool,
+    pub(super) faults: Vec<StepFault>,
+    /// The further requests that follow its first fault.
+    pub(super) sequel: Sequel,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub(super) enum Sequel {
+    #[default]
+    Nothing,
+    /// A second client sends a request of this type, while the first request is held.
+    Request(u32),
+    /// A second client sends the held step of a flow again.
+    DoubleClick,
+    /// The request is repeated at this interval, for each repetition of its fault.
+    Repetition(Duration),
+}
+
+impl Trial {
+    /// The run of the last type of request, before which all others come.
+    pub(super) fn of_all_types(system: &System) -> Trial {
+        Trial { request: system.types().checked_sub(1), ..Trial::default() }
+    }
+
+    /// Number of the types of which one request comes before its own, so that the system has data.
+    pub(super) fn earlier_types(&self, system: &System) -> u32 {
+        self.request.filter(|_| !system.workload.is_self_contained).unwrap_or(0)
+    }
+
+    /// Number of the requests before its own.
+    pub(super) fn earlier(&self, system: &System) -> u32 {
+        self.earlier_types(system) + u32::from(self.later.is_some())
+    }
+
+    /// The description of the run.
+    pub(super) fn spec(&self, system: &System) -> RunSpec {
+        RunSpec { faults: self.faults.clone(), ..spec_of(self.schedule(system)) }
+    }
+
+    /// The same for a run without faults that lists its steps.
+    pub(super) fn listing(&self, system: &System) -> RunSpec {
+        let mut schedule = self.schedule(system);
+        let listing = Listing {
+            after_requests: self.request.map_or(0, |_| self.earlier(system) + 1),
+            first: FIRST_PASSES,
+            last: true,
+            late_from: Some(system.settings.storm + schedule.extension),
+            holds: self.request.is_some(),
+            reaction: None,
+        };
+        if self.later.is_none() {
+            schedule.extension += late_work(system);
+        }
+        RunSpec { listing: Some(listing), ..spec_of(schedule) }
+    }
+
+    pub(super) fn schedule(&self, system: &System) -> Schedule {
+        let asks = (!system.workload.is_drawn).then(|| self.asks(system).unwrap_or_default());
+        let last_kind = self.request.filter(|_| self.is_alone && system.workload.is_self_contained);
+        Schedule { asks, last_kind, extension: self.extension(system), ..Schedule::default() }
+    }
+
+    fn asks(&self, system: &System) -> Option<Vec<Ask>> {
+        let own = self.request?;
+        let first = system.warm_up + whole_millis(system.phase() / LEAD);
+        let interval = whole_millis(system.phase() / SHARE / system.types()).min(INTERVAL);
+        let example = |client, (round, kind), at| Example { kind, round, client, at };
+        let kinds = (own - self.earlier_types(system)..=own).zip(0..);
+        let mut asks = Vec::from_iter(
+            kinds.map(|(kind, nth)| Ask::Request(example(0, (0, kind), first + interval * nth))),
+        );
+        let (round, latest) = (u32::from(self.later.is_some()), asks.last()?.at());
+        asks.extend(self.later.map(|it| Ask::Request(example(0, (round, own), latest + it))));
+        let Some(fault) = self.faults.first() else { return Some(asks) };
+        let after = whole_millis(fault.at) + MILLISECOND;
+        match self.sequel {
+            Sequel::Nothing => {}
+            // A type that has not been sent yet can concern the same data as the held request.
+            Sequel::Request(other) => {
+                let is_apart = other <= own || system.workload.is_self_contained;
+                asks.push(Ask::Request(example(1, (round + u32::from(is_apart), other), after)));
+            }
+            Sequel::DoubleClick => asks.push(Ask::DoubleClick(example(1, (round, own), after))),
+            Sequel::Repetition(interval) => {
+                let again =
+                    |nth| Ask::Request(example(0, (round + nth, own), after + interval * nth));
+                asks.extend((1..fault.repetition.map_or(0, |it| it.times)).map(again));
+            }
+        }
+        Some(asks)
+    }
+
+    /// The time by which the fault phase must be longer for its requests and faults.
+    fn extension(&self, system: &System) -> Duration {
+        let (strategy, usual) = (&system.strategy, system.settings.storm);
+        let end_of = |fault: &StepFault| match (fault.way, fault.repetition) {
+            // The faults also hit the retries of the system, whose back-off then grows as in one long outage.
+            (_, Some(it)) => fault.at + strategy.span_of_outage(it.within + fault.lasts),
+            (way, _) if way == Way::Stop || way.is_crash() => {
+                fault.at + fault.lasts + strategy.time_to_start(system.warm_up) + RECOVERY
+            }
+            _ => fault.at + strategy.span_of_outage(fault.lasts),
+        };
+        let least = usual + INTERVAL * self.earlier_types(system) + self.later.unwrap_or_default();
+        let end = self.faults.iter().map(end_of).fold(least, Duration::max);
+        // Faults reach late work even after the latest end.
+        let is_late = self.faults.first().is_some_and(|it| it.at > usual);
+        let most = (late_work(system) * is_late.into()).max(system.latest() - usual);
+        Duration::from_secs((end - usual).as_millis().div_ceil(1_000) as u64).min(most)
+    }
+}
+
+pub(super) fn spec_of(schedule: Schedule) -> RunSpec {
+    RunSpec::new(SEED, Plan::Scheduled(schedule))
+}
+
+/// The further time for which work is listed.
+fn late_work(system: &System) -> Duration {
+    LATE_WORK.min(system.affordable_extension()) * system.workload.is_self_contained.into()
+}

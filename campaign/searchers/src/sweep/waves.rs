@@ -1,0 +1,150 @@
+//! The waves of a sweep. Each needs the results of those before it.
+
+use stormglass_simulator::internal::execution::{Observed, RunSpec};
+
+use super::general::General;
+use super::lists::Listed;
+use super::reduced::{Reduction, drop_needless};
+use super::trial::Trial;
+use crate::{Coverage, Depth, Proposal, Searcher, System, Target};
+
+/// The cost of about half a minute, in which most sweeps of servers end.
+const HEAD_START: u64 = 3_000_000;
+/// The same for flows. One of their seeds costs as much as twenty swept runs, and its failure takes minutes to shrink.
+const HEAD_START_OF_FLOWS: u64 = 10 * HEAD_START;
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Wave {
+    /// One run without faults for the idle system, and one for each type of request. They list the steps.
+    Lists,
+    /// The same for a later use of each type, if the sweep is reduced.
+    LaterLists,
+    /// The faults at its effects, and the probes at all other statements.
+    Effects,
+    /// The kills, and the whole runs for new reactions.
+    Sequels,
+    /// Each fault at each step. After a reduced sweep, these are samples.
+    Steps,
+    /// A second error or crash at each new step of a recovery, and at the retry of a step that has failed.
+    Recoveries,
+}
+
+/// The waves in their order.
+const WAVES: [Wave; 6] =
+    [Wave::Lists, Wave::LaterLists, Wave::Effects, Wave::Sequels, Wave::Steps, Wave::Recoveries];
+
+/// A run of the sweep.
+#[derive(Clone)]
+pub(super) struct Planned {
+    pub(super) trial: Trial,
+    pub(super) spec: RunSpec,
+    pub(super) target: Option<Target>,
+}
+
+/// Numbers the targets of a sweep.
+#[derive(Default)]
+pub(super) struct Targets(usize);
+
+impl Targets {
+    pub(super) fn add(&mut self, name: &str) -> Option<Target> {
+        self.0 += 1;
+        Some(Target { number: self.0, name: name.to_owned() })
+    }
+}
+
+/// The knowledge from the runs that a sweep has made.
+struct Sweep {
+    system: System,
+    /// The latest wave, with its runs.
+    wave: Option<Wave>,
+    runs: Vec<Planned>,
+    /// The steps of the idle system, and then those of the first use of each type of request.
+    lists: Vec<Listed>,
+    reduction: Option<Reduction>,
+    general: General,
+    targets: Targets,
+}
+
+pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
+    let (wave, runs, reduction, general, targets) = Default::default();
+    let (system, lists) = (system.clone(), vec![Listed::default(); system.types() as usize + 1]);
+    Some(Box::new(Sweep { system, wave, runs, lists, reduction, general, targets }))
+}
+
+impl Sweep {
+    fn plan(&mut self, wave: Wave) -> Vec<Planned> {
+        let Sweep { system, lists, reduction, general, targets, .. } = self;
+        let listing = |trial: Trial| Planned { spec: trial.listing(system), trial, target: None };
+        if wave == Wave::LaterLists && system.depth != Depth::Unreduced {
+            *reduction = Reduction::of(system, lists);
+        }
+        match (wave, reduction) {
+            (Wave::Lists, _) => {
+                let requests = [None].into_iter().chain((0..system.types()).map(Some));
+                requests
+                    .map(|request| listing(Trial { request, is_alone: true, ..Trial::default() }))
+                    .collect()
+            }
+            (Wave::LaterLists, Some(_)) => {
+                Reduction::later_uses(lists).into_iter().map(listing).collect()
+            }
+            (Wave::Effects, Some(it)) => it.plan(system, lists, targets),
+            (Wave::Sequels, Some(it)) => it.take_sequels(),
+            (Wave::LaterLists | Wave::Effects | Wave::Sequels, None) => Vec::new(),
+            (_, Some(_)) if system.depth == Depth::Reduced => Vec::new(),
+            (Wave::Steps, it) => general.first_faults(system, lists, it.is_none(), targets),
+            (Wave::Recoveries, _) => general.second_faults(system, targets),
+        }
+    }
+}
+
+impl Searcher for Sweep {
+    fn propose(&mut self) -> Vec<Proposal> {
+        self.runs.clear();
+        while self.runs.is_empty()
+            && let Some(wave) = WAVES.into_iter().find(|it| Some(*it) > self.wave)
+        {
+            (self.wave, self.runs) = (Some(wave), self.plan(wave));
+        }
+        let proposal = |Planned { trial, spec, target }: &Planned| Proposal {
+            request: trial.request,
+            is_sequel: matches!(self.wave, Some(Wave::Sequels | Wave::Recoveries)),
+            is_sample: self.reduction.is_some() && self.wave >= Some(Wave::Steps),
+            ..Proposal::new(spec.clone(), target.clone())
+        };
+        self.runs.iter().map(proposal).collect()
+    }
+
+    fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
+        let (run @ Planned { trial, spec, .. }, system) = (&self.runs[position], &self.system);
+        match (self.wave, &mut self.reduction) {
+            (Some(Wave::Effects), Some(it)) => it.observe(position, observed, has_failed),
+            _ if has_failed => observed.steps.clear(),
+            (Some(Wave::Lists | Wave::LaterLists), reduction) => {
+                drop_needless(&mut observed.steps, system);
+                let listed = Listed::of(system, (trial, spec), observed);
+                match reduction.as_mut().zip(trial.request) {
+                    Some((it, request)) => it.add_later_use(request, (trial.clone(), listed)),
+                    None => self.lists[position] = listed,
+                }
+                return;
+            }
+            _ => self.general.observe(run, observed),
+        }
+        observed.requests.clear();
+    }
+
+    fn coverage(&self) -> Coverage {
+        let unlisted = self.lists.iter().filter(|it| !it.is_whole).count() as u64;
+        let of_reduction = self.reduction.as_ref().map(Reduction::coverage).unwrap_or_default();
+        Coverage { requests: self.system.types().into(), unlisted, ..of_reduction }
+    }
+
+    fn head_start(&self) -> u64 {
+        match self.system.workload.is_self_contained {
+            true if self.wave < Some(Wave::Steps) => u64::MAX,
+            true => HEAD_START_OF_FLOWS,
+            false => HEAD_START,
+        }
+    }
+}

@@ -1,0 +1,69 @@
+//! Keeps the results of a sweep in the cache, so that a later command repeats only the runs whose files have changed.
+//!
+//! Each type of request has an entry of its own, and so have the runs without a type.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use stormglass_machine::internal::hash_of;
+use stormglass_searchers::Results;
+use stormglass_simulator::internal::KeptRuns;
+
+use super::context::Campaign;
+use super::searchers::Searchers;
+use crate::results::SweptPart;
+
+/// For each type of request, the [sources](stormglass_simulator::internal::execution::Observed::sources) of its runs.
+pub(super) type Sources = BTreeMap<Option<u32>, BTreeSet<String>>;
+
+/// The results of runs, and the scope of their verdicts.
+type Stored = (Results, BTreeSet<String>);
+
+pub(super) struct Cache<'c>(Vec<(Option<u32>, Box<dyn KeptRuns + 'c>)>);
+
+impl<'c> Cache<'c> {
+    /// `None` if the campaign or its scenario keeps no results.
+    pub(super) fn of(campaign: &Campaign<'c>) -> Option<Cache<'c>> {
+        let Campaign { scenario, options, extras, .. } = *campaign;
+        let hooks = scenario.scenario().hooks();
+        let requests =
+            &hooks.strategy()?.workload.as_ref().filter(|_| extras.keeps_sweep)?.requests;
+        // A run continues after a known failure, and may then show another one.
+        let rules = hash_of((
+            options.strict,
+            Vec::from_iter(options.known.iter().map(ToString::to_string)),
+        ));
+        let all = (0..).map(Some).zip(requests.iter().map(String::as_str)).chain([(None, "")]);
+        let entry =
+            |(request, name)| Some((request, hooks.kept_runs(&format!("{rules:x} {name}"))?));
+        all.map(entry).collect::<Option<_>>().map(Cache)
+    }
+
+    /// The results that are still valid, with their sources.
+    pub(super) fn read(&self) -> (SweptPart, Sources) {
+        let (mut part, mut sources) = (SweptPart::default(), Sources::new());
+        for (request, entry) in &self.0 {
+            let Some((json, read, accepts_more)) = entry.read() else { continue };
+            let Ok((mut results, scope)) = serde_json::from_str::<Stored>(&json) else { continue };
+            if accepts_more {
+                results.drop_failures();
+            }
+            part.results.merge(results);
+            part.scope.extend(scope);
+            part.skipped.insert(*request);
+            sources.insert(*request, read.into_iter().collect());
+        }
+        (part, sources)
+    }
+
+    /// Replaces the entries that have new results.
+    pub(super) fn write(&self, Searchers { scheduler, part, sources }: &Searchers) {
+        for (request, entry) in self.0.iter().filter(|it| !part.skipped.contains(&it.0)) {
+            let stored = (scheduler.results_of(*request), &part.scope);
+            if let Some((sources, json)) =
+                sources.get(request).zip(serde_json::to_string(&stored).ok())
+            {
+                entry.write(&json, &mut sources.iter());
+            }
+        }
+    }
+}

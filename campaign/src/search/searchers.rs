@@ -1,0 +1,180 @@
+//! Gives the [searchers](stormglass_searchers) of a campaign their results, and counts their failures.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::AtomicU64;
+use std::time::Duration;
+
+use stormglass_searchers::{Depth, Made, Progress, Rules, Run, SEARCHERS, Scheduler, System, Work};
+use stormglass_simulator::Signature;
+
+use super::context::{Campaign, Extras};
+use super::kept::Sources;
+use super::verdict::failure_of;
+use crate::clock::Stopwatch;
+use crate::options::Options;
+use crate::results::{Hit, Part, SweptPart};
+use crate::tested::Tested;
+use crate::worker::{Ended, Runner};
+
+/// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
+const FEWEST_SEEDS: u64 = 10;
+/// Most swept runs for each seed by default. They cost about as much as the seed.
+const RUNS_PER_SEED: u64 = 5;
+
+/// The number of swept runs that a campaign makes at most, unless its user sets it.
+fn usual_swept_runs(options: &Options) -> u64 {
+    let seeds = options.seeds.end - options.seeds.start;
+    if seeds < FEWEST_SEEDS { 0 } else { seeds.saturating_mul(RUNS_PER_SEED) }
+}
+
+/// The user's choice of a sweep.
+#[derive(Clone, Copy, Debug, Default)]
+pub struct SweepSize {
+    /// Most runs, in place of the usual number.
+    pub runs: Option<u64>,
+    /// See [`Extras::is_unreduced`]. It has no limit by default.
+    pub is_unreduced: bool,
+}
+
+impl SweepSize {
+    /// The extras of a campaign with this sweep.
+    pub fn extras(self, options: &Options) -> Extras<'static> {
+        let usual = || if self.is_unreduced { u64::MAX } else { usual_swept_runs(options) };
+        let swept_runs = self.runs.unwrap_or_else(usual);
+        Extras { swept_runs, is_unreduced: self.is_unreduced, ..Extras::default() }
+    }
+}
+
+/// The searchers of a campaign.
+pub struct Searchers {
+    pub(super) scheduler: Scheduler,
+    /// Its results are in the scheduler.
+    pub(super) part: SweptPart,
+    /// The files that their runs have read.
+    pub(super) sources: Sources,
+}
+
+/// The failure of a searcher's run, if it has one.
+fn hit_of(run: &Run, made: &Made) -> Option<(Signature, Hit)> {
+    let ended = Ended::new(run.proposal.spec.seed, made.observed.outcome.clone());
+    let (signature, hit) = failure_of(Ended { fatal: made.fatal.clone(), ..ended }, None)?;
+    Some((signature, Hit { swept: Some(run.clone()), ..hit }))
+}
+
+impl Searchers {
+    /// Continues after earlier results. Returns nothing if the scenario has no searchers.
+    pub(crate) fn new(
+        scenario: Tested<'_>,
+        options: &Options,
+        extras: Extras<'_>,
+        mut part: SweptPart,
+    ) -> Option<Searchers> {
+        part.depth = match extras.swept_runs {
+            // A merge only counts the runs of its parts.
+            0 => part.depth,
+            _ if extras.is_unreduced => Depth::Unreduced,
+            u64::MAX if options.time_limit.is_none() => Depth::Reduced,
+            _ => Depth::Checked,
+        };
+        let system = System::of(scenario.scenario(), part.depth).filter(|_| !options.beyond)?;
+        let rules = Rules {
+            most: extras.swept_runs.saturating_add(part.earlier_runs),
+            part: extras.part,
+            known: options.known.clone(),
+            strict: options.strict,
+            is_timed: options.time_limit.is_some(),
+        };
+        let results = std::mem::take(&mut part.results);
+        let scheduler = Scheduler::new(SEARCHERS, &system, rules, results);
+        Some(Searchers { scheduler, part, sources: Sources::default() })
+    }
+
+    /// The searchers of a coordinator.
+    pub fn of(scenario: Tested<'_>, options: &Options, size: SweepSize) -> Option<Searchers> {
+        let extras = Some(size.extras(options)).filter(|it| it.swept_runs > 0)?;
+        Searchers::new(scenario, options, extras, SweptPart::default())
+    }
+
+    /// Number of the searchers that a campaign may have.
+    pub const COUNT: usize = SEARCHERS.len();
+
+    /// Takes the next run, unless it needs the results of others.
+    pub fn take(&mut self) -> Option<Run> {
+        if let Work::Run(run) = self.scheduler.next(false) { Some(*run) } else { None }
+    }
+
+    /// Takes the result of a run from a part of [`Part::of_runs`]. The search goes on if the part lacks it.
+    pub fn add_from(&mut self, run: &Run, part: &Part) {
+        let results = part.swept.as_ref().map(|it| &it.results);
+        match results.and_then(|it| it.get(&run.proposal.spec)).filter(|it| it.is_plausible()) {
+            Some(made) => {
+                let each = part.elapsed().div_f64(part.seeds().len().max(1) as f64);
+                self.add(run, made.clone(), each);
+            }
+            None => self.scheduler.skip(run),
+        }
+    }
+
+    /// Takes the result of a run, which has taken this share of the real time. Returns its failure.
+    pub(super) fn add(
+        &mut self,
+        run: &Run,
+        mut made: Made,
+        took: Duration,
+    ) -> Option<(Signature, Hit)> {
+        let failure = hit_of(run, &made);
+        self.part.scope.extend(made.observed.scope.drain(..));
+        self.sources
+            .entry(run.proposal.request)
+            .or_default()
+            .extend(made.observed.sources.drain(..));
+        self.part.skipped.remove(&run.proposal.request);
+        self.part.elapsed = self.part.elapsed.saturating_add(took);
+        self.scheduler.add(run, made);
+        failure
+    }
+
+    pub(super) fn progress(&self) -> Progress {
+        self.scheduler.progress()
+    }
+
+    /// The results so far.
+    pub(crate) fn results(&self) -> SweptPart {
+        let mut hits = BTreeMap::new();
+        let mut missed = BTreeSet::new();
+        for (run, made) in self.scheduler.failures() {
+            let Some((signature, hit)) = hit_of(&run, made) else { continue };
+            // Samples follow all other runs of their searcher.
+            if run.proposal.is_sample && !hits.contains_key(&signature) {
+                missed.insert(signature.to_string());
+            }
+            hit.add_to(&mut hits, signature);
+        }
+        // A part may have made a run that the whole search does not need. Its failure is real all the same.
+        for (signature, hit) in &self.part.hits {
+            hits.entry(signature.clone()).or_insert_with(|| Hit { count: 1, ..hit.clone() });
+        }
+        let results = self.scheduler.results().clone();
+        SweptPart { results, progress: self.progress(), hits, missed, ..self.part.clone() }
+    }
+
+    /// Adds the results so far to those of seeds.
+    pub fn add_to(&self, part: Part) -> Part {
+        Part { swept: Some(self.results()), ..part }
+    }
+}
+
+/// See [`Part::of_runs`].
+pub(crate) fn make_runs(campaign: &Campaign<'_>, runs: &[Run]) -> Part {
+    let Campaign { scenario, options, ref processes, .. } = *campaign;
+    let (watch, under_way, scope) = (Stopwatch::start(), AtomicU64::new(0), campaign.limit.scope());
+    let (mut part, mut swept) = (Part::default(), SweptPart::default());
+    let runner = scope.run(|| Runner::new(scenario, options, processes, &under_way, false));
+    let Some(mut runner) = runner else { return part };
+    for run in runs {
+        let Some(ended) = runner.execute(&scope, &run.proposal.spec) else { break };
+        part.share.count(run.position, &ended.outcome);
+        swept.results.add(&run.proposal.spec, ended.made());
+    }
+    Part { elapsed: watch.elapsed(), swept: Some(swept), ..part }
+}

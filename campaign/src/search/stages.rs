@@ -1,0 +1,142 @@
+//! The search of a campaign: lets the threads work from one checkpoint to the next, and decides the end.
+
+use std::ops::Range;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::time::Duration;
+
+use stormglass_simulator::internal::cancel;
+
+use super::context::Campaign;
+use super::kept::Cache;
+use super::nights::KeptSweep;
+use super::progress::{Done, Progress};
+use super::searchers::Searchers;
+use super::seeds::Stage;
+use crate::clock::Stopwatch;
+use crate::results::{End, Searched};
+
+/// A search that took less than this is not worth a checkpoint when it ends.
+const SHORT: Duration = Duration::from_secs(1);
+
+/// Runs the seeds that the journal does not have yet. Keeps the outcomes of the `compared` ones for a second run.
+/// Calls `stalled` with a seed that has been running in this process for longer than the limit of a step.
+pub(crate) fn search(
+    campaign: &Campaign<'_>,
+    compared: &Range<u64>,
+    stalled: &dyn Fn(u64),
+) -> Searched {
+    let Campaign { scenario, options, ref journal, deadline, .. } = *campaign;
+    let mut searched = journal.searched();
+    if searched.end.is_some() {
+        return searched;
+    }
+    let (watch, earlier) = (Stopwatch::start(), searched.part.elapsed);
+    // Only this thread can abandon the command.
+    cancel::catch(|| scenario.hooks().profile());
+    let (searchers, kept) = cancel::catch(|| searchers_of(campaign, &searched)).flatten().unzip();
+    let results =
+        || searchers.as_ref().map(|it| it.lock().unwrap_or_else(PoisonError::into_inner).results());
+    searched.part.swept = results().or(searched.part.swept);
+    let next = AtomicU64::new(searched.next);
+    let done = Done::new(scenario.name(), options, &searched);
+    let mut progress = Progress::new(&done, earlier, scenario.begin_phase("searches"));
+    // Once a thread has left a block unfinished, all have to end.
+    let ended = Arc::new(OnceLock::new());
+    let over = || {
+        let late = |limit| earlier + watch.elapsed() >= limit;
+        // A test ends at the first step that never returns: each may take twice the limit.
+        let fatal = deadline.is_some() && done.fatal.load(Ordering::Relaxed);
+        let ends_early =
+            options.stopped() || done.runs_away() || done.fails_fast() || cancel::is_due();
+        if fatal || ends_early || campaign.ends_search() || done.search_time().is_some_and(late) {
+            ended.get_or_init(Stopwatch::start);
+        }
+        ended.get().is_some()
+    };
+    let (done, next, over, has_given_up) = (&done, &next, &over, &AtomicBool::new(false));
+    let searchers = searchers.as_ref();
+    let stage =
+        Stage { campaign, compared, done, next, searchers, has_given_up, over, ended: &ended };
+    let update = |searched: &mut Searched| {
+        searched.part.swept = results().or(searched.part.swept.take());
+        searched.part.elapsed = earlier + watch.elapsed();
+    };
+    let has_work =
+        || !over() && (next.load(Ordering::Relaxed) < options.seeds.end || stage.is_searching());
+    while has_work() {
+        // A checkpoint covers a whole number of seeds. The runs of searchers need no pause.
+        let share = stage.run((&mut progress, stalled), &mut || {
+            let has_taken_seeds = next.load(Ordering::Relaxed) > searched.next;
+            if !has_taken_seeds && searchers.is_some() {
+                update(&mut searched);
+                journal.advance(searched.clone());
+            }
+            has_taken_seeds || searchers.is_none()
+        });
+        searched.part.share.merge(share);
+        searched.next = next.load(Ordering::Relaxed);
+        update(&mut searched);
+        if has_work() {
+            journal.advance(searched.clone());
+        }
+    }
+    progress.finish();
+    match (kept.flatten(), searchers, &searched.part.swept) {
+        (Some(Keeper::Ledger(ledger)), _, Some(part)) if !options.stopped() => ledger.write(part),
+        (Some(Keeper::Cache(cache)), Some(searchers), _) => {
+            cache.write(&searchers.lock().unwrap_or_else(PoisonError::into_inner));
+        }
+        _ => {}
+    }
+    let wanted = options.seeds.end - options.seeds.start;
+    let end = match searched.part.share.seeds < wanted {
+        true if options.stopped() || done.fails_fast() => End::Interrupted,
+        true if done.runs_away() => End::Early,
+        _ if options.stopped()
+            && (stage.is_searching() || has_given_up.load(Ordering::Relaxed)) =>
+        {
+            End::Interrupted
+        }
+        _ => End::Whole,
+    };
+    searched.end = Some(end);
+    if end != End::Interrupted && searched.part.elapsed >= SHORT {
+        journal.advance(searched.clone());
+    } else {
+        journal.keep_swept(searched.part.swept.clone());
+    }
+    searched
+}
+
+/// The place at which a sweep outlives its command.
+enum Keeper<'c> {
+    Ledger(KeptSweep),
+    Cache(Cache<'c>),
+}
+
+/// The searchers of a campaign with their earlier results, and the place for their new ones.
+fn searchers_of<'c>(
+    campaign: &Campaign<'c>,
+    searched: &Searched,
+) -> Option<(Mutex<Searchers>, Option<Keeper<'c>>)> {
+    let Campaign { scenario, options, extras, .. } = *campaign;
+    let is_wanted = extras.swept_runs > 0 || searched.part.swept.is_some();
+    scenario.hooks().strategy().filter(|it| is_wanted && it.workload.is_some())?;
+    let resumed = searched.part.swept.clone().filter(|it| it.results.count() > 0);
+    let (keeper, earlier, sources) = match (KeptSweep::of(campaign), resumed) {
+        (Some(ledger), resumed) => {
+            let earlier = resumed.or_else(|| ledger.read(options.progress));
+            (Some(Keeper::Ledger(ledger)), earlier.unwrap_or_default(), Default::default())
+        }
+        // A checkpoint does not say which files its runs have read.
+        (None, Some(resumed)) => (None, resumed, Default::default()),
+        (None, None) => {
+            let cache = Cache::of(campaign);
+            let (earlier, sources) = cache.as_ref().map(Cache::read).unwrap_or_default();
+            (cache.map(Keeper::Cache), earlier, sources)
+        }
+    };
+    let searchers = Searchers { sources, ..Searchers::new(scenario, options, extras, earlier)? };
+    Some((searchers.into(), keeper))
+}

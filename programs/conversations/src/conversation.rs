@@ -1,0 +1,102 @@
+//! Recognises the protocol of a connection, and passes its bytes to the reader of that protocol.
+
+use crate::framing::Lost;
+use crate::head::Head;
+use crate::http::{self, Http};
+use crate::message::{Content, Message};
+use crate::mysql::{self, MySql};
+use crate::postgres::{self, Postgres};
+use crate::redis::{self, Redis};
+
+/// Follows both directions of a connection in one protocol.
+pub(crate) trait Reader: Send {
+    fn read_request(&mut self, bytes: &[u8]) -> Result<Message, Lost>;
+
+    fn read_reply(&mut self, bytes: &[u8]) -> Result<Message, Lost>;
+
+    fn is_in_transaction(&self) -> bool;
+
+    fn read(&mut self, bytes: &[u8], is_reply: bool) -> Result<Message, Lost> {
+        if is_reply { self.read_reply(bytes) } else { self.read_request(bytes) }
+    }
+}
+
+/// Both directions of one connection, from its first byte.
+#[derive(Default)]
+pub struct Conversation {
+    state: State,
+    /// The first segment of the latest request, while the protocol is unknown.
+    request: Head,
+    /// The next segment of the client continues that request.
+    is_within_request: bool,
+}
+
+enum State {
+    /// Only one side has written so far, and these are all its bytes.
+    Opening {
+        seen: Head,
+        is_reply: bool,
+    },
+    Known(Box<dyn Reader>),
+    Unknown,
+}
+
+impl Default for State {
+    fn default() -> State {
+        State::Opening { seen: Head::default(), is_reply: false }
+    }
+}
+
+impl Conversation {
+    /// Reads the next bytes that one side has written. The stream may be cut anywhere.
+    pub fn read(&mut self, bytes: &[u8], is_reply: bool) -> Message {
+        if let State::Opening { seen, is_reply: was_reply } = &self.state {
+            self.state = open((seen, *was_reply), bytes, is_reply);
+        }
+        if let State::Known(reader) = &mut self.state {
+            match reader.read(bytes, is_reply) {
+                Ok(message) => return message,
+                Err(Lost) => (self.state, self.request) = (State::Unknown, Head::default()),
+            }
+            self.is_within_request = false;
+        }
+        self.read_unknown(bytes, is_reply)
+    }
+
+    /// True if the server waits for the next statement of an open transaction.
+    pub fn is_in_transaction(&self) -> bool {
+        matches!(&self.state, State::Known(reader) if reader.is_in_transaction())
+    }
+
+    /// Takes a request to end with a line, or when the server writes.
+    fn read_unknown(&mut self, bytes: &[u8], is_reply: bool) -> Message {
+        let head = if is_reply { self.request } else { Head::of(bytes) };
+        if !self.is_within_request {
+            self.request = head;
+        }
+        self.is_within_request = !is_reply && !bytes.ends_with(b"\n");
+        Message::new(Content::Unknown(head), is_reply)
+    }
+}
+
+/// The state in which the next bytes are read, after those that were seen.
+#[cold]
+fn open((seen, was_reply): (&Head, bool), bytes: &[u8], is_reply: bool) -> State {
+    let has_turned = was_reply != is_reply && !seen.bytes().is_empty();
+    let all = seen.and(bytes);
+    let mut reader: Box<dyn Reader> = match (has_turned, is_reply) {
+        // Many protocols have lines such as `GET key`, so only the reply shows an inline command of Redis.
+        (true, true) if redis::answers_inline(seen.bytes(), bytes) => Box::new(Redis::new()),
+        (true, _) => return State::Unknown,
+        (false, true) if mysql::begins(all.bytes()) => Box::new(MySql::new()),
+        (false, false) if postgres::begins(all.bytes()) => Box::new(Postgres::new()),
+        (false, false) if redis::begins(all.bytes()) => Box::new(Redis::new()),
+        (false, false) if http::begins(&all) => Box::new(Http::new()),
+        _ if all.is_cut => return State::Unknown,
+        _ => return State::Opening { seen: all, is_reply },
+    };
+    match seen.bytes().is_empty() || reader.read(seen.bytes(), was_reply).is_ok() {
+        true => State::Known(reader),
+        false => State::Unknown,
+    }
+}

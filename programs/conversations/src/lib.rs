@@ -1,0 +1,33 @@
+//! Follows the bytes of a connection, and gives each message its operation and its meaning. Nothing here does I/O.
+//!
+//! A connection is read for each packet of each run, so reading only follows the framing and the state of the session.
+//! It keeps the statements of a message, and they are parsed when the meaning is first needed.
+//!
+//! Only the other crates of Stormglass use this crate, and its items may change in any release.
+#![forbid(unsafe_code)]
+
+mod alone;
+mod conversation;
+mod exchanges;
+mod framing;
+mod head;
+mod http;
+mod message;
+mod mysql;
+mod postgres;
+mod redis;
+mod request;
+mod sql;
+#[doc(hidden)]
+pub mod sqlite;
+mod transactions;
+mod victim;
+mod words;
+mod work;
+
+#[doc(hidden)]
+pub use conversation::Conversation;
+#[doc(hidden)]
+pub use message::Message;
+#[doc(hidden)]
+pub use victim::Victim;

@@ -1,0 +1,80 @@
+//! One segment of a connection, with all that is needed to describe it later.
+
+use std::fmt;
+use std::sync::Arc;
+
+use stormglass_machine::internal::hash_of;
+use stormglass_simulator::internal::steps::{Meaning, Operation, Status};
+
+use crate::head::Head;
+use crate::request::Request;
+
+/// The bytes that one side of a connection has written at once.
+///
+/// A statement belongs to the segment that completes it, and a request of HTTP to the one that completes its first line.
+/// So each effect is in exactly one request that is no continuation, wherever the stream is cut.
+#[derive(Clone, Default)]
+pub struct Message {
+    pub(crate) content: Content,
+    pub(crate) is_reply: bool,
+    pub(crate) is_continuation: bool,
+    pub(crate) status: Option<Status>,
+}
+
+/// The request that a message is, continues or answers.
+#[derive(Clone, Default)]
+pub(crate) enum Content {
+    #[default]
+    Empty,
+    /// A request of an unknown protocol.
+    Unknown(Head),
+    /// A reply of an unknown protocol whose request was not seen.
+    Unrequested(Head),
+    Known(Arc<Request>),
+    /// A later segment of a request of HTTP. It has its own words.
+    Rest(Arc<Request>, Head),
+}
+
+impl Message {
+    pub(crate) fn new(content: Content, is_reply: bool) -> Message {
+        Message { content, is_reply, is_continuation: false, status: None }
+    }
+
+    /// The part that stays the same in other runs. It needs only a scan of the statements.
+    pub fn operation(&self) -> Operation {
+        let (mut key, mut words) = match &self.content {
+            Content::Empty => (0, None),
+            Content::Unknown(head) => (head.key(), head.words()),
+            Content::Unrequested(head) => (head.key(), None),
+            Content::Known(request) => (request.key(), request.words()),
+            Content::Rest(request, head) => (request.key(), head.words()),
+        };
+        if self.is_reply || self.is_continuation {
+            key = hash_of((key, self.is_reply, self.is_continuation));
+        }
+        if self.is_reply {
+            words = words.map(|words| format!("reply to {words}"));
+        }
+        Operation { key, words }
+    }
+
+    /// See [`Meaning::is_continuation`].
+    pub fn is_continuation(&self) -> bool {
+        self.is_continuation
+    }
+
+    /// The work that it asks for or answers. Each statement is parsed at the first call that needs it.
+    pub fn meaning(&self) -> Meaning {
+        let meaning = match &self.content {
+            Content::Known(request) | Content::Rest(request, _) => request.meaning(),
+            Content::Empty | Content::Unknown(_) | Content::Unrequested(_) => Meaning::default(),
+        };
+        Meaning { status: self.status, is_continuation: self.is_continuation, ..meaning }
+    }
+}
+
+impl fmt::Debug for Message {
+    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
+        formatter.debug_tuple("Message").field(&self.operation().words).finish()
+    }
+}

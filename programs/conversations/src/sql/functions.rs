@@ -1,0 +1,88 @@
+//! The built-in functions of PostgreSQL and MySQL. Any other function may write.
+
+use super::{Dialect, tables};
+use crate::work::{Access, Level, channel};
+
+/// Stands for all advisory locks among the tables, since their numbers are values.
+const ADVISORY_LOCKS: &str = "advisory locks";
+/// Stands for a sequence or a channel whose name is computed.
+const ANY: &str = "#";
+
+/// Adds the call of a function to an access. `first` is its first argument, if that is a string.
+pub(super) fn call(name: &str, first: Option<&str>, dialect: Dialect, access: &mut Access) {
+    let sequence = || {
+        let parts = Vec::from_iter(first?.split('.').map(|part| part.trim_matches('"')));
+        tables::name(&parts, dialect)
+    };
+    let sequence = || sequence().unwrap_or_else(|| format!("sequence {ANY}"));
+    match name {
+        "nextval" => access.add(Level::Lock, sequence()),
+        "setval" => access.add(Level::Write, sequence()),
+        "pg_notify" => access.add(Level::Write, channel(first.unwrap_or(ANY).as_bytes())),
+        _ if is_advisory(name) => {
+            access.is_blocking |=
+                name == "get_lock" || name.starts_with("pg_advisory") && !name.contains("unlock");
+            access.add(Level::Lock, ADVISORY_LOCKS.to_owned());
+        }
+        _ if changes_nothing(name) => {}
+        _ => access.level = Level::Unknown,
+    }
+}
+
+fn is_advisory(name: &str) -> bool {
+    name.starts_with("pg_advisory_")
+        || name.starts_with("pg_try_advisory_")
+        || matches!(name, "get_lock" | "release_lock" | "release_all_locks")
+}
+
+pub(super) fn changes_nothing(name: &str) -> bool {
+    let has_ends = |start, end| name.starts_with(start) && name.ends_with(end);
+    NAMES.split(' ').any(|known| known == name)
+        || PREFIXES.split(' ').any(|prefix| name.starts_with(prefix))
+        || has_ends("pg_", "_is_visible")
+        || has_ends("pg_", "_size")
+        || has_ends("has_", "_privilege")
+}
+
+/// The families of functions that change no data.
+const PREFIXES: &str = "array_ information_schema._pg_ json_ jsonb_ pg_current_ pg_get_ pg_is_ pg_last_ \
+    pg_stat_get_ regexp_ regr_ st_ to_reg ts_ txid_ uuid_generate_";
+
+/// The other functions that change no data. Some keywords look like functions to the parser.
+const NAMES: &str = "\
+    all any array coalesce exists greatest grouping if ifnull interval isnull least nullif num_nonnulls num_nulls \
+    row some value values default \
+    any_value avg bit_and bit_or bit_xor bool_and bool_or corr count covar_pop covar_samp cume_dist dense_rank every \
+    first_value group_concat lag last_value lead max min mode nth_value ntile percent_rank percentile_cont \
+    percentile_disc range_agg rank row_number std stddev stddev_pop stddev_samp string_agg sum var_pop var_samp \
+    variance \
+    abs acos asin atan atan2 bit_count cbrt ceil ceiling conv cos cot crc32 degrees div exp floor gcd lcm ln log \
+    log10 log2 mod pi pow power radians rand random round scale sign sin sqrt tan trunc truncate width_bucket \
+    ascii bin binary bit_length btrim char char_length character_length charset chr collation concat concat_ws \
+    convert convert_from convert_to decode elt encode field find_in_set format from_base64 hex initcap insert instr \
+    lcase left length locate lower lpad ltrim mid normalize octet_length ord overlay position quote quote_ident \
+    quote_literal quote_nullable repeat replace reverse right rpad rtrim soundex space split_part starts_with strcmp \
+    string_to_array string_to_table strpos substr substring substring_index to_ascii to_base64 to_hex translate trim \
+    ucase unaccent unhex upper \
+    aes_decrypt aes_encrypt bin_to_uuid crypt digest gen_random_bytes gen_random_uuid gen_salt hashtext \
+    hashtextextended hmac md5 sha sha1 sha2 sha224 sha256 sha384 sha512 uuid uuid_short uuid_to_bin uuidv4 uuidv7 \
+    adddate addtime age clock_timestamp convert_tz curdate current_date current_time current_timestamp curtime date \
+    date_add date_bin date_format date_part date_sub date_trunc datediff day dayname dayofmonth dayofweek dayofyear \
+    extract from_days from_unixtime hour isfinite justify_days justify_hours justify_interval last_day localtime \
+    localtimestamp make_date make_interval make_time make_timestamp make_timestamptz makedate maketime microsecond \
+    minute month monthname now quarter sec_to_time second statement_timestamp str_to_date subdate subtime sysdate \
+    time time_format time_to_sec timediff timeofday timestamp timestampadd timestampdiff timezone to_char to_date \
+    to_days to_number to_timestamp transaction_timestamp unix_timestamp utc_date utc_time utc_timestamp week weekday \
+    weekofyear year yearweek \
+    cardinality daterange generate_series generate_subscripts hstore int4range int8range isempty numrange point \
+    row_to_json to_json to_jsonb tsrange tstzrange unnest \
+    levenshtein match phraseto_tsquery plainto_tsquery setweight similarity to_tsquery to_tsvector \
+    websearch_to_tsquery word_similarity \
+    bool float4 float8 int2 int4 int8 text \
+    host inet6_aton inet6_ntoa inet_aton inet_client_addr inet_ntoa inet_server_addr inet_server_port \
+    col_description connection_id current_database current_schema current_schemas current_setting current_user \
+    currval database enum_range format_type found_rows is_free_lock is_used_lock last_insert_id lastval \
+    obj_description pg_backend_pid pg_blocking_pids pg_client_encoding pg_encoding_to_char pg_has_role \
+    pg_listening_channels pg_my_temp_schema pg_options_to_table pg_partition_ancestors pg_postmaster_start_time \
+    pg_relation_is_publishable pg_size_pretty pg_sleep pg_tablespace_location pg_typeof pg_wal_lsn_diff row_count \
+    schema session_user set_config shobj_description sleep system_user user version";

@@ -1,0 +1,89 @@
+//! The reduced sweep of an application on PostgreSQL, and the results that it keeps.
+
+use stormglass_campaign::internal::Extras;
+use stormglass_campaign::{Options, Report, Runnable as _};
+
+use crate::Project;
+
+const SCHEMA: &str =
+    "create table prices(n int); create table tickets(n int); create table payments(n int);";
+
+fn manifest(flaw: &str, faults: &str, rest: &str) -> String {
+    format!(
+        "name = 'tickets'
+        nodes.db.server = 'postgres'
+        nodes.migrate = {{ run = 'psql -h db -U postgres -f schema.sql', once = true, cache = true, depends_on = 'db' }}
+        nodes.web = {{ run = '/usr/bin/python3 -S tickets.py {flaw}', depends_on = 'migrate' }}
+        faults = {{ only = [{faults}], lasts = '4s' }}
+        clients = {{ url = 'http://web', flow.buy = ['POST /'], flow.terms = ['GET /'], operations = 1 }}
+        {rest}"
+    )
+}
+
+fn tickets(flaw: &str, faults: &str) -> Project {
+    Project::new(&manifest(flaw, faults, ""))
+        .with("schema.sql", SCHEMA)
+        .with("terms.txt", "none")
+        .with("tickets.py", include_str!("tickets.py"))
+}
+
+fn kept_sweep(project: &Project) -> Report {
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let out = tempfile::tempdir().expect("a folder");
+    let options = Options { out: out.path().into(), shrink_attempts: 0, ..Options::new(0..1) };
+    scenario.campaign_with(
+        &options,
+        Extras { swept_runs: u64::MAX, keeps_sweep: true, ..Extras::default() },
+    )
+}
+
+/// The line of a report on a flow.
+#[track_caller]
+fn claim(report: &Report, flow: &str) -> String {
+    let text = report.whole_scope();
+    let line = text.lines().find(|it| it.starts_with("    ") && it.contains(&format!("`{flow}`")));
+    line.unwrap_or_else(|| panic!("{text}")).trim().to_owned()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_correct_application_survives_the_faults_at_its_commit() {
+    let report = tickets("none", "'connection reset', 'deadlock victim', 'delay', 'crash'").swept();
+    assert!(report.passed && report.scope().sweep.is_some_and(|it| it.complete), "{report}");
+    assert_eq!(
+        claim(&report, "buy"),
+        "the 1 commit of `buy` survives lost connections, kills and a second user"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_victim_of_a_deadlock_must_roll_back() {
+    tickets("aborted", "'deadlock victim'").assert_swept(&["victim of a deadlock"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_probe_finds_an_error_that_the_application_ignores() {
+    tickets("ignores", "'connection reset'").assert_swept(&["answered steps take effect once"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_the_flows_with_a_changed_file_are_swept_again() {
+    let project = tickets("half", "'connection reset'");
+    let is_skipped =
+        |report: &Report| ["buy", "terms"].map(|it| claim(report, it).contains("not swept again"));
+    let [first, second] = [(); 2].map(|()| kept_sweep(&project));
+    assert_eq!([is_skipped(&first), is_skipped(&second)], [[false; 2], [true; 2]]);
+    assert!(!second.passed && second.swept_failures(&second.failures[0]) > 0, "{second}");
+    assert_eq!(first.failures[0].signature, second.failures[0].signature);
+
+    let project = project.with("terms.txt", "some");
+    assert_eq!(is_skipped(&kept_sweep(&project)), [true, false]);
+
+    // Only the runs that have failed are made again.
+    let accepting = manifest("half", "'connection reset'", "checks.accept = ['half done: POST /']");
+    let accepted = kept_sweep(&project.with("stormglass.toml", &accepting));
+    assert!(accepted.passed && is_skipped(&accepted) == [false, true], "{accepted}");
+}

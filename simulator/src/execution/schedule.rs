@@ -1,0 +1,118 @@
+//! The requests that a searcher has chosen for a run, without the types of the scenario.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_machine::FaultSwitch;
+
+use crate::faults::RequestOf;
+use crate::strategy::Strategy;
+use crate::{Asked, Deviation, Scenario, Settings, Tuned, World};
+
+/// The workload and the surroundings of a run without random faults.
+#[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
+pub struct Schedule {
+    /// The requests of the fault phase, in place of those of the seed. The last requests and the final checks stay.
+    pub asks: Option<Vec<Ask>>,
+    /// The only [type](Example::kind) that the last requests have, if they need no others.
+    pub last_kind: Option<u32>,
+    /// The time by which the fault phase is longer.
+    pub extension: Duration,
+    /// A special date of the start.
+    pub date: Option<Tuned>,
+    /// The position among the [families](Strategy::families) of one that occurs at each of its calls.
+    pub constant_family: Option<u32>,
+}
+
+/// A request of a [`Schedule`].
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub enum Ask {
+    /// A client sends an example.
+    Request(Example),
+    /// A client repeats the current step of that example, which another client has sent.
+    DoubleClick(Example),
+    /// One of the [procedures](crate::strategy::Workload::procedures) begins at a time.
+    Procedure(u32, Duration),
+}
+
+/// One of the [requests](crate::strategy::Workload::requests) of a workload.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Example {
+    /// The position of its type.
+    pub kind: u32,
+    /// The requests of a round fit each other, and each round has new values.
+    pub round: u32,
+    /// The client that sends it.
+    pub client: u32,
+    /// Its time.
+    pub at: Duration,
+}
+
+impl Ask {
+    /// Its time.
+    pub fn at(&self) -> Duration {
+        match *self {
+            Ask::Request(it) | Ask::DoubleClick(it) => it.at,
+            Ask::Procedure(_, at) => at,
+        }
+    }
+}
+
+impl Schedule {
+    /// Changes the requests that the seed has drawn.
+    pub(crate) fn apply<S: Scenario>(
+        &self,
+        scenario: &S,
+        settings: &Settings,
+        asked: &mut Vec<Asked<RequestOf<S>>>,
+    ) {
+        let workload = scenario.hooks().strategy().and_then(|it| it.workload.as_ref());
+        let redundant = workload.map_or(0..0, |it| it.redundant_clients.clone());
+        if self.asks.is_some() {
+            asked.retain(|it| it.at > settings.storm && !redundant.contains(&it.client));
+        }
+        asked.iter_mut().filter(|it| it.at > settings.storm).for_each(|it| it.at += self.extension);
+        let Some(last) = scenario.hooks().last_requests() else { return };
+        if let Some(kind) = self.last_kind {
+            asked.retain(|it| last.type_of(&it.request).is_none_or(|own| own == kind));
+        }
+        asked.extend(self.asks.iter().flatten().filter_map(|ask| match *ask {
+            Ask::Request(example) => last.example(example),
+            Ask::DoubleClick(example) => {
+                let asked = last.example(example)?;
+                Some(Asked { request: last.double_click(&asked.request)?, ..asked })
+            }
+            Ask::Procedure(nth, at) => last.procedure(nth, at),
+        }));
+    }
+
+    /// The family that occurs at each of its calls, if it has one.
+    pub(crate) fn constant(&self, strategy: &Strategy) -> Option<FaultSwitch> {
+        Some(strategy.families.get(self.constant_family? as usize)?.0)
+    }
+
+    /// True if both have the same effect up to and including a time of the fault phase.
+    pub(super) fn agrees_with(&self, other: &Schedule, until: Duration) -> bool {
+        let so_far = |it: &Schedule| {
+            let all = it.asks.as_ref()?.iter().copied();
+            Some(Vec::from_iter(all.filter(|it| it.at() <= until)))
+        };
+        (&self.date, self.constant_family, so_far(self))
+            == (&other.date, other.constant_family, so_far(other))
+    }
+}
+
+#[doc(hidden)]
+impl<S: Scenario> World<'_, S> {
+    /// The [types](Example::kind) of the requests in the fault phase of a list.
+    pub fn types_of_requests(&self, list: &[Deviation]) -> Vec<u32> {
+        let end = Deviation::end_of_faults(list, &self.settings);
+        let type_of = |deviation: &Deviation| match deviation {
+            Deviation::Request { at, request, .. } if *at <= end => {
+                self.scenario.hooks().last_requests()?.type_of(&self.cluster.requests[request])
+            }
+            _ => None,
+        };
+        list.iter().filter_map(type_of).collect()
+    }
+}
