@@ -2,6 +2,7 @@
 """Measures the CPU time in which Stormglass finds real bugs of executables."""
 
 import argparse
+import filecmp
 import json
 import math
 import os
@@ -71,6 +72,10 @@ class Bug:
         """The bugs of a group share a mean. Recorded flows are a benchmark with halves of its own."""
         return f"flows-{self.half}" if self.kind == "flow" else self.half
 
+    @property
+    def folders(self) -> list[Path]:
+        return [SERVERS / self.example if self.example else HERE / (self.application or self.name), HERE / self.name]
+
 
 @dataclass(frozen=True)
 class Find:
@@ -106,26 +111,49 @@ class Unmeasured(Exception):
     """An installation or a command has failed, so there is neither a find nor a miss."""
 
 
+def read_bugs() -> list[Bug]:
+    return [Bug(name, **keys) for name, keys in tomllib.loads((HERE / "bugs.toml").read_text()).items()]
+
+
+def install(folders: list[Path], release: str) -> Path:
+    """Installs a release of the last folder that has a file `releases`. Returns the folder of the installation."""
+    releases = next(it for it in reversed(folders) if (it / "releases").exists())
+    installed = subprocess.run([SERVERS / "install", releases, release], stdout=subprocess.PIPE, text=True, check=False)
+    if installed.returncode != 0:
+        raise Unmeasured(f"the release {release} cannot be installed")
+    return Path(installed.stdout.strip())
+
+
+def assemble(project: Path, folders: list[Path], prefix: Path) -> dict[str, str]:
+    """Copies folders over each other into a project, and adds the libraries of an installation. Returns the variables for its commands.
+
+    Files that the project already has stay untouched, so that its cache holds.
+    """
+    files: dict[Path, Path] = {}
+    for folder in filter(Path.exists, [HERE / "shared", *folders]):
+        for entry in folder.iterdir():
+            if not (entry.name.endswith("logs") or entry.name in (".git", ".venv")):
+                files |= {project / it.relative_to(folder): it for it in [entry, *entry.rglob("*")] if it.is_file()}
+    for copy, source in files.items():
+        if not (copy.exists() and filecmp.cmp(source, copy, shallow=False)):
+            copy.parent.mkdir(parents=True, exist_ok=True)
+            shutil.copy2(source, copy)
+    if (prefix / "deps").exists() and not (project / "deps").exists():
+        shutil.copytree(prefix / "deps", project / "deps", symlinks=True, copy_function=os.link)
+    path = [prefix / "bin", prefix / "usr/bin", "/usr/bin", *Path("/usr/lib/postgresql").glob("*/bin"), os.environ["PATH"]]
+    return {**os.environ, "PATH": ":".join(map(str, path)), "STORMGLASS_CACHE": str(project.parent / "cache")}
+
+
 class Project:
     """A new folder with the files of a bug and a release. It stays, so that its logs can be replayed."""
 
     def __init__(self, command: str, bug: Bug, release: str) -> None:
         self.command, self.bug = command, bug
-        source = SERVERS / bug.example if bug.example else HERE / (bug.application or bug.name)
-        releases = HERE / bug.name if (HERE / bug.name / "releases").exists() else source
-        installed = subprocess.run([SERVERS / "install", releases, release], stdout=subprocess.PIPE, text=True, check=False)
-        if installed.returncode != 0:
-            raise Unmeasured(f"the release {release} cannot be installed")
-        prefix = Path(installed.stdout.strip())
+        prefix = install(bug.folders, release)
         (TARGET / "executables").mkdir(parents=True, exist_ok=True)
         parent = Path(tempfile.mkdtemp(prefix=f"{bug.name}-{release}-", dir=TARGET / "executables"))
         self.folder = parent / "project"
-        for files in filter(Path.exists, [HERE / "shared", source, HERE / bug.name]):
-            shutil.copytree(files, self.folder, dirs_exist_ok=True, ignore=shutil.ignore_patterns("*logs"))
-        if (prefix / "deps").exists():
-            shutil.copytree(prefix / "deps", self.folder / "deps", symlinks=True, copy_function=os.link)
-        path = [prefix / "bin", prefix / "usr/bin", "/usr/bin", *Path("/usr/lib/postgresql").glob("*/bin"), os.environ["PATH"]]
-        self.env = {**os.environ, "PATH": ":".join(map(str, path)), "STORMGLASS_CACHE": str(parent / "cache")}
+        self.env = assemble(self.folder, bug.folders, prefix)
         self.campaigns = 0
 
     def run(self, words: list[str], limit: float, until: Callable[[str], object] = lambda _: False) -> metered.Ran:
@@ -285,7 +313,7 @@ def executable(name: str) -> str:
 
 
 def main() -> bool:
-    bugs = [Bug(name, **keys) for name, keys in tomllib.loads((HERE / "bugs.toml").read_text()).items()]
+    bugs = read_bugs()
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("command", type=executable, help="the path of stormglass")
     parser.add_argument("bugs", nargs="*", default=[], help="names in bugs.toml, `tuning`, `held-out`, `flows-tuning` or `flows-held-out` (default: all)")

@@ -59,8 +59,13 @@ def end_all(process: subprocess.Popen[bytes]) -> None:
             os.wait()
 
 
-def run(words: list[str], folder: Path, env: dict[str, str], limit: float, until: Callable[[str], object]) -> Ran:
-    """Runs a command until it ends, has used `limit` CPU seconds, or `until` is true of its output."""
+def run(
+    words: list[str], folder: Path, env: dict[str, str], limit: float, until: Callable[[str], object], interrupts: bool = False, poll_seconds: float = 0.2
+) -> Ran:
+    """Runs a command until it ends, has used `limit` CPU seconds, or `until` is true of its output.
+
+    If it `interrupts`, then `until` only sends the signal of Ctrl-C, so that the command can still print its report.
+    """
     adopt_orphans()
     before = ended_seconds()
     with tempfile.NamedTemporaryFile() as file:
@@ -68,9 +73,13 @@ def run(words: list[str], folder: Path, env: dict[str, str], limit: float, until
         process = subprocess.Popen(words, cwd=folder, env=env, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
         try:
             while (status := process.poll()) is None:
-                if until(output.read_text(errors="replace")) or sum(descendants().values()) >= limit:
+                is_over = until(output.read_text(errors="replace"))
+                if is_over and not interrupts or sum(descendants().values()) >= limit:
                     break
-                time.sleep(0.2)
+                if is_over:
+                    process.send_signal(signal.SIGINT)
+                    until = lambda _: False
+                time.sleep(poll_seconds)
         finally:
             end_all(process)
         return Ran(output.read_text(errors="replace"), ended_seconds() - before, status)
