@@ -16,7 +16,7 @@ pub(crate) struct Lookups(Mutex<State>);
 #[derive(Default)]
 struct State {
     layouts: Vec<Layout>,
-    /// For each layout, the lookups since the end of the warm-up.
+    /// For each layout of the warm-up, the lookups since its end.
     watches: Vec<Box<dyn Fn() -> Paths + Send + Sync>>,
 }
 
@@ -33,17 +33,19 @@ impl Lookups {
     /// Notes that the warm-up has ended.
     pub(crate) fn watch(&self) {
         let State { layouts, watches } = &mut *self.state();
-        watches.extend(layouts[watches.len()..].iter().map(|it| Box::new(it.watch_lookups()) as _));
+        if watches.is_empty() {
+            watches.extend(layouts.iter().map(|it| Box::new(it.watch_lookups()) as _));
+        }
     }
 
     /// See [`Observed::sources`](stormglass_simulator::internal::execution::Observed::sources).
     pub(crate) fn sources(&self, has_warm_up: bool) -> Vec<String> {
         let State { layouts, watches } = &*self.state();
-        let all: Paths = match has_warm_up {
-            true => layouts.iter().flat_map(Layout::consulted).collect(),
-            false => watches.iter().flat_map(|it| it()).collect(),
-        };
-        BTreeSet::from_iter(all.into_iter().map(name_of)).into_iter().collect()
+        let watches = if has_warm_up { &[] } else { &watches[..] };
+        // A later start, as that of a deploy, has looked up its executable before its first input.
+        let whole = layouts[watches.len()..].iter().flat_map(Layout::consulted);
+        let all = watches.iter().flat_map(|it| it()).chain(whole);
+        BTreeSet::from_iter(all.map(name_of)).into_iter().collect()
     }
 }
 

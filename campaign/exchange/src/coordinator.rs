@@ -123,7 +123,7 @@ impl<'c> State<'c> {
         let of_searchers = std::iter::repeat_n(0..0, searches.count());
         let mut state = State {
             coordinator,
-            campaign: CampaignId::of(jobs),
+            campaign: CampaignId::of(jobs).with_sweep(sweep),
             results: Results::default(),
             queued: BTreeSet::new(),
             wanted: jobs.iter().map(|job| job.seeds.clone()).chain(of_searchers).collect(),
@@ -294,7 +294,8 @@ impl<'c> State<'c> {
             let failures = self.results.sum(position).failures(job.strict);
             failures.filter(|(signature, ..)| !job.canary && !job.known.contains(signature)).count()
         };
-        let time = options.search_time(jobs.iter().enumerate().map(new_failures).sum());
+        let of_seeds: usize = jobs.iter().enumerate().map(new_failures).sum();
+        let time = options.search_time(of_seeds + self.searches.failing_jobs());
         time.map(|limit| limit.saturating_sub(self.elapsed()))
     }
 
@@ -337,7 +338,15 @@ impl<'c> State<'c> {
         let result = |job| JobResult {
             part: self.searches.sum(job, &self.results),
             missing: self.missing(job),
-            deadly: self.results.deadly(job),
+            deadly: match self.results.deadly(job) {
+                seeds if seeds.is_empty() && self.searches.is_deadly(job, &self.results) => {
+                    warnings.push(
+                        "a run of the sweep kills its workers, and counts as seed 0".to_owned(),
+                    );
+                    SeedSet::from(0..1)
+                }
+                seeds => seeds,
+            },
         };
         Collected { jobs: (0..self.coordinator.jobs.len()).map(result).collect(), warnings }
     }

@@ -85,6 +85,11 @@ impl CampaignId {
         CampaignId { build: build_digest().to_owned(), jobs }
     }
 
+    /// The name for another sweep. The runs of an unreduced one have other positions.
+    pub(crate) fn with_sweep(self, sweep: stormglass_campaign::internal::SweepSize) -> CampaignId {
+        CampaignId { jobs: self.jobs + if sweep.is_unreduced { "-u" } else { "" }, ..self }
+    }
+
     /// The digest of the build: letters, digits and hyphens.
     pub fn build(&self) -> &str {
         &self.build

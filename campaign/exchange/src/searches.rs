@@ -73,6 +73,16 @@ impl Searches {
         }
     }
 
+    /// Number of the jobs whose searchers have found a new failure.
+    pub(crate) fn failing_jobs(&self) -> usize {
+        self.of_jobs.iter().flatten().filter(|it| it.have_failed()).count()
+    }
+
+    /// True if a run of a job's searchers kills workers.
+    pub(crate) fn is_deadly(&self, job: usize, results: &Results) -> bool {
+        (1..=Searchers::COUNT).any(|nth| !results.deadly(self.of_jobs.len() * nth + job).is_empty())
+    }
+
     /// The runs of a batch. One of seeds has none.
     pub(crate) fn runs(&self, Batch { job, start, end }: Batch) -> Vec<Run> {
         self.open.range((job, start)..(job, end)).map(|(_, run)| run.clone()).collect()

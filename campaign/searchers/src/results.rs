@@ -15,6 +15,9 @@ pub struct Made {
     /// The step that never returned.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fatal: Option<FatalStep>,
+    /// Its worker has died, so only its end is known. A later campaign makes it again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_partial: bool,
 }
 
 /// Results by the digests of their runs. They are all the state of a search: checkpoints, parts and ledgers keep them.
@@ -45,6 +48,11 @@ impl Results {
     /// Removes the results of the runs that have failed.
     pub fn drop_failures(&mut self) {
         self.0.retain(|_, made| made.observed.outcome.failure.is_none());
+    }
+
+    /// Removes the [partial](Made::is_partial) results.
+    pub fn drop_partial(&mut self) {
+        self.0.retain(|_, made| !made.is_partial);
     }
 
     /// Number of the results.

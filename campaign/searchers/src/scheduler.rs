@@ -306,6 +306,11 @@ impl Scheduler {
         !has(State::Waiting) && !has(State::Taken)
     }
 
+    /// True if a run has failed anew.
+    pub fn has_failed(&self) -> bool {
+        self.accounts.iter().flat_map(|it| &it.runs).any(|it| it.1 == State::Failed)
+    }
+
     /// All results, with those that no searcher has asked for.
     pub fn results(&self) -> &Results {
         &self.results

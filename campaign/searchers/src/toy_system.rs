@@ -86,7 +86,7 @@ pub(crate) fn execute(spec: &RunSpec) -> Made {
         cost: 1_000_000,
         ..Observed::of(Outcome { failure, chain: 0, events: 1, time: Time::ZERO })
     };
-    Made { observed, fatal: None }
+    Made { observed, fatal: None, is_partial: false }
 }
 
 pub(crate) fn scheduler(rules: Rules, results: Results) -> Scheduler {

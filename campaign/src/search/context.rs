@@ -20,6 +20,8 @@ pub struct Extras<'e> {
     pub is_unreduced: bool,
     /// The sweep takes the results of earlier commands from the cache, and leaves its own there.
     pub keeps_sweep: bool,
+    /// It ignores those earlier results, and replaces them.
+    pub sweeps_anew: bool,
     /// The campaign is the part with the first number, from 0, of so many parts.
     pub part: Option<(u64, u64)>,
     /// The folder of the ledger, which keeps the sweep for the next night.

@@ -44,6 +44,7 @@ impl<'c> Cache<'c> {
         for (request, entry) in &self.0 {
             let Some((json, read, accepts_more)) = entry.read() else { continue };
             let Ok((mut results, scope)) = serde_json::from_str::<Stored>(&json) else { continue };
+            results.drop_partial();
             if accepts_more {
                 results.drop_failures();
             }

@@ -53,7 +53,10 @@ pub(super) fn sweep_for(
         if let Some(plan) = observed.deviations.take().filter(|it| is_same && accepts(it)) {
             return Some(FailingRun { seed: spec.seed, plan });
         }
-        scheduler.add(&run, Made { observed: observed.with_list(|_| None), fatal: None });
+        scheduler.add(
+            &run,
+            Made { observed: observed.with_list(|_| None), fatal: None, is_partial: false },
+        );
     }
     cancel::check();
     None

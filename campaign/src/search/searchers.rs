@@ -4,8 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
+use stormglass_machine::Time;
 use stormglass_searchers::{Depth, Made, Progress, Rules, Run, SEARCHERS, Scheduler, System, Work};
-use stormglass_simulator::Signature;
+use stormglass_simulator::internal::cancel;
+use stormglass_simulator::{Outcome, Signature};
 
 use super::context::{Campaign, Extras};
 use super::kept::Sources;
@@ -134,6 +136,11 @@ impl Searchers {
         failure
     }
 
+    /// True if a run has shown a new failure.
+    pub fn have_failed(&self) -> bool {
+        self.scheduler.has_failed()
+    }
+
     pub(super) fn progress(&self) -> Progress {
         self.scheduler.progress()
     }
@@ -172,7 +179,15 @@ pub(crate) fn make_runs(campaign: &Campaign<'_>, runs: &[Run]) -> Part {
     let runner = scope.run(|| Runner::new(scenario, options, processes, &under_way, false));
     let Some(mut runner) = runner else { return part };
     for run in runs {
-        let Some(ended) = runner.execute(&scope, &run.proposal.spec) else { break };
+        let Some(ended) = runner.execute(&scope, &run.proposal.spec) else {
+            if scope.run(cancel::check).is_none() {
+                break;
+            }
+            // The coordinator would offer it for ever. Without a result, it counts as left.
+            let outcome = Outcome { failure: None, chain: 0, events: 0, time: Time::ZERO };
+            part.share.count(run.position, &outcome);
+            continue;
+        };
         part.share.count(run.position, &ended.outcome);
         swept.results.add(&run.proposal.spec, ended.made());
     }

@@ -183,9 +183,16 @@ impl Stage<'_> {
         let Stage { campaign: &Campaign { scenario, options, ref journal, .. }, done, .. } = *self;
         let watch = Stopwatch::start();
         let ended = runner.execute(scope, &run.proposal.spec);
-        let (took, Some(mut searchers)) = (watch.elapsed(), self.searchers()) else { return };
+        // The result also counts if another thread has given up meanwhile.
+        let (took, Some(searchers)) = (watch.elapsed(), self.searchers) else { return };
+        let mut searchers = searchers.lock().unwrap_or_else(PoisonError::into_inner);
         let Some(ended) = ended else {
-            self.has_given_up.store(true, Ordering::Relaxed);
+            if !self.has_given_up.swap(true, Ordering::Relaxed) && !(self.over)() {
+                done.say(&format!(
+                    "{}: the sweep ends, since no worker can make its next run",
+                    scenario.name()
+                ));
+            }
             return searchers.scheduler.put_back(run);
         };
         let recorded = ended.plan.is_some().then(|| ended.clone());

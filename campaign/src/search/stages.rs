@@ -133,7 +133,8 @@ fn searchers_of<'c>(
         (None, Some(resumed)) => (None, resumed, Default::default()),
         (None, None) => {
             let cache = Cache::of(campaign);
-            let (earlier, sources) = cache.as_ref().map(Cache::read).unwrap_or_default();
+            let (earlier, sources) =
+                cache.as_ref().filter(|_| !extras.sweeps_anew).map(Cache::read).unwrap_or_default();
             (cache.map(Keeper::Cache), earlier, sources)
         }
     };

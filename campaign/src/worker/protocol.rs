@@ -140,8 +140,9 @@ impl Ended {
 
     /// The result for the searcher that has proposed it.
     pub(crate) fn made(self) -> Made {
+        let is_partial = self.observed.is_none();
         let observed = self.observed.map_or_else(|| Observed::of(self.outcome), |it| *it);
-        Made { observed, fatal: self.fatal }
+        Made { observed, fatal: self.fatal, is_partial }
     }
 
     /// The signature under which its failure is counted.

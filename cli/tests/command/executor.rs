@@ -71,7 +71,10 @@ fn a_swept_run_continues_from_a_snapshot_before_its_fault() {
             let spec = run.proposal.spec.with_list(|_| &[][..]);
             let (observed, skipped) = made_thrice(world, &spec);
             skips.push(skipped);
-            scheduler.add(&run, Made { observed: observed.with_list(|_| None), fatal: None });
+            scheduler.add(
+                &run,
+                Made { observed: observed.with_list(|_| None), fatal: None, is_partial: false },
+            );
         }
         // The second run only lists steps, so it begins at the end of the warm-up.
         let later = skips.iter().filter(|events| **events > skips[1]).count();

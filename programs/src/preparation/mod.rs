@@ -199,7 +199,7 @@ impl Prepared {
         read.extend(read_by_setup);
         // Unlike the key of the rehearsal, these have the order of the mounted files.
         let files = Vec::from_iter(self.bases.iter().map(|it| it.layout.fingerprint()));
-        self.inputs.add_rehearsal(key, (warm_up, calls, &studied, files), read);
+        self.inputs.add_rehearsal(key, (&studied, (warm_up, calls, files)), read);
         self.start = StartFacts { warm_up, calls, ..self.start };
         (self.scans, self.studied) = (scans, studied);
         Ok(())

@@ -32,7 +32,7 @@ pub struct Observed<P = String> {
     /// The names of its counters that describe the [scope](crate::internal::CounterKind::Scope) of its verdict.
     pub scope: Vec<String>,
     /// The real paths at which the programs of a scheduled run have looked, with `/` after a folder that they have listed.
-    /// Only a run that lists its steps without a fault has those of the warm-up.
+    /// Only a run that lists its steps without a fault, or has a date of its own, has those of the warm-up.
     pub sources: Vec<String>,
     /// Its work after the warm-up, about one for each system call. It is the same on every computer.
     pub cost: u64,

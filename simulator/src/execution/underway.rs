@@ -227,10 +227,11 @@ impl<S: Scenario> World<'_, S> {
                 if spec.end != End::Reaction {
                     observed.scope = self.scope_of_run();
                 }
-                if let (Plan::Scheduled(_), Some(info)) =
+                if let (Plan::Scheduled(schedule), Some(info)) =
                     (&spec.plan, self.scenario.hooks().program_info())
                 {
-                    let has_start = spec.listing.is_some() && spec.faults.is_empty();
+                    let has_start =
+                        spec.listing.is_some() && spec.faults.is_empty() || schedule.date.is_some();
                     observed.sources = (info.sources)(&self.cluster, has_start);
                 }
             }

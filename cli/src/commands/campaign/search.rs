@@ -137,7 +137,8 @@ pub(super) fn here(
             let runs = sweeps_first(arguments, &**scenario).then_some(u64::MAX).or(arguments.sweep);
             let extras = Extras {
                 has_pages: output.has_pages(),
-                keeps_sweep: !arguments.anew,
+                keeps_sweep: true,
+                sweeps_anew: arguments.anew,
                 ledger: arguments.reporting.ledger.as_deref(),
                 ..SweepSize { runs, ..arguments.sweep_size() }.extras(options)
             };

@@ -42,8 +42,8 @@ pub(crate) struct Inputs {
 struct Started {
     /// The key of the start, with the results of the preparation. `None` if a node is a function.
     key: Option<Key>,
-    /// The same without those results, which also follow the files that no start reads.
-    key_of_start: Option<Key>,
+    /// The key of the start and of its study. The other results also follow the files that no start reads.
+    key_of_study: Option<Key>,
     /// The paths at which the nodes have looked.
     read: Sources,
 }
@@ -100,10 +100,16 @@ impl Inputs {
         key.map(|key| Entry::of_owner(kind, self.owner, key)).unwrap_or_default()
     }
 
-    /// Adds the rehearsal: its key, the `results` of the preparation that runs see, and the real files that it has read.
-    pub(super) fn add_rehearsal(&mut self, key: Option<Key>, results: impl Hash, read: Sources) {
-        self.started =
-            Some(Started { key: key.map(|key| Key::of((key, results))), key_of_start: key, read });
+    /// Adds the rehearsal: its key, its study, the other `results` that runs see, and the real files that it has read.
+    pub(super) fn add_rehearsal(
+        &mut self,
+        key: Option<Key>,
+        (studied, results): (impl Hash, impl Hash),
+        read: Sources,
+    ) {
+        let key_of_study = key.map(|key| Key::of((key, studied)));
+        let key = key_of_study.map(|key| Key::of((key, results)));
+        self.started = Some(Started { key, key_of_study, read });
     }
 
     /// The entry for a result of runs, which also depend on the `test`. `None` if it cannot be cached.
@@ -113,7 +119,7 @@ impl Inputs {
 
     /// The entry for the results with a name, of runs that note all their own sources.
     pub(crate) fn entry_of_searches(&self, name: &str, test: impl Hash) -> Option<Entry> {
-        let key = Key::of((self.started.as_ref()?.key_of_start?, test));
+        let key = Key::of((self.started.as_ref()?.key_of_study?, test));
         Some(Entry::of_owner("swept", Key::of((self.owner, name)), key))
     }
 

@@ -131,7 +131,7 @@ fn execute(spec: &RunSpec, failing: &[&str]) -> Made {
     let failure = fails.then(|| Failure { property: "atomic".to_owned(), violation, event: 1 });
     let outcome = Outcome { failure, chain: 0, events: 1, time: Time::ZERO };
     let observed = Observed { steps: trace.steps, requests, faults: 1, ..Observed::of(outcome) };
-    Made { observed, fatal: None }
+    Made { observed, fatal: None, is_partial: false }
 }
 
 fn scheduler(depth: Depth, rules: Rules, results: Results) -> Scheduler {
