@@ -28,6 +28,7 @@ HERE = Path(__file__).resolve().parent
 ROOT = HERE.parent
 TARGET = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target")).resolve()
 CARGO = tomllib.loads((ROOT / "Cargo.toml").read_text())
+SKILL = "skills/stormglass/"
 VERSION, LICENSE = (CARGO["workspace"]["package"][key] for key in ("version", "license"))
 DESCRIPTION = CARGO["package"]["description"]
 
@@ -148,6 +149,7 @@ def write_wheel(out: Path, system: str, command: bytes | Files, level: int) -> P
     else:
         files |= {f"stormglass/{file}": content for file, content in command.items()}
         entry_points += "[console_scripts]\nstormglass = stormglass._command:main\n"
+    files |= read(HERE / SKILL, "*", f"stormglass/{SKILL}")
     files |= read(ROOT, "LICENSE-*", f"{info}/licenses/")
     files[f"{info}/entry_points.txt"] = entry_points.encode()
     files[f"{info}/WHEEL"] = f"Wheel-Version: 1.0\nGenerator: stormglass\nRoot-Is-Purelib: true\nTag: {tag}\n".encode()
@@ -172,7 +174,7 @@ def write_wheel(out: Path, system: str, command: bytes | Files, level: int) -> P
 
 def write_archive(path: Path, folder: str, files: Files, level: int) -> Path:
     with gzip.GzipFile(path, "wb", level, mtime=SECONDS) as packed, tarfile.open(fileobj=packed, mode="w") as archive:
-        for file, content in (files | read(HERE, "README.md") | read(ROOT, "LICENSE-*")).items():
+        for file, content in (files | read(HERE, "README.md") | read(HERE / SKILL, "*", SKILL) | read(ROOT, "LICENSE-*")).items():
             entry = tarfile.TarInfo(f"{folder}/{file}")
             entry.size, entry.mode, entry.mtime = len(content), mode(content), SECONDS
             archive.addfile(entry, io.BytesIO(content))

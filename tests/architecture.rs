@@ -114,6 +114,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "stormglass-cli",
         &[
+            "stormglass-findings",
             "stormglass-machine",
             "stormglass-simulator",
             "stormglass-replay",
@@ -159,6 +160,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         "stormglass-conversations",
         &["stormglass-machine", "stormglass-simulator", "stormglass-decoders"],
     ),
+    ("stormglass-findings", &["stormglass-simulator", "stormglass-replay", "stormglass-searchers"]),
     ("stormglass-kernel", &["stormglass-machine", "stormglass-decoders"]),
     ("stormglass-http", &[]),
     ("stormglass-flows", &["stormglass-machine", "stormglass-http"]),
@@ -192,6 +194,8 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-replay",
             "stormglass-decoders",
             "stormglass-kernel",
+            "stormglass-conversations",
+            "stormglass-findings",
             "stormglass-images",
             "stormglass-flows",
             "stormglass-http",

@@ -121,16 +121,17 @@ pub use {
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
-    pub use stormglass_searchers::Run;
+    pub use stormglass_searchers::{Run, Tried};
     pub use stormglass_simulator::internal::cancel;
     pub use stormglass_simulator::internal::strategy::SeedPlan;
+    pub use stormglass_simulator::internal::{Excuse, unlisted};
 
     pub use crate::build::extend_build;
     pub use crate::fresh::FreshSeeds;
     pub use crate::limit::Limit;
-    pub use crate::needs::with_need_of;
+    pub use crate::needs::{strip_need, with_need_of};
     pub use crate::progress::phase;
     pub use crate::report::junit;
-    pub use crate::search::{Extras, Searchers, SweepSize};
+    pub use crate::search::{Extras, Searchers, SweepSize, damage_of};
     pub use crate::worker::debug_log;
 }

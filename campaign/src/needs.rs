@@ -71,7 +71,7 @@ pub(crate) fn without_need(signature: &Signature) -> Signature {
 }
 
 /// A printed signature without its need. `None` if it names no need.
-pub(crate) fn strip_need(signature: &str) -> Option<String> {
+pub fn strip_need(signature: &str) -> Option<String> {
     let (rest, _) = Need::read(signature.strip_suffix(']')?)?;
     Some(rest.strip_suffix(" [").map_or_else(|| format!("{rest}]"), str::to_owned))
 }

@@ -114,12 +114,12 @@ pub fn main(registry: &Registry) -> ExitCode {
 fn continue_in_container() {
     use std::os::unix::process::CommandExt as _;
 
-    use crate::arguments::Command::{Campaign, Exec, Files, Images};
+    use crate::arguments::Command::{Accept, Campaign, Exec, Files, Images};
 
     let arguments = Vec::from_iter(std::env::args_os());
     let Ok(Arguments { command, .. }) = Arguments::read(&arguments) else { return };
     // Such a build refuses each manifest.
-    if matches!(command, Exec(_) | Files(_) | Images(_))
+    if matches!(command, Accept(_) | Exec(_) | Files(_) | Images(_))
         || matches!(&command, Campaign(it) if it.watch)
         || Manifests::of(&command).is_err()
     {

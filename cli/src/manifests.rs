@@ -22,8 +22,8 @@ use crate::problem::Problem;
 mod supported;
 
 pub(crate) use supported::{
-    CachedText, Manifest, allow_pulls, draft, example, exec, findings, images, show_preparations,
-    try_out,
+    CachedText, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain, explain_all,
+    findings, images, show_preparations, try_out,
 };
 
 /// The first manifest of a repository.
@@ -110,6 +110,11 @@ impl Manifests {
             true => Ok(None),
             false => Ok(Some(Manifests { registry: supported::registry(&all)?, all })),
         })
+    }
+
+    /// The manifest of a scenario.
+    pub(crate) fn called(&self, name: &str) -> Option<&Manifest> {
+        self.all.iter().map(|it| &it.1).find(|it| it.name() == name)
     }
 
     /// The name of the scenario of the manifest that this argument has named.

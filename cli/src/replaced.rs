@@ -20,6 +20,7 @@ pub(crate) enum Kind {
     /// Table of planted bugs.
     Table,
     JUnit,
+    Sarif,
     /// A HAR file.
     #[cfg(feature = "manifests")]
     Recording,
@@ -48,6 +49,7 @@ pub(crate) fn check(path: &Path, kind: Kind, option: &str) -> Result<(), Problem
                 Kind::Page => "HTML or SVG file",
                 Kind::Table => "table of planted bugs",
                 Kind::JUnit => "JUnit report",
+                Kind::Sarif => "SARIF file",
                 #[cfg(feature = "manifests")]
                 Kind::Recording => "recording",
             };
@@ -70,6 +72,10 @@ fn is_of(path: &Path, kind: Kind) -> bool {
         Kind::Page => start.trim_ascii_start().starts_with(b"<"),
         Kind::Table => start == TABLE.as_bytes(),
         Kind::JUnit => start.starts_with(XML.as_bytes()),
+        Kind::Sarif => {
+            path.extension().is_some_and(|it| it == "sarif")
+                || start.starts_with(b"{\n  \"$schema\"")
+        }
         #[cfg(feature = "manifests")]
         Kind::Recording => start.windows(5).any(|key| key == b"\"log\""),
     }

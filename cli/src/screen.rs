@@ -22,7 +22,12 @@ const BAD: Style = AnsiColor::Red.on_default().bold();
 const ODD: Style = AnsiColor::Yellow.on_default().bold();
 
 /// Coloured words. In each line, only the first match of this list is coloured.
-const COLOURS: [(&str, Style); 18] = [
+const COLOURS: [(&str, Style); 23] = [
+    ("error[data]", BAD),
+    ("error[stuck]", BAD),
+    ("error[transient]", BAD),
+    ("warning[stuck]", ODD),
+    ("warning[transient]", ODD),
     ("NOT VALID", BAD),
     ("VIOLATED", BAD),
     ("FAILED", BAD),

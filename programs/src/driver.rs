@@ -46,6 +46,20 @@ where
         None
     }
 
+    /// See [`Hooks::witness`](stormglass_simulator::internal::Hooks::witness). It also gets the result of the study.
+    fn witness(
+        &self,
+        _questions: &str,
+        _studied: &str,
+    ) -> Option<Box<dyn stormglass_simulator::internal::Witness<Program<Q, A>> + '_>> {
+        None
+    }
+
+    /// See [`AnyHooks::explains`](stormglass_simulator::internal::AnyHooks::explains).
+    fn explains(&self, _property: &str) -> bool {
+        false
+    }
+
     /// The time after the faults from which the system must work again.
     fn recovery(&self) -> Duration;
 

@@ -8,7 +8,7 @@ use stormglass_machine::{Kind, NodeId, Rng};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
 use stormglass_simulator::internal::{
-    AnyHooks, Hooks, KeptRuns, LastRequests, Names, Pacing, ProgramInfo, Sharing,
+    AnyHooks, Hooks, KeptRuns, LastRequests, Names, Pacing, ProgramInfo, Sharing, Witness,
 };
 use stormglass_simulator::{Checker, Cluster, Failure, LoggedRequest, Scenario};
 
@@ -64,6 +64,10 @@ where
             && self.has_executables()
     }
 
+    fn explains(&self, property: &str) -> bool {
+        self.driver.as_ref().is_some_and(|it| it.explains(property))
+    }
+
     fn measurements(&self) -> Option<String> {
         let prepared =
             self.servers.prepared.get()?.as_ref().ok().filter(|_| self.has_executables())?;
@@ -102,6 +106,11 @@ where
 {
     fn learner(&self) -> Option<Box<dyn Learner<Self> + '_>> {
         self.strategy()?.learns.then(|| Box::new(self.observer(None)) as _)
+    }
+
+    fn witness(&self, questions: &str) -> Option<Box<dyn Witness<Program<Q, A>> + '_>> {
+        let prepared = self.servers.prepared.get()?.as_ref().ok()?;
+        self.driver.as_ref()?.witness(questions, prepared.studied.as_deref()?)
     }
 
     fn program_info(&self) -> Option<ProgramInfo<Program<Q, A>>> {

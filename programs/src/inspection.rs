@@ -14,6 +14,7 @@ use stormglass_simulator::internal::{
 
 use crate::Program;
 use crate::output::lines_of;
+use crate::places::NotedStep;
 use crate::preemption::names::kind_of;
 use crate::program::Shared;
 use crate::running::Running;
@@ -30,6 +31,8 @@ pub(crate) struct Inspection {
     /// The progress of the current step after each of its calls on files.
     progress: Vec<[usize; 2]>,
     pause: Cell<Option<AtBreakpoint>>,
+    /// The positions of the actions of the next input whose stacks the observer wants.
+    asked: Cell<Vec<usize>>,
     /// The observer shares this, since a crash drops the program before the observer learns of it.
     unsynced: Arc<Mutex<Unsynced>>,
     /// If the observer leaves a list here, it gets the ends of all waits and timers.
@@ -44,6 +47,9 @@ impl Inspection {
     pub(crate) fn prepare(&mut self, running: &mut Running) {
         if self.notes_activity.get() {
             running.kernel().note_file_calls();
+            if let Running::Executable(processes) = running {
+                self.asked.take().into_iter().for_each(|it| processes.ask_for_callers(it));
+            }
         }
         if self.dated_files.get_mut().is_some() {
             running.kernel().note_dated_files();
@@ -124,6 +130,18 @@ impl<Q, A> Program<Q, A> {
             Running::Executable(processes) => Some(processes.peek_kernel()),
             Running::Waiting(kernel, _) => Some(kernel),
         }
+    }
+
+    /// Lets it note the steps of its next input, and the stacks of those at the `asked` positions.
+    pub fn note_steps(&self, asked: Vec<usize>) {
+        self.inspection.notes_activity.set(true);
+        self.inspection.asked.set(asked);
+        self.places.noted.set(Some(Vec::new()));
+    }
+
+    /// Takes these steps, and the lines that it has printed.
+    pub fn take_steps(&self) -> (Vec<NotedStep>, Vec<String>) {
+        (self.places.noted.take().unwrap_or_default(), self.inspection.activity.take().printed)
     }
 
     /// Lets its agent leave the connection of an unanswered request open, so that a checker sees if an answer ever comes.

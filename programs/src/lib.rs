@@ -104,6 +104,7 @@ pub mod internal {
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
     pub use crate::outside::{Fires, Service, ServicePlan};
+    pub use crate::places::NotedStep;
     pub use crate::preparation::{Commits, Laboratory, Study, Unprepared, observe_activities};
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};

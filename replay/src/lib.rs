@@ -121,7 +121,10 @@ pub mod internal {
     pub use crate::story::roles::Role;
     pub use crate::story::stored::SummaryStep;
     pub use crate::text::escape::{shown_line, shown_lines};
+    pub use crate::text::github;
     pub use crate::text::heading::heading;
+    pub use crate::text::wrap::{shortened, wrap};
+    pub use crate::trace::gravity::is_fault;
     pub use crate::trace::printed::Printed;
 
     pub mod child {

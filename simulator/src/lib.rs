@@ -149,13 +149,13 @@ pub mod internal {
     };
     pub use crate::checks::fatal::with_announcements;
     pub use crate::checks::linearizable::{Judged, NO_SUCCESS};
+    pub use crate::checks::property::{Excuse, TransactionCycle, unlisted};
     pub use crate::checks::property::{NAMELY, covers};
-    pub use crate::checks::property::{TransactionCycle, unlisted};
     pub use crate::decisions::anchors::{Anchor, Anchors};
     pub use crate::decisions::margin::Margin;
     pub use crate::faults::{LONGEST_DELAY, point_of};
     pub use crate::scenario::builder;
-    pub use crate::scenario::hooks::{AnyHooks, Hooks, KeptRuns};
+    pub use crate::scenario::hooks::{AnyHooks, Hooks, KeptRuns, Witness};
     pub use crate::scenario::isolation::{BaselineCache, Copies, Link, Sharing, Snapshots, Split};
     pub use crate::scenario::names::Names;
     pub use crate::scenario::program_info::{

@@ -19,8 +19,8 @@ mod toy_system;
 #[doc(hidden)]
 pub use self::{
     results::{Made, Results},
-    scheduler::{Progress, Rules, Run, Scheduler, Work},
-    searcher::{Claim, Coverage, NewSearcher, Proposal, Searcher, Target},
+    scheduler::{Progress, Rules, Run, Scheduler, Tried, Work},
+    searcher::{Cell, Claim, Coverage, Hazard, NewSearcher, Proposal, Row, Searcher, Target},
     system::{Depth, System},
 };
 

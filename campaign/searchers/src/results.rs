@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use stormglass_simulator::internal::Excuse;
 use stormglass_simulator::internal::execution::{Observed, RunSpec};
 use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::{FatalStep, LONGEST_SPAN};
@@ -29,6 +30,15 @@ fn digest(spec: &RunSpec) -> String {
 }
 
 impl Made {
+    /// True if its failure is in the baseline of the test.
+    pub(crate) fn is_accepted(&self) -> bool {
+        let failure = self.observed.outcome.failure.as_ref();
+        matches!(
+            failure.and_then(|it| Excuse::of(&it.signature().to_string())),
+            Some((Excuse::Accepted, _))
+        )
+    }
+
     /// False if no run has such times, which only a damaged file does. Searchers compute with them.
     pub fn is_plausible(&self) -> bool {
         let Observed { steps, requests, .. } = &self.observed;

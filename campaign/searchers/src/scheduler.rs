@@ -16,7 +16,7 @@ use stormglass_simulator::internal::execution::End;
 #[cfg(doc)]
 use stormglass_simulator::internal::execution::Observed;
 
-use crate::{Coverage, Made, NewSearcher, Proposal, Results, Searcher, System};
+use crate::{Cell, Coverage, Made, NewSearcher, Proposal, Results, Searcher, System};
 
 /// Within a time limit, a head start is so many times shorter, so that seeds run in a short campaign, too.
 const HASTE: u64 = 10;
@@ -85,6 +85,17 @@ pub struct Progress {
     pub weights: [u64; 2],
     /// For each type of request, the number of its runs that are left, and of those that have failed.
     pub unsettled: BTreeMap<u32, [u64; 2]>,
+}
+
+/// A run in the table of a reduced sweep.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Tried {
+    /// Its place.
+    pub cell: Cell,
+    /// It has a result.
+    pub is_made: bool,
+    /// The signature of its failure.
+    pub failure: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -174,12 +185,10 @@ impl Account {
                     if let Some(made) =
                         results.get_mut(&proposal.spec).filter(|_| state.has_result())
                     {
+                        // A baseline must lead to the runs of the campaign from which it was written.
+                        let has_failed = *state == State::Failed || made.is_accepted();
                         let position = self.observed - self.wave;
-                        self.searcher.observe(
-                            position,
-                            &mut made.observed,
-                            *state == State::Failed,
-                        );
+                        self.searcher.observe(position, &mut made.observed, has_failed);
                     }
                     self.observed += 1;
                 }
@@ -335,6 +344,18 @@ impl Scheduler {
                 made.observed.outcome.failure.as_ref().map(|_| (self.run(searcher, position), made))
             })
         })
+    }
+
+    /// The runs that have a place in the table of a reduced sweep.
+    pub fn table(&self) -> Vec<Tried> {
+        let tried = |(proposal, _): &(Proposal, State)| {
+            let (cell, made) =
+                (proposal.target.as_ref()?.cell.clone()?, self.results.get(&proposal.spec));
+            let failure = made
+                .and_then(|it| Some(it.observed.outcome.failure.as_ref()?.signature().to_string()));
+            Some(Tried { cell, is_made: made.is_some(), failure })
+        };
+        self.accounts.iter().flat_map(|it| &it.runs).filter_map(tried).collect()
     }
 
     /// The progress of all searchers.

@@ -17,7 +17,7 @@ pub trait Searcher: Send {
     fn propose(&mut self) -> Vec<Proposal>;
 
     /// Takes the result of the run at a position of the latest wave. The results come in that order, but a part of a campaign
-    /// makes only some runs. If a run `has_failed` anew, the campaign reports that.
+    /// makes only some runs. A run `has_failed` if the campaign reports it, or has it in its baseline.
     ///
     /// The result is stored afterwards, so a searcher should remove the steps that it does not need.
     fn observe(&mut self, _position: usize, _observed: &mut Observed, _has_failed: bool) {}
@@ -78,6 +78,54 @@ pub struct Target {
     pub number: usize,
     /// Its name for people, such as `db receives COMMIT`.
     pub name: String,
+    /// The place of its run in the table of a reduced sweep.
+    pub cell: Option<Cell>,
+}
+
+/// The place of a run in the table of effects and faults.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Cell {
+    /// The name of the type of request.
+    pub flow: String,
+    /// The number and the first words of the client's message. Background work has none.
+    pub message: Option<(u32, String)>,
+    /// The broken work.
+    pub row: Row,
+    /// The fault.
+    pub hazard: Hazard,
+}
+
+/// A part of the work for a message.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Row {
+    /// A commit, a write, an outside call or a change of a file.
+    Effect {
+        /// Only a first use has it, or has this fault there.
+        is_of_first_use: bool,
+        /// Its position in the list of steps.
+        position: usize,
+        /// Its first words and its tables.
+        name: String,
+    },
+    /// The statements that make nothing durable.
+    Statements,
+    /// The message itself, and its answer.
+    Answer,
+}
+
+/// A kind of fault, as an application sees it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Hazard {
+    /// The work fails.
+    Error,
+    /// It is done, but its answer is lost.
+    LostAnswer,
+    /// The application is killed or stopped, or loses its power.
+    Kill,
+    /// The work is stalled beside another request.
+    Race,
+    /// Its server restarts, is silent, or answers late.
+    Outage,
 }
 
 /// The part of a system that a searcher knows.

@@ -46,6 +46,7 @@ fn step(name: &str, at: Duration, action: Action, ways: &[Way]) -> Step {
         id,
         place: key,
         name: name.to_owned(),
+        object: name.to_owned(),
         at,
         actor: Actor::Server,
         timeout: None,

@@ -30,7 +30,8 @@ impl Check<'_> {
         if folder.is_some() && folder == self.out.canonicalize().ok() {
             campaign.journal.adopt(&signature, run.seed, path.to_owned());
         }
-        let first = Confirmed { run, events: failure.event, run_time: Duration::ZERO };
+        let first =
+            Confirmed { run, events: failure.event, run_time: Duration::ZERO, is_small: false };
         Reducer::new(&campaign).reduce(world, &signature, (first, &[]), campaign.limit, &mut found);
         let log = found.log.as_deref().unwrap_or(path);
         let uses = self.uses(&found, log, &self.page(log, found.summary.as_ref()));

@@ -86,12 +86,12 @@ impl<'r> Reporter<'r> {
     /// Shrinks the failures and returns the report.
     pub fn report(self, result: JobResult) -> Report {
         let limit = Limit::new(self.options.stop, None);
-        self.report_within(result, limit, false)
+        self.report_within(result, limit, Extras::default())
     }
 
     /// [`report`](Reporter::report) within a limit, and possibly with a page for each log.
     #[doc(hidden)]
-    pub fn report_within(self, result: JobResult, limit: Limit, has_pages: bool) -> Report {
+    pub fn report_within(self, result: JobResult, limit: Limit, extras: Extras<'_>) -> Report {
         let JobResult { mut part, missing, deadly } = result;
         let Reporter { scenario, options, journal } = self;
         let end = match part.ends_early() {
@@ -99,14 +99,11 @@ impl<'r> Reporter<'r> {
             false if options.stopped() && !missing.is_empty() => End::Interrupted,
             false => End::Whole,
         };
-        let campaign = Campaign {
-            limit,
-            extras: Extras { has_pages, ..Extras::default() },
-            ..Campaign::new(scenario, options, journal)
-        };
+        let campaign = Campaign { limit, extras, ..Campaign::new(scenario, options, journal) };
         let recount = |swept| Searchers::new(scenario, options, Extras::default(), swept);
         part.swept = part.swept.take().and_then(recount).map(|it| it.results());
         let (mut failures, known) = triage(&campaign, &part.hits());
+        campaign.pass_on_table(&part);
         failures.extend(deadly.ranges().first().map(|first| death(first.start, &deadly)));
         let searched = Searched { part, next: options.seeds.end, end: Some(end) };
         let report = Report::new(scenario, options, searched, failures, known);

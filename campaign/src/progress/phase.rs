@@ -1,5 +1,7 @@
 //! Prints the phase of a command that has been silent for some seconds. One step of a large application takes that long.
 
+use std::collections::BTreeSet;
+use std::io::IsTerminal as _;
 use std::sync::{Mutex, MutexGuard, Once, PoisonError};
 use std::time::Duration;
 
@@ -8,8 +10,10 @@ use stormglass_replay::internal::shown_line;
 use super::stream::say_now;
 use crate::clock::Stopwatch;
 
-/// The longest silence, and that after the [first minutes](ATTENDED) of a command. A night would fill the log of its job.
-const SILENCES: [Duration; 2] = [Duration::from_secs(5), Duration::from_secs(60)];
+/// The longest silence on a terminal, and before the first line of a phase.
+const SHORT: Duration = Duration::from_secs(5);
+/// The silence within a phase in a pipe, and after the [first minutes](ATTENDED) of a command.
+const LONG: Duration = Duration::from_secs(60);
 const ATTENDED: Duration = Duration::from_secs(15 * 60);
 const POLL: Duration = Duration::from_millis(250);
 
@@ -24,13 +28,25 @@ struct State {
     activity: Option<String>,
     /// Number of the progress bars on the terminal.
     bars: u32,
+    is_terminal: bool,
+    /// The phases that have had a line, without their figures.
+    shown: BTreeSet<String>,
 }
 
 impl State {
+    fn new(is_terminal: bool) -> State {
+        let (last_line, phase, activity, bars, shown) = Default::default();
+        State { time: Stopwatch::start(), last_line, phase, activity, bars, is_terminal, shown }
+    }
+
     fn line_if_due(&mut self, now: Duration) -> Option<String> {
-        let is_due = now + POLL >= self.last_line + SILENCES[usize::from(now > ATTENDED)];
-        let text = self.activity.as_ref().or(self.phase.as_ref());
-        let text = text.filter(|_| is_due && self.bars == 0)?;
+        let text = self.activity.as_ref().or(self.phase.as_ref()).filter(|_| self.bars == 0)?;
+        let name = text.split(':').next().unwrap_or(text);
+        let is_awaited = self.is_terminal && now <= ATTENDED || !self.shown.contains(name);
+        if now + POLL < self.last_line + if is_awaited { SHORT } else { LONG } {
+            return None;
+        }
+        self.shown.insert(name.to_owned());
         self.last_line = now;
         Some(format!("Stormglass {} ({:.0}s)", shown_line(text), now.as_secs_f64()))
     }
@@ -42,11 +58,15 @@ fn state() -> MutexGuard<'static, Option<State>> {
 
 /// Lets this process show its phases from now on.
 pub fn enable() {
-    let (last_line, phase, activity, bars) = Default::default();
-    *state() = Some(State { time: Stopwatch::start(), last_line, phase, activity, bars });
+    *state() = Some(State::new(std::io::stderr().is_terminal()));
 }
 
-/// Sets the phase, in words such as `replays the log`. Returns false if this process shows none.
+/// The time between two lines of progress within one phase.
+pub(crate) fn interval() -> Duration {
+    if state().as_ref().is_some_and(|it| !it.is_terminal) { LONG } else { SHORT }
+}
+
+/// Sets the phase, in words such as `replays the log`. Figures may follow a colon. Returns false if this process shows none.
 pub fn begin(phase: &str) -> bool {
     show(|state| state.phase = Some(phase.to_owned()))
 }
@@ -89,13 +109,23 @@ pub(super) fn count_bars(change: i32) {
 mod tests {
     use super::*;
 
+    fn lines(state: &mut State, seconds: std::ops::Range<u64>) -> Vec<String> {
+        Vec::from_iter(seconds.filter_map(|now| state.line_if_due(Duration::from_secs(now))))
+    }
+
+    #[test]
+    fn a_pipe_gets_a_line_for_each_phase_and_then_one_a_minute() {
+        let mut state = State { phase: Some("searches: 1 seed".to_owned()), ..State::new(false) };
+        assert_eq!(lines(&mut state, 0..30), ["Stormglass searches: 1 seed (5s)"]);
+        state.phase = Some("searches: 9 seeds".to_owned());
+        assert_eq!(lines(&mut state, 30..100), ["Stormglass searches: 9 seeds (65s)"]);
+        state.phase = Some("shrinks".to_owned());
+        assert_eq!(lines(&mut state, 100..150), ["Stormglass shrinks (100s)"]);
+    }
+
     #[test]
     fn a_line_ends_each_silence_of_a_phase() {
-        let (last_line, phase, activity, bars) = Default::default();
-        let mut state = State { time: Stopwatch::start(), last_line, phase, activity, bars };
-        let lines = |state: &mut State, seconds: std::ops::Range<u64>| {
-            Vec::from_iter(seconds.filter_map(|now| state.line_if_due(Duration::from_secs(now))))
-        };
+        let mut state = State::new(true);
         assert!(lines(&mut state, 0..20).is_empty());
         state.phase = Some("shrinks".to_owned());
         assert_eq!(

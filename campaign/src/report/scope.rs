@@ -5,7 +5,7 @@ use std::fmt::{self, Formatter};
 
 use serde::Serialize;
 use stormglass_replay::write_line;
-use stormglass_simulator::internal::{CounterKind, ScopePart};
+use stormglass_simulator::internal::{CounterKind, Excuse, ScopePart};
 
 use super::data::Report;
 
@@ -67,7 +67,14 @@ pub struct SweptShare {
 impl Report {
     /// The scope of its verdict. That of state machines is empty.
     pub fn scope(&self) -> Scope {
-        Scope { sweep: self.swept_share(), ..Scope::of(self.kinds().map(|(kind, _)| kind)) }
+        let mut scope = Scope::of(self.kinds().map(|(kind, _)| kind));
+        let excused =
+            Vec::from_iter(self.known.iter().filter_map(|it| Some(Excuse::of(&it.signature)?.1)));
+        scope.unused_accepts.retain(|line| {
+            let (start, end) = line.split_once('*').unwrap_or((line, line));
+            !excused.iter().any(|it| it.starts_with(start) && it.ends_with(end))
+        });
+        Scope { sweep: self.swept_share(), ..scope }
     }
 }
 

@@ -6,6 +6,7 @@ use stormglass_machine::SiteTally;
 use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::Excuse;
 use stormglass_simulator::{Tally, UNDECIDED};
 
 use super::baseline::FAILS_WITHOUT_FAULT;
@@ -143,7 +144,12 @@ impl Report {
         for found @ Found { seed, signature, .. } in &self.known {
             let first =
                 if self.swept_failures(found) > 0 { "" } else { &format!(" (first {seed})") };
-            write_line!(out, "  known defect, in {}{first}: {signature}", self.extent(found))?;
+            let (kind, signature) = match Excuse::of(signature) {
+                Some((Excuse::Warning, plain)) => ("warning", plain),
+                Some((Excuse::Accepted, plain)) => ("accepted", plain),
+                None => ("known defect", signature.clone()),
+            };
+            write_line!(out, "  {kind}, in {}{first}: {signature}", self.extent(found))?;
         }
         Ok(())
     }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::as_list;
-use stormglass_searchers::{Claim, Depth, Progress, Results};
+use stormglass_searchers::{Claim, Depth, Progress, Results, Tried};
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Signature, Tally};
 
@@ -17,6 +17,7 @@ pub(crate) struct SweptPart {
     /// The other fields follow from these, apart from the times.
     pub(crate) results: Results,
     pub(crate) progress: Progress,
+    pub(crate) table: Vec<Tried>,
     #[serde(with = "as_list")]
     pub(crate) hits: BTreeMap<Signature, Hit>,
     pub(crate) elapsed: Duration,

@@ -1,10 +1,11 @@
 //! Checks the fault-free run before any seed. If that run fails, each seed would only repeat its failure.
 
 use stormglass_replay::internal::KeptStart;
-use stormglass_simulator::internal::cancel;
-use stormglass_simulator::internal::strategy::Baseline;
+use stormglass_simulator::internal::strategy::{Baseline, Damage};
+use stormglass_simulator::internal::{Excuse, cancel};
 
 use super::context::Campaign;
+use super::ranking::damage_of;
 use super::reducer::Reducer;
 use super::triage::{complete, record_and_reduce};
 use super::verdict::failure_of;
@@ -45,7 +46,12 @@ fn report_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) -> 
     let plan = Some(Encoded::of_json(SEED, baseline.failing_plan.clone()?));
     let ended = Ended { plan, ..Ended::new(SEED, baseline.outcome.clone()) };
     let (signature, hit) = failure_of(ended.clone(), None)?;
-    if hit.known || options.known.contains(&signature) {
+    let mut found = Found::new(&signature, hit.detail.clone(), SEED, 1);
+    // Each further run would end at an accepted failure, or get nowhere in a stuck system.
+    let hides_all = Excuse::of(&found.signature).is_some_and(|(excuse, _)| {
+        excuse == Excuse::Accepted || options.strict || damage_of(scenario, &found) != Damage::Error
+    });
+    if hit.known && !hides_all || options.known.contains(&signature) {
         return None;
     }
     let mut searched = Searched { end: Some(End::Interrupted), ..Searched::default() };
@@ -67,7 +73,6 @@ fn report_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) -> 
     }
     let time = campaign.limit.left().into_iter().chain(options.shrink_time).min();
     let limit = Limit::new(options.stop, time);
-    let mut found = Found::new(&signature, hit.detail.clone(), SEED, 1);
     complete(campaign, (&signature, &hit), limit, &mut found, |found| {
         let reducer = &mut Reducer::of_search(campaign, 1);
         record_and_reduce(campaign, (&signature, &hit), reducer, limit, found);

@@ -1,18 +1,23 @@
 use std::path::Path;
+use std::sync::OnceLock;
 use std::time::Duration;
+
+use stormglass_searchers::Tried;
+use stormglass_simulator::Signature;
 
 use super::deadline::Deadline;
 use super::journal::Journal;
 use crate::limit::Limit;
 use crate::options::Options;
 use crate::progress::note;
+use crate::results::Part;
 use crate::tested::Tested;
 use crate::worker::{Launch, Processes, Task, step_limit_of};
 
 /// The options of the command that [`Options`] does not have.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Extras<'e> {
-    /// Each shrunk log gets a page.
+    /// Each shrunk log gets a page. The command itself writes it if the scenario explains the failure.
     pub has_pages: bool,
     /// Most runs of the sweep.
     pub swept_runs: u64,
@@ -26,6 +31,8 @@ pub struct Extras<'e> {
     pub part: Option<(u64, u64)>,
     /// The folder of the ledger, which keeps the sweep for the next night.
     pub ledger: Option<&'e Path>,
+    /// Gets the table of a reduced sweep, for which a report has no field.
+    pub table: Option<&'e OnceLock<Vec<Tried>>>,
 }
 
 /// A running campaign: all that its search and the shrinking of its failures share.
@@ -79,6 +86,18 @@ impl<'c> Campaign<'c> {
         let journal = Journal::open(scenario, options).unwrap_or_else(|error| panic!("{error}"));
         journal.keep_earlier();
         Campaign::new(scenario, options, journal)
+    }
+
+    /// True if the command will explain a failure in the terms of its application.
+    pub(crate) fn explains(&self, signature: &Signature) -> bool {
+        self.extras.has_pages && self.scenario.hooks().explains(&signature.property)
+    }
+
+    /// Gives the command the table of the sweep, if it wants that.
+    pub(crate) fn pass_on_table(&self, part: &Part) {
+        if let Some((table, swept)) = self.extras.table.zip(part.swept.as_ref()) {
+            table.get_or_init(|| swept.table.clone());
+        }
     }
 
     /// True if the time for seeds is over, since one has failed.

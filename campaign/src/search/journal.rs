@@ -213,7 +213,7 @@ impl<'o> Journal<'o> {
 
     /// Writes the log of a new failure before it is shrunk, and returns a line about it, unless that is cancelled.
     pub(crate) fn found(&self, signature: &Signature, hit: &Hit) -> Option<String> {
-        let (world, watch) = (&*self.world_for_new(signature)?, Stopwatch::start());
+        let (world, watch) = (&*self.world_for_new(signature, hit)?, Stopwatch::start());
         let log = cancel::catch(|| self.unshrunk(world, signature, hit))?;
         self.state()
             .run_times
@@ -229,7 +229,7 @@ impl<'o> Journal<'o> {
         Ended { seed, outcome, plan, .. }: Ended,
         print: &dyn Fn(String),
     ) -> Option<()> {
-        let world = &*self.world_for_new(signature)?;
+        let world = &*self.world_for_new(signature, hit)?;
         let bare = self.scenario.bare_log(world, (seed, plan?.read(world)?.plan, outcome))?;
         print(self.write_first(world, (signature, hit), Some(&bare)));
         let watch = Stopwatch::start();
@@ -248,13 +248,16 @@ impl<'o> Journal<'o> {
     }
 
     /// A world for the first log of a failure, unless that has one or may get none. It starts the system anew, as a
-    /// later replay will.
-    fn world_for_new(&self, signature: &Signature) -> Option<Box<dyn AnyWorld + 'o>> {
+    /// later replay will. All swept runs have one start, so only the first of their failures tests that.
+    fn world_for_new(&self, signature: &Signature, hit: &Hit) -> Option<Box<dyn AnyWorld + 'o>> {
         self.state().is_new(signature).then_some(())?;
         let one_less = |left: usize| left.checked_sub(1);
         self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
-        cancel::catch(|| self.options.world(self.scenario))
-            .inspect(|it| it.runs().avoid_kept_starts())
+        let world = cancel::catch(|| self.options.world(self.scenario))?;
+        if hit.swept.is_none() || self.state().run_times.is_empty() {
+            world.runs().avoid_kept_starts();
+        }
+        Some(world)
     }
 
     /// Writes the first log of a failure, and returns a line about it.
@@ -303,6 +306,12 @@ impl<'o> Journal<'o> {
                 fatal,
             )
         })?
+    }
+
+    /// Writes the log of a failure that only warns. It is not shrunk.
+    pub(crate) fn log_of_warning(&self, signature: &Signature, hit: &Hit) -> Option<PathBuf> {
+        let world = &*self.options.world(self.scenario);
+        self.replace(world, signature, hit.seed, &self.unshrunk(world, signature, hit)?).ok()
     }
 
     /// Writes a log that has no file yet.

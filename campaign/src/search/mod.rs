@@ -32,6 +32,7 @@ pub(crate) use context::Campaign;
 pub use context::Extras;
 pub(crate) use deadline::{Deadline, USUAL_LIMIT};
 pub(crate) use journal::Journal;
+pub use ranking::damage_of;
 pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};
 pub(crate) use resweep::sweep_again;
 pub(crate) use searchers::make_runs;

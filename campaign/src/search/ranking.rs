@@ -4,7 +4,7 @@ use std::cmp::Reverse;
 
 use stormglass_replay::{AnyWorld, RawLog};
 use stormglass_simulator::internal::DEADLOCK;
-use stormglass_simulator::internal::strategy::{Damage, Strategy};
+use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{
     NO_INTERNAL_PANIC, NO_PANIC, NOT_DETERMINISTIC, SIMULATED_CALLS, STEP_RETURNS, Signature,
     bounds_events,
@@ -17,16 +17,15 @@ use crate::tested::Tested;
 /// Sorts failures: the worst damage first, then the mildest faults in their logs, then the most frequent. Those of
 /// scenarios without a learned plan keep their order.
 pub(super) fn rank<T>(scenario: Tested<'_>, failures: &mut [T], found: impl Fn(&T) -> &Found) {
-    let Some(strategy) = scenario.hooks().strategy().filter(|it| it.learns && failures.len() > 1)
-    else {
+    if !scenario.hooks().strategy().is_some_and(|it| it.learns && failures.len() > 1) {
         return;
-    };
+    }
     let world = &*scenario.scenario().world(false);
     failures.sort_by_cached_key(|failure| {
         let found = found(failure);
         let forgets = Need::of_printed(&found.signature) == Some(Need::Forgotten);
         (
-            damage(strategy, found),
+            damage_of(scenario, found),
             forgets,
             harshest(world, found).unwrap_or(Severity::Crash),
             Reverse(found.count),
@@ -34,16 +33,21 @@ pub(super) fn rank<T>(scenario: Tested<'_>, failures: &mut [T], found: impl Fn(&
     });
 }
 
-fn damage(strategy: &Strategy, Found { property, signature, .. }: &Found) -> Damage {
+/// The damage that a failure shows.
+pub fn damage_of(scenario: Tested<'_>, Found { property, signature, .. }: &Found) -> Damage {
     let deadlock =
         Signature { property: NO_PANIC.to_owned(), cause: DEADLOCK.to_owned() }.to_string();
     match &**property {
         _ if *strip_need(signature).as_ref().unwrap_or(signature) == deadlock => Damage::Stuck,
         property if property == STEP_RETURNS || bounds_events(property) => Damage::Stuck,
         NO_PANIC | NO_INTERNAL_PANIC | SIMULATED_CALLS | NOT_DETERMINISTIC => Damage::Error,
-        property => {
-            strategy.damages.iter().find(|it| it.0 == property).map_or(Damage::WrongData, |it| it.1)
-        }
+        property => scenario
+            .hooks()
+            .strategy()
+            .into_iter()
+            .flat_map(|it| &it.damages)
+            .find(|it| it.0 == property)
+            .map_or(Damage::WrongData, |it| it.1),
     }
 }
 

@@ -38,6 +38,8 @@ pub(crate) struct Confirmed {
     pub(crate) events: u64,
     /// The real time that it takes.
     pub(crate) run_time: Duration,
+    /// It needs no shrinking.
+    pub(crate) is_small: bool,
 }
 
 /// Shrinks one failure after the other.
@@ -78,13 +80,13 @@ impl<'r> Reducer<'r> {
         &mut self,
         world: &dyn AnyWorld,
         signature: &Signature,
-        (Confirmed { run: first, events, run_time }, others): (Confirmed, &[u64]),
+        (Confirmed { run: first, events, run_time, is_small }, others): (Confirmed, &[u64]),
         limit: Limit,
         found: &mut Found,
     ) {
         let Campaign { scenario, options, ref journal, deadline, .. } = *self.campaign;
         deadline.inspect(|deadline| deadline.start());
-        let progress = options.progress || deadline.is_some();
+        let progress = (options.progress || deadline.is_some()) && !is_small;
         if progress {
             note(&format!("{}: shrinking: {}", scenario.name(), scenario.heading(signature)));
         }
@@ -105,7 +107,7 @@ impl<'r> Reducer<'r> {
             !is_late.get()
         };
         let before = Size { deviations: first.plan.len(), events };
-        let has_budget = options.shrink_attempts > 0 && keep_going();
+        let has_budget = options.shrink_attempts > 0 && !is_small && keep_going();
         let written = journal.read(world, signature);
         let shrunk = match &written {
             Some(log) if !has_budget && log.seed == first.seed => None,
@@ -136,7 +138,10 @@ impl<'r> Reducer<'r> {
             scenario,
             world,
             &shrunk.log,
-            (options.shrink_attempts, self.compares),
+            (
+                if self.campaign.explains(signature) { 0 } else { options.shrink_attempts },
+                self.compares,
+            ),
             &may_explain,
         );
         let is_late = (is_late.get() || !may_explain()) && !options.stopped();

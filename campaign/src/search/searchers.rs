@@ -162,7 +162,14 @@ impl Searchers {
             hits.entry(signature.clone()).or_insert_with(|| Hit { count: 1, ..hit.clone() });
         }
         let results = self.scheduler.results().clone();
-        SweptPart { results, progress: self.progress(), hits, missed, ..self.part.clone() }
+        SweptPart {
+            results,
+            progress: self.progress(),
+            table: self.scheduler.table(),
+            hits,
+            missed,
+            ..self.part.clone()
+        }
     }
 
     /// Adds the results so far to those of seeds.

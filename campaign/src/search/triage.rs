@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use stormglass_replay::internal::View;
 use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
-use stormglass_simulator::internal::cancel;
+use stormglass_searchers::Run;
+use stormglass_simulator::internal::{Excuse, cancel};
 use stormglass_simulator::{
     NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Outcome, Signature, first_difference_of,
 };
@@ -46,6 +47,11 @@ pub(crate) fn triage(
     for (signature, hit, found) in ranked {
         let mut found = Found { log: None, ..found };
         if hit.is_known(signature, options) {
+            if campaign.explains(signature)
+                && matches!(Excuse::of(&found.signature), Some((Excuse::Warning, _)))
+            {
+                found.log = cancel::catch(|| journal.log_of_warning(signature, hit)).flatten();
+            }
             known.push(found);
         } else if hit.seed > last_shrunk {
             found.log = journal.log(signature);
@@ -103,7 +109,8 @@ pub(super) fn complete(
     let finished = limit.scope().run(|| {
         cancel::check();
         reduce(found);
-        if campaign.extras.has_pages && !campaign.options.stopped() {
+        if campaign.extras.has_pages && !campaign.explains(signature) && !campaign.options.stopped()
+        {
             cancel::catch(|| write_page(campaign.scenario, found));
         }
     });
@@ -162,7 +169,7 @@ fn hidden_failure(
         let run_time = journal.run_time(&hidden).unwrap_or_default();
         let run = FailingRun { seed: log.seed, plan: log.deviations };
         (
-            Confirmed { run, events: log.expected.event, run_time },
+            Confirmed { run, events: log.expected.event, run_time, is_small: false },
             Found::new(&hidden, log.expected.detail, log.seed, 1),
         )
     });
@@ -172,7 +179,12 @@ fn hidden_failure(
         let watch = Stopwatch::start();
         let Outcome { failure, events, .. } = world.replay(seed, &plan, u64::MAX).outcome;
         let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
-        let run = Confirmed { run: FailingRun { seed, plan }, events, run_time: watch.elapsed() };
+        let run = Confirmed {
+            run: FailingRun { seed, plan },
+            events,
+            run_time: watch.elapsed(),
+            is_small: false,
+        };
         Some((run, Found::new(&hidden, detail, seed, 1)))
     };
     let (run, mut found) = match logged {
@@ -234,7 +246,7 @@ fn logged(
     let is_same = (log.seed, log.expected.chain) == (hit.seed, hit.chain)
         && log.signature() == without_need(signature);
     let run = FailingRun { seed: log.seed, plan: log.deviations };
-    is_same.then_some(Confirmed { run, events: log.expected.event, run_time })
+    is_same.then_some(Confirmed { run, events: log.expected.event, run_time, is_small: false })
 }
 
 /// Adds a failure, with a suspected need only if its log proves that.
@@ -291,6 +303,12 @@ pub(super) fn record_and_reduce(
     // Faults get simpler within the bounds of the scenario, also if those of the seed went beyond.
     let within_bounds = &*scenario.scenario().world(false);
     if let Some(first) = logged(campaign, within_bounds, signature, hit) {
+        // A swept run with one fault is as small as an explanation needs it.
+        let has_one_fault =
+            |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
+        let is_small =
+            campaign.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault);
+        let first = Confirmed { is_small, ..first };
         return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);
     }
     let (world, watch) = (&*options.world(scenario), Stopwatch::start());
@@ -320,7 +338,12 @@ pub(super) fn record_and_reduce(
         }
     };
     let run = FailingRun { seed: found.seed, plan };
-    let first = Confirmed { run, events: recorded.outcome.events, run_time: watch.elapsed() / 2 };
+    let first = Confirmed {
+        run,
+        events: recorded.outcome.events,
+        run_time: watch.elapsed() / 2,
+        is_small: false,
+    };
     reducer.reduce(world, signature, (first, &hit.others), limit, found);
 }
 

@@ -62,14 +62,14 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
         after_baseline(&campaign, || {
             // The first seeds may have that start, too.
             let is_first = options.seeds.start < scenario.hooks().seeds_per_start().into();
-            let start = start.filter(|_| extras.swept_runs > 0 || is_first);
+            let _start = start.filter(|_| extras.swept_runs > 0 || is_first);
             // After a cached fault-free run, the warm-up would count against the first swept run.
-            if let Some(start) = start.as_ref().filter(|_| extras.swept_runs > 0 && !options.beyond)
-            {
+            if extras.swept_runs > 0 && !options.beyond && scenario.hooks().sharing().is_some() {
                 scenario.begin_phase("starts the nodes");
-                cancel::catch(|| start.warm_up(scenario.scenario()));
+                cancel::catch(|| KeptStart::warm_up_sweep(scenario.scenario(), &options.known));
             }
             let searched = search(&campaign, &(0..0), &|seed| campaign.note_stall(seed));
+            campaign.pass_on_table(&searched.part);
             let (failures, known) = triage(&campaign, &searched.part.hits());
             Report::new(scenario, options, searched, failures, known)
         })

@@ -46,6 +46,8 @@ struct State {
     watch: Stopwatch,
     /// The time of the next result.
     due: Duration,
+    /// The time of the next line.
+    line_due: Duration,
 }
 
 impl<'i> Interim<'i> {
@@ -66,6 +68,7 @@ impl<'i> Interim<'i> {
             path: None,
             watch,
             due,
+            line_due: due,
         }
         .into();
         Interim { scenario, world, progress, saves_stories: true, save, state }
@@ -99,7 +102,8 @@ impl<'i> Interim<'i> {
                 state.shortest.clone().and_then(|run| self.scenario.bare_log(self.world, run));
             state.path = log.as_ref().and_then(self.save);
         }
-        if self.progress {
+        if self.progress && now >= state.line_due {
+            state.line_due = now + crate::progress::phase::interval();
             let (left, runs) = (counted(state.left as u64, "deviation"), counted(attempts, "run"));
             let path = state.path.as_ref().map(|path| format!(": {}", path.display()));
             let (name, path) = (self.scenario.name(), path.unwrap_or_default());

@@ -93,7 +93,7 @@ pub(crate) struct Campaign {
     /// Plant this bug; with all, run one campaign per bug.
     #[arg(long, value_name = "BUG")]
     pub(crate) planted: Option<String>,
-    /// Count known defects as failures.
+    /// Count known defects, warnings and the baseline as failures.
     #[arg(long)]
     pub(crate) strict: bool,
     /// Check determinism: run each seed in two processes, and fail if the runs differ.
@@ -109,7 +109,7 @@ pub(crate) struct Campaign {
     pub(crate) resume: bool,
     /// Run the Ith of N equal shares of the seeds, and write it to --out for `merge`.
     #[arg(long, value_name = "I/N", value_parser = Fraction::parse, help_heading = MACHINES)]
-    #[arg(conflicts_with_all = ["exchange", "junit", "compare", "github", "bisect_with"])]
+    #[arg(conflicts_with_all = ["exchange", "junit", "sarif", "compare", "github", "bisect_with"])]
     pub(crate) part: Option<Fraction>,
     /// Share the seeds with workers, through a folder or a NATS server. The same command continues
     /// the campaign.
@@ -138,6 +138,12 @@ pub(crate) struct Reporting {
     /// Also write a JUnit report, with one test case per scenario.
     #[arg(long, value_name = "FILE.xml")]
     pub(crate) junit: Option<PathBuf>,
+    /// Also write the findings as SARIF, for code scanning.
+    #[arg(long, value_name = "FILE.sarif", conflicts_with = "ledger")]
+    pub(crate) sarif: Option<PathBuf>,
+    /// Also write annotations and a job summary for GitHub Actions.
+    #[arg(long)]
+    pub(crate) github: bool,
     /// Also list each buggify point and each fault of a call, with its counts.
     #[arg(long)]
     pub(crate) coverage: bool,
@@ -157,9 +163,6 @@ pub(crate) struct Reporting {
     /// as 'cargo run --example simulate --'.
     #[arg(long, value_name = "COMMAND", requires = "ledger", help_heading = NIGHTS)]
     pub(crate) bisect_with: Option<String>,
-    /// Also write annotations and a job summary for GitHub Actions.
-    #[arg(long, requires = "ledger", help_heading = NIGHTS)]
-    pub(crate) github: bool,
 }
 
 impl Campaign {

@@ -5,6 +5,7 @@ mod debug;
 mod exchange;
 mod executables;
 mod exhaust;
+mod findings;
 pub(crate) mod help;
 mod history;
 pub(crate) mod images;
@@ -29,6 +30,7 @@ pub(crate) use debug::Debugger;
 pub(crate) use exchange::{Fraction, Merge, Status, Worker};
 pub(crate) use executables::{Exec, Files, LogManifest};
 pub(crate) use exhaust::Exhaust;
+pub(crate) use findings::{Accept, Confirm};
 pub(crate) use history::{EventOrder, History, Model};
 pub(crate) use images::Images;
 pub(crate) use incident::Incident;
@@ -93,6 +95,8 @@ pub(crate) enum Command {
     Mutants(Mutants),
     Exhaust(Exhaust),
     Replay(Replay),
+    Accept(Accept),
+    Confirm(Confirm),
     Story(Story),
     Explain(Explain),
     Walk(Walk),
@@ -152,7 +156,7 @@ pub(crate) struct Run {
     pub(crate) calls: bool,
 }
 
-const DEFAULT_OUT: &str = "stormglass-logs";
+pub(crate) const DEFAULT_OUT: &str = "stormglass-logs";
 const DEFAULT_BUDGET: u64 = 1_000_000;
 
 /// Run a strategy of the fabric as a cluster and check its guarantees.

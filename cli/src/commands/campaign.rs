@@ -1,6 +1,8 @@
 //! `campaign` and `merge`: choose the jobs, get their results, and report.
 
 mod compare;
+mod findings;
+mod github;
 mod junit;
 mod morning;
 mod output;

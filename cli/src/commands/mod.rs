@@ -97,6 +97,8 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Replay(arguments) if arguments.calls => calls::of_log(session, &arguments),
         Command::Replay(arguments) if arguments.repair => repair::repair(session, &arguments),
         Command::Replay(arguments) => replay::replay(session, &arguments),
+        Command::Accept(arguments) => crate::manifests::accept(session, &arguments),
+        Command::Confirm(arguments) => crate::manifests::confirm(session, &arguments),
         Command::Story(arguments) => story::story(session, &arguments),
         Command::Explain(arguments) => explain::explain(session, &arguments),
         Command::Walk(arguments) => walk::walk(session, &arguments, &mut std::io::stdin().lock()),

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use serde::Serialize;
 use stormglass_campaign::internal::phase;
 use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
+use stormglass_findings::output;
 use stormglass_replay::internal::is_story;
 use stormglass_replay::{Drift, Moved, RawLog, Step, StepNow, Unmatched, shown, write_line};
 
@@ -78,8 +79,18 @@ pub(crate) fn replay_opened(
         // The summary costs many runs, so the verdict does not wait for it.
         session.screen.flush();
         phase::begin("writes the summary");
-        let summary = summary_if(!arguments.story)?.map(|it| it.lines(session.form(false)));
-        session.screen.text(details(log, &replay, &summary.unwrap_or_default(), repair.as_deref()));
+        let manifest = session
+            .manifests
+            .and_then(|it| it.all.first())
+            .filter(|_| has_summary && !arguments.story);
+        let finding =
+            manifest.and_then(|it| crate::manifests::explain(&it.1, &*log.scenario, &log.raw));
+        let story = [("story", format!("{} replay {log_again} --story", session.program))];
+        let finding =
+            finding.map(|it| output::text(&it, &story, session.width.unwrap_or(output::WIDTH)));
+        let summary = summary_if(!arguments.story && finding.is_none())?;
+        let summary = summary.map(|it| format!("  {}\n", it.lines(session.form(false)).join("\n")));
+        session.screen.text(details(log, &replay, finding.or(summary), repair.as_deref()));
     }
     if replay.not_deterministic {
         return Ok(if arguments.bisect { Exit::CannotTell } else { Exit::Failed });
@@ -132,14 +143,12 @@ fn verdict(log: &Opened, replayed: &Replayed, arguments: &Replay) -> String {
 fn details(
     log: &Opened,
     replay: &campaign::Replay,
-    summary: &[String],
+    summary: Option<String>,
     repair: Option<&str>,
 ) -> String {
     let (campaign::Replay { verdict, signature, .. }, mut text) = (replay, String::new());
     let _ = match signature {
-        Some(_) if !summary.is_empty() => {
-            writeln!(text, "  {}", summary.join("\n"))
-        }
+        Some(_) if let Some(summary) = summary => write!(text, "{summary}"),
         Some(signature) => write_line!(text, "  VIOLATED: {signature}"),
         None => writeln!(text, "  all properties held"),
     };

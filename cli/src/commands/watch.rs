@@ -8,6 +8,8 @@ use std::ffi::{OsStr, OsString};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
+use serde_json::Value;
+use stormglass_campaign::internal::unlisted;
 use stormglass_replay::RawLog;
 
 use self::files::{Project, Stamps};
@@ -33,7 +35,8 @@ pub(crate) fn watch(session: &mut Session, arguments: &Campaign) -> Result<Exit,
         Problem::new("--watch: each replay log would count as a change; give --out another folder")
     })?;
     session.interrupt.heed();
-    let mut watcher = Watcher { session, manifest, out, project, failures: Vec::new() };
+    let mut watcher =
+        Watcher { session, manifest, out, project, failures: Vec::new(), tested: None };
     loop {
         match watcher.round().err().unwrap_or_else(|| watcher.wait()) {
             Stop::Changed(file) => watcher.print(&format!("\n{} has changed", file.display())),
@@ -43,6 +46,12 @@ pub(crate) fn watch(session: &mut Session, arguments: &Campaign) -> Result<Exit,
             }
         }
     }
+}
+
+/// True for the log of a warning or of a known defect, which must not keep the next campaign from running.
+fn is_known(log: &Path) -> bool {
+    let log = std::fs::read(log).ok().and_then(|it| serde_json::from_slice::<Value>(&it).ok());
+    log.is_some_and(|log| log["expected"]["cause"].as_str().is_some_and(|it| unlisted(it) != it))
 }
 
 /// The reasons for which a round ends.
@@ -59,10 +68,17 @@ struct Watcher<'w, 't> {
     project: Project,
     /// The replay logs of the last campaign that has written any.
     failures: Vec<PathBuf>,
+    /// The manifest's content in the last round.
+    tested: Option<Vec<u8>>,
 }
 
 impl Watcher<'_, '_> {
     fn round(&mut self) -> Result<(), Stop> {
+        // A new manifest may accept the failures.
+        let tested = std::fs::read(self.manifest).ok();
+        if tested != self.tested {
+            (self.tested, self.failures) = (tested, Vec::new());
+        }
         for log in self.failures.clone().iter().filter(|it| it.exists()) {
             let (option, manifest) = ("--manifest".as_ref(), self.manifest.as_os_str());
             if self.run(&["replay".as_ref(), option, manifest, "--".as_ref(), log.as_os_str()])? {
@@ -75,7 +91,7 @@ impl Watcher<'_, '_> {
         let before = Stamps::of(self.out, &|_| false);
         self.run(&Vec::from_iter(line))?;
         let mut logs = Stamps::of(self.out, &|_| false).differences(&before);
-        logs.retain(|file| has_form(file) && RawLog::open(file).is_ok());
+        logs.retain(|file| has_form(file) && RawLog::open(file).is_ok() && !is_known(file));
         if !logs.is_empty() {
             self.failures = logs;
         }

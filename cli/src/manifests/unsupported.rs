@@ -3,10 +3,11 @@
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
 
-use stormglass_campaign::{Registry, quoted};
+use stormglass_campaign::{Registry, Runnable, quoted};
+use stormglass_findings::Finding as Explained;
 use stormglass_replay::RawLog;
 
-use crate::arguments::{Exec, Images, LogManifest};
+use crate::arguments::{Accept, Confirm, Exec, Images, LogManifest};
 use crate::commands::doctor::{Finding, State};
 use crate::exit::Exit;
 use crate::manifests::{Draft, TestedImage};
@@ -20,6 +21,14 @@ pub(crate) enum Manifest {}
 
 impl Manifest {
     pub(super) fn name(&self) -> &str {
+        match *self {}
+    }
+
+    pub(crate) fn has_flows(&self) -> bool {
+        match *self {}
+    }
+
+    pub(crate) fn file(&self) -> &Path {
         match *self {}
     }
 
@@ -113,4 +122,25 @@ pub(crate) fn images(_: &mut Session, _: &Images) -> Result<Exit, Problem> {
 
 pub(crate) fn exec(_: &mut Session, arguments: &Exec) -> Result<Exit, Problem> {
     Err(unsupported(&arguments.log))
+}
+
+pub(crate) fn accept(_: &mut Session, arguments: &Accept) -> Result<Exit, Problem> {
+    Err(unsupported(&arguments.manifest))
+}
+
+pub(crate) fn confirm(_: &mut Session, arguments: &Confirm) -> Result<Exit, Problem> {
+    Err(unsupported(&arguments.log))
+}
+
+pub(crate) fn explain(manifest: &Manifest, _: &dyn Runnable, _: &RawLog) -> Option<Explained> {
+    match *manifest {}
+}
+
+pub(crate) fn explain_all(
+    manifest: &Manifest,
+    _: &dyn Runnable,
+    _: &mut [Explained],
+    _: (&Path, bool),
+) {
+    match *manifest {}
 }

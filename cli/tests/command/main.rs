@@ -13,6 +13,7 @@ mod errors;
 mod executor;
 mod exhaust;
 mod fatal;
+mod findings;
 mod flags;
 mod golden;
 mod history;

@@ -21,7 +21,7 @@ const MANIFEST: &str = "name = \"watched\"\nfaults.only = []\nnodes.db.run = \"s
 #[ignore = "slow"]
 fn each_change_replays_the_last_failure_and_then_searches() {
     let folder = project("name =");
-    let write = |name, text| fs::write(folder.path().join(name), text).unwrap();
+    let write = |name, text: &str| fs::write(folder.path().join(name), text).unwrap();
     write("db.sh", "sleep 1; exit 3");
     // The output is no change of the project.
     let path = folder.path().join("output");
@@ -47,8 +47,10 @@ fn each_change_replays_the_last_failure_and_then_searches() {
     assert_round(1, &["stormglass.toml has changed", "watched: FAILED"]);
     write("db.sh", "sleep 2; exit 3 # still");
     assert!(!assert_round(2, &["db.sh has changed", "still happens"]).contains("FAILED"));
+    write("stormglass.toml", &format!("{MANIFEST}# may accept the failure\n"));
+    assert!(!assert_round(3, &["watched: FAILED"]).contains("still happens"));
     write("db.sh", "sleep 1000");
-    assert_round(3, &["absent", "watched: passed"]);
+    assert_round(4, &["absent", "watched: passed"]);
     kill_process(Pid::from_child(&child), Signal::TERM).unwrap();
     assert_eq!(child.wait().unwrap().code(), Some(143));
 }

@@ -12,3 +12,5 @@ pub mod sanitizers;
 pub mod secrets;
 #[doc(hidden)]
 pub mod shown;
+#[doc(hidden)]
+pub mod stacks;

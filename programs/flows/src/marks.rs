@@ -3,17 +3,41 @@
 use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
+use serde_json::{Map, Value};
 use stormglass_machine::internal::{Numbers, without_numbers};
 
 use crate::document::header_links;
 use crate::{Headers, html, url};
 
-/// The CSS classes of a page, the parameters of a redirect, and the top-level keys and flags of JSON.
+/// The CSS classes of a page, the parameters of a redirect, and the top-level keys and flags of JSON or of the result
+/// of a server action.
 ///
 /// A mark that no fault-free answer has, such as the class of a red banner, may tell the user of a failure.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Marks(BTreeSet<String>);
+
+fn keys(object: &Map<String, Value>) -> impl Iterator<Item = String> {
+    object.iter().filter_map(|(key, it)| match it {
+        Value::Null => None,
+        Value::Array(list) if list.is_empty() => None,
+        Value::Bool(flag) => Some(format!("{key}: {flag}")),
+        _ => Some(format!("{key}:")),
+    })
+}
+
+/// The object that a server action of React has returned. Each line of its answer is `ID:JSON`, and line 0 refers to the result.
+fn result_of_action(headers: &Headers, body: &[u8]) -> Option<Map<String, Value>> {
+    stormglass_http::header(headers, "content-type")
+        .filter(|it| it.starts_with("text/x-component"))?;
+    let text = String::from_utf8_lossy(body);
+    let row = |id: &str| -> Option<Value> {
+        text.lines()
+            .find_map(|it| serde_json::from_str(it.strip_prefix(id)?.strip_prefix(':')?).ok())
+    };
+    let root = row("0")?;
+    let reference = root.get("a").or(root.get(0))?.as_str()?.strip_prefix("$@")?;
+    row(reference)?.as_object().cloned()
+}
 
 impl Marks {
     /// The body is not compressed.
@@ -22,12 +46,10 @@ impl Marks {
         let names = parameters.filter_map(|it| it.split('=').next()).filter(|it| !it.is_empty());
         let mut marks = BTreeSet::from_iter(names.map(|name| format!("?{name}")));
         match serde_json::from_slice(body) {
-            Ok(Value::Object(all)) => marks.extend(all.iter().filter_map(|(key, it)| match it {
-                Value::Null => None,
-                Value::Array(list) if list.is_empty() => None,
-                Value::Bool(flag) => Some(format!("{key}: {flag}")),
-                _ => Some(format!("{key}:")),
-            })),
+            Ok(Value::Object(all)) => marks.extend(keys(&all)),
+            Err(_) if let Some(result) = result_of_action(headers, body) => {
+                marks.extend(keys(&result))
+            }
             Err(_) if !body.is_empty() => {
                 let text = String::from_utf8_lossy(body);
                 let tags = html::tags(&text);

@@ -6,17 +6,22 @@ use std::path::PathBuf;
 use gimli::{
     BaseAddresses, CfaRule, EhFrame, LittleEndian, RegisterRule, UnwindContext, UnwindSection,
 };
+use stormglass_decoders::stacks::Caller;
 use stormglass_kernel::calls::Memory;
 
 use crate::Processes;
 use crate::code::elf::Elf;
-use crate::interpreters::Interpreter;
+use crate::interpreters::{Interpreter, callers};
 use crate::memory::Space;
 use crate::processor::registers::{DIALECT, DWARF, RETURN_ADDRESS, STACK_POINTER};
 use crate::protocol::Registers;
+use crate::thread::Thread;
 
 /// Gets the id of a real process, the address of its next instruction, and its files with their relocations.
 pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
+
+/// The wanted stacks, by the positions of their actions among those of the current input.
+pub(crate) type Inquiry = BTreeMap<usize, Vec<Caller>>;
 
 /// Most frames that are unwound.
 const MOST_FRAMES: usize = 24;
@@ -50,6 +55,31 @@ impl Processes {
             }));
         }
         all
+    }
+
+    /// Asks for the source lines that make the kernel's action at this position. The run stays the same.
+    #[doc(hidden)]
+    pub fn ask_for_callers(&mut self, position: usize) {
+        self.inquiry.get_or_insert_default().entry(position).or_default();
+    }
+
+    /// Takes the answers, each from its innermost frame on. A stack is empty if its runtime gives none.
+    #[doc(hidden)]
+    pub fn take_callers(&mut self) -> BTreeMap<usize, Vec<Caller>> {
+        *self.inquiry.take().unwrap_or_default()
+    }
+
+    /// Asks a thread whose system call has added the actions after so many earlier ones.
+    #[cold]
+    pub(crate) fn note_callers(&mut self, thread: &Thread, earlier: usize) {
+        let (new, pid) =
+            (earlier..self.kernel.pending_actions().len(), self.kernel.pid_of_thread(thread.id));
+        for (_, stack) in
+            self.inquiry.iter_mut().flat_map(|it| it.iter_mut()).filter(|it| new.contains(it.0))
+        {
+            *stack = callers::of(&mut thread.space.borrow_mut(), &thread.registers, pid)
+                .unwrap_or_default();
+        }
     }
 
     /// Calls a function before the next instruction of any thread. It gets the id of the real process, the address of

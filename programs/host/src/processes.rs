@@ -14,7 +14,7 @@ use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
 use crate::code::loader::Program;
 use crate::computation::Counter;
 use crate::forks::Forks;
-use crate::inspection::Pause;
+use crate::inspection::{Inquiry, Pause};
 use crate::interpreters::Interpreter;
 use crate::memory::{NodeMemory, Space, frees_memory};
 use crate::preemption::Stop;
@@ -58,6 +58,7 @@ pub struct Processes {
     pub(crate) trace: Option<Trace>,
     /// Called before the next instruction of any thread.
     pub(crate) pause: Option<Pause>,
+    pub(crate) inquiry: Option<Box<Inquiry>>,
     patience: Duration,
     end: Option<End>,
     _pin: Option<Rc<Pin>>,
@@ -101,6 +102,7 @@ impl Processes {
             forks: Forks::default(),
             trace: None,
             pause: None,
+            inquiry: None,
             patience: Duration::from_secs(20),
             end: None,
             _pin: Pin::current_thread(),
@@ -414,11 +416,15 @@ impl Processes {
     fn call(&mut self, thread: &mut Thread) -> Result<Next, End> {
         let (number, arguments) = (thread.registers.general[NUMBER], thread.registers.arguments());
         let tid = self.kernel.tid(thread.id);
+        let earlier = self.kernel.pending_actions().len();
         let outcome = {
             let space = &mut *thread.space.borrow_mut();
             space.stack_pointer = thread.registers.general[SP];
             self.kernel.call(thread.id, number, &arguments, space)
         };
+        if self.inquiry.is_some() {
+            self.note_callers(thread, earlier);
+        }
         thread.is_in_call = outcome == Outcome::Waits;
         let next = match &outcome {
             Outcome::Returned(value) => {

@@ -196,7 +196,7 @@ impl Checkers {
             let may_be_undone = finding.as_ref().is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
             let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
-            if let Some(Finding { property, name, companions, detail, calls }) = finding
+            if let Some(Finding { property, name, companions, detail, calls, .. }) = finding
                 && let Some(violation) =
                     manifest.checks.automatic.report(&mut self.warnings, (name, companions), || {
                         format!("{detail}{hint}")

@@ -26,11 +26,13 @@ mod calls;
 mod change;
 mod checkers;
 mod compose;
+mod confirm;
 mod draft;
 mod error;
 mod example;
 mod exec;
 mod files;
+mod findings;
 mod flows;
 mod gaps;
 mod http;
@@ -67,7 +69,9 @@ pub mod internal {
         CacheEntry, Console, Exec, Key, Sources, computer, observe_activities,
     };
 
+    pub use crate::confirm::{Confirmation, RealSystem};
     pub use crate::draft::{Draft, draft, try_out};
+    pub use crate::findings::Explained;
     pub use crate::images::{Pinned, configure_images, image_store};
     pub use crate::read::tables_of;
 }

@@ -10,6 +10,7 @@ use stormglass_process::internal::{Agent, Driver, Duty, Key, Study, Unprepared};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
+use stormglass_simulator::internal::Witness;
 use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
@@ -18,6 +19,7 @@ use crate::automatic::footprint::{self, checker::Checker};
 use crate::automatic::timers::TIMERS;
 use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::checkers::{self, CHECKS, CHECKS_END, Checkers, PROGRESS, PROTOCOL};
+use crate::findings;
 use crate::http::client::Client;
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
 use crate::operators::{EQUAL, FINISH, HEALTHY, UP};
@@ -305,6 +307,18 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         self.flows.is_some().then_some(self)
     }
 
+    fn witness(
+        &self,
+        questions: &str,
+        studied: &str,
+    ) -> Option<Box<dyn Witness<checkers::Node> + '_>> {
+        Some(Box::new(findings::Witness::new(self, questions, studied)?))
+    }
+
+    fn explains(&self, property: &str) -> bool {
+        self.flows.is_some() && findings::EXPLAINED.contains(&property)
+    }
+
     fn recovery(&self) -> Duration {
         self.phases.recovery
     }
@@ -354,7 +368,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
             (UP, Damage::Stuck),
             (ANSWERED, Damage::Stuck),
             (TIMERS, Damage::Stuck),
-            (NO_LEAK, Damage::Error),
+            (NO_LEAK, Damage::Stuck),
             (CAUSED, Damage::Error),
             (FINISH, Damage::Stuck),
             (work::READABLE, Damage::Stuck),
@@ -374,7 +388,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
     }
 
     fn lists_defects(&self) -> bool {
-        !self.known.is_empty()
+        !self.known.is_empty() || self.checks.automatic.fail_on.is_some()
     }
 
     fn known_defect(
@@ -383,7 +397,8 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         cluster: &Cluster<checkers::Node>,
         failure: &Failure,
     ) -> Option<&str> {
-        Some(&self.known[self.defect_of(checkers, cluster, failure)?].name)
+        let listed = self.defect_of(checkers, cluster, failure).map(|it| &*self.known[it].name);
+        listed.or_else(|| Some(self.excuse(failure)?.name()))
     }
 
     fn meet_defect(
@@ -392,7 +407,10 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         cluster: &Cluster<checkers::Node>,
         failure: &Failure,
     ) -> Option<Duration> {
-        self.meet(checkers, cluster, failure)
+        match self.defect_of(checkers, cluster, failure) {
+            Some(_) => self.meet(checkers, cluster, failure),
+            None => self.continues_after(checkers, failure).then_some(Duration::ZERO),
+        }
     }
 
     fn delays(&self, checkers: &Checkers, now: Time, next: Option<&Request>) -> bool {

@@ -21,6 +21,7 @@ mod exec;
 mod expensive;
 mod failovers;
 mod file_times;
+mod findings;
 mod flows;
 #[cfg(target_arch = "x86_64")]
 mod guide;

@@ -32,7 +32,8 @@ pub struct HttpRequest {
 }
 
 impl HttpRequest {
-    fn bytes(&self) -> Vec<u8> {
+    /// The request as it is sent.
+    pub fn bytes(&self) -> Vec<u8> {
         let HttpRequest { method, url, headers, body } = self;
         let (host, length) = (url.authority(), body.len().to_string());
         let mut all = vec![("Host", &*host), ("Connection", "close")];

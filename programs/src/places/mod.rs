@@ -10,6 +10,7 @@ mod aim;
 mod faults;
 mod files;
 mod kinds;
+mod noted;
 mod steps;
 mod syncs;
 
@@ -34,6 +35,7 @@ use self::aim::Lookout;
 use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
 use self::files::Databases;
 use self::kinds::{FileKind, MessageKind, Words, verb};
+pub use self::noted::NotedStep;
 use self::syncs::{Call, Syncs, is_constant};
 use crate::output::{without_colours, without_flood};
 use crate::running::Running;
@@ -75,6 +77,8 @@ pub(crate) struct Places {
     databases: Databases,
     /// The deadlines of the node after its previous input, if the run names its steps.
     deadlines: Vec<Time>,
+    /// If a witness leaves a list here, it gets the steps of the next input.
+    pub(crate) noted: std::cell::Cell<Option<Vec<NotedStep>>>,
     pub(crate) tap: Tap,
 }
 
@@ -339,12 +343,16 @@ impl Places {
         if let Some(sites) = env.sites().filter(|_| self.is_active()) {
             self.try_actions(kernel, sites);
         }
+        let noted = self.noted.get_mut().is_some().then(|| self.note_steps(kernel));
         kernel.write_back(&mut |point| env.fires(point));
         if let Some(aims) = env.sites().and_then(Sites::aims) {
             self.lose_cached(kernel, aims);
             if aims.follows_test {
                 self.lookouts.iter_mut().for_each(|lookout| lookout.strike(aims, self.now));
             }
+        }
+        if let Some(steps) = noted {
+            self.leave_steps(steps, running);
         }
     }
 

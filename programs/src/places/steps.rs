@@ -118,12 +118,12 @@ impl Places {
             Some(heard) => (heard.request, heard.message.meaning()),
             None => (self.tap.request(), meaning),
         };
-        let name = match heard.and_then(|it| it.message.operation().words) {
-            Some(words) => format!("{group} {verb} {words}"),
-            None => format!("{group} {verb} {object}"),
-        };
+        let object =
+            heard.and_then(|it| it.message.operation().words).unwrap_or_else(|| object.to_string());
+        let name = format!("{group} {verb} {object}");
         let (actor, ways) = (self.actor, ways(sites));
-        let step = Step { id, place, name, at, actor, action, request, meaning, timeout, ways };
+        let step =
+            Step { id, place, name, object, at, actor, action, request, meaning, timeout, ways };
         tracker(sites)?.list(step);
         None
     }

@@ -69,7 +69,7 @@ pub struct Program<Q, A> {
     operated: Operated<A>,
     jobs: Jobs<A>,
     preemptor: Option<Preemptor>,
-    places: Places,
+    pub(crate) places: Places,
     /// No thread can ever run again.
     pub(crate) is_inert: bool,
     /// The end of a [command](Boot::is_command).

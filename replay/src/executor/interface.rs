@@ -94,6 +94,8 @@ pub enum View {
     Trace(Option<String>),
     /// The threads of each node at its end.
     Threads,
+    /// The account that the [witness](stormglass_simulator::internal::Witness) of its scenario gives for these questions.
+    Account(String),
     /// The further deviations that it could have.
     Candidates,
     /// Its steps as text, in a new world that may go beyond tolerance.
@@ -120,6 +122,7 @@ pub(crate) enum Seen<P> {
     Names(Steps),
     Trace(Box<(Trace, Steps, Inputs)>),
     Threads(Vec<Stacks>),
+    Account(String),
     Candidates(P, Vec<(NodeId, Duration)>),
     Transcript(Transcript),
     Orders(Orders),
@@ -132,11 +135,17 @@ impl<P> Executed<P> {
             Seen::Names(steps) => Seen::Names(steps),
             Seen::Trace(trace) => Seen::Trace(trace),
             Seen::Threads(threads) => Seen::Threads(threads),
+            Seen::Account(account) => Seen::Account(account),
             Seen::Candidates(list, moments) => Seen::Candidates(convert(list), moments),
             Seen::Transcript(transcript) => Seen::Transcript(transcript),
             Seen::Orders(orders) => Seen::Orders(orders),
         };
         Executed { observed: self.observed.with_list(|it| Some(convert(it))), seen }
+    }
+
+    /// The content of [`View::Account`], if the scenario has a witness.
+    pub fn account(&self) -> Option<&str> {
+        if let Seen::Account(account) = &self.seen { Some(account) } else { None }
     }
 
     /// The content of [`View::Transcript`].

@@ -55,9 +55,10 @@ impl KeptStart {
             .or_else(|| KeptStart::new(starts, &start, None))
     }
 
-    /// Makes its warm-up, unless a run has done so.
-    pub fn warm_up(&self, scenario: &dyn Simulate) {
-        Starts::of(scenario).and_then(|starts| starts.connect(&self.name));
+    /// Makes the warm-up of the [sweep](KeptStart::of_sweep), if any caller keeps that start.
+    pub fn warm_up_sweep(scenario: &dyn Simulate, known: &[Signature]) {
+        Starts::of(scenario)
+            .and_then(|it| it.connect(&it.name(&it.start_of(&Baseline::spec(), known))));
     }
 
     /// Makes the fault-free run of a scenario if its start is kept. Otherwise the scenario makes that run when it is asked.

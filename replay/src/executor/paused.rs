@@ -53,10 +53,17 @@ impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
 
     /// Makes the run, or its rest.
     pub(crate) fn make(&mut self, spec: &Spec<'_>, observer: Option<&mut dyn Observer>) -> Made {
-        let mut world = self.world.borrow_mut();
-        let scenario = world.scenario();
+        let scenario = self.world.borrow().scenario();
         let mut observing = observer.map(|observer| Observing { scenario, observer });
-        let mut watch = observing.as_mut().map(|it| it as &mut dyn Watch<S::Machine>);
+        self.make_with(spec, observing.as_mut().map(|it| it as &mut dyn Watch<S::Machine>))
+    }
+
+    fn make_with(
+        &mut self,
+        spec: &Spec<'_>,
+        mut watch: Option<&mut (dyn Watch<S::Machine> + '_)>,
+    ) -> Made {
+        let mut world = self.world.borrow_mut();
         let Some(mut run) = self.run.take() else { return world.execute(spec, watch) };
         if self.is_frozen || run.is_warm_up() {
             world.continue_as(&mut run, spec, watch.as_deref_mut());
@@ -88,6 +95,13 @@ impl<'w, 's, S: Scenario> TypedRun<'w, 's, S> {
         }
         let seen = Seen::Trace(Box::new((trace, observers.1, scenario.inputs())));
         Some(Executed { observed, seen })
+    }
+
+    fn account(&mut self, spec: &Spec<'_>, questions: &str) -> Executed {
+        let mut witness = self.world.borrow().scenario().hooks().witness(questions);
+        let observed = self.make_with(spec, witness.as_deref_mut().map(|it| it as _));
+        let account = witness.map(|mut it| it.account(&self.world.borrow()));
+        Executed { observed, seen: account.map_or(Seen::Nothing, Seen::Account) }
     }
 
     /// The views that need no observer.
@@ -177,6 +191,7 @@ impl<S: Scenario> Paused for TypedRun<'_, '_, S> {
             View::Outcome | View::Search | View::Recording | View::Threads => {
                 Some(self.unwatched(spec, view))
             }
+            View::Account(questions) => Some(self.account(spec, questions)),
             View::Trace(digests) => self.trace(spec, digests.as_deref()),
             _ => self.run.is_none().then(|| self.watched(spec, view)),
         }

@@ -3,7 +3,7 @@
 use crate::text::plural::counted;
 
 /// Breaks a text into lines of at most this width, between words if possible.
-pub(crate) fn wrap(text: &str, width: usize) -> Vec<String> {
+pub fn wrap(text: &str, width: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut rest = text;
     while let Some((cut, _)) = rest.char_indices().nth(width) {
@@ -26,7 +26,7 @@ pub(crate) fn hanging(text: &str, width: usize, indent: usize) -> Vec<String> {
 }
 
 /// Cuts a text after a word if it is longer than this.
-pub(crate) fn shortened(text: &str, most: usize) -> String {
+pub fn shortened(text: &str, most: usize) -> String {
     let Some((cut, _)) = text.char_indices().nth(most) else { return text.to_owned() };
     let text = &text[..cut];
     let end = text.rfind(' ').filter(|end| *end > cut / 2).unwrap_or(cut);

@@ -14,7 +14,7 @@ pub(crate) const MOST_UNCROWDED: usize = 16;
 const FEW: usize = 4;
 
 /// False for the workload and the configuration of a run.
-pub(crate) fn is_fault<R>(deviation: &Deviation<R>) -> bool {
+pub fn is_fault<R>(deviation: &Deviation<R>) -> bool {
     use Deviation::{Beyond, Knob, KnownFailure, Nodes, Request};
     !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_) | Beyond)
 }

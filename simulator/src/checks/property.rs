@@ -100,6 +100,34 @@ pub fn unlisted(cause: &str) -> &str {
     cause.split_once(LISTED).map_or(cause, |(own, _)| own.strip_suffix("; ").unwrap_or(own))
 }
 
+/// The reason why a failure counts as known, although its test lists no defect for it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Excuse {
+    /// Its damage is milder than the test demands for a failure.
+    Warning,
+    /// The test accepts its signature.
+    Accepted,
+}
+
+impl Excuse {
+    /// The name under which the failure is listed. Logs contain it, so it is final.
+    pub fn name(self) -> &'static str {
+        match self {
+            Excuse::Warning => "a warning",
+            Excuse::Accepted => "an accepted finding",
+        }
+    }
+
+    /// Reads a printed signature. Returns its excuse, and the signature without that.
+    pub fn of(signature: &str) -> Option<(Excuse, String)> {
+        let (own, name) = signature.rsplit_once(LISTED)?;
+        let mut all = [Excuse::Warning, Excuse::Accepted].into_iter();
+        let excuse = all.find(|it| name.starts_with(it.name()))?;
+        let plain = own.strip_suffix("; ").map(|own| format!("{own}]"));
+        Some((excuse, plain.or(own.strip_suffix(" [").map(str::to_owned))?))
+    }
+}
+
 /// Precedes the particulars in a cause, such as the tables of a half-done step. Logs contain it, so it is final.
 pub const NAMELY: &str = ", namely ";
 

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use stormglass_machine::{NodeId, Rng};
+use stormglass_machine::{Machine, NodeId, Rng};
 
 use super::isolation::Sharing;
 use super::names::Names;
@@ -11,7 +11,7 @@ use super::program_info::ProgramInfo;
 use crate::strategy::{Baseline, Learner, Profile, Strategy};
 use crate::world::clients::last::LastRequests;
 use crate::world::pacing::Pacing;
-use crate::{Cluster, Failure, Scenario};
+use crate::{Cluster, Failure, Scenario, Watch};
 
 /// The hooks of a scenario that do not depend on the type of its machine.
 pub trait AnyHooks {
@@ -55,6 +55,11 @@ pub trait AnyHooks {
 
     /// True if a run takes about a second or more, so that a campaign must make few. It depends on no clock.
     fn is_expensive(&self) -> bool {
+        false
+    }
+
+    /// True if its [`Witness`] explains a violation of this property, so that the failure needs no proven summary and no page.
+    fn explains(&self, _property: &str) -> bool {
         false
     }
 
@@ -106,10 +111,21 @@ pub trait KeptRuns {
     fn write(&self, results: &str, sources: &mut dyn Iterator<Item = &String>);
 }
 
+/// A watch that the scenario itself provides. Its questions and its account are text, since they cross processes.
+pub trait Witness<M: Machine>: Watch<M> {
+    /// Its account of the run, which has ended.
+    fn account(&mut self, cluster: &Cluster<M>) -> String;
+}
+
 /// All hooks of a scenario.
 pub trait Hooks<S: Scenario>: AnyHooks {
     /// Makes that run in a given world.
     fn learner(&self) -> Option<Box<dyn Learner<S> + '_>> {
+        None
+    }
+
+    /// The watch that answers these questions about a run. It may begin after the warm-up.
+    fn witness(&self, _questions: &str) -> Option<Box<dyn Witness<S::Machine> + '_>> {
         None
     }
 

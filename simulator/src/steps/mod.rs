@@ -35,6 +35,8 @@ pub struct Step {
     pub place: u64,
     /// Its name for people, such as `db receives COMMIT`.
     pub name: String,
+    /// The end of that name, such as `COMMIT`.
+    pub object: String,
     /// Its time.
     pub at: Duration,
     /// The role of its node.

@@ -150,7 +150,9 @@ pub enum SiteKind {
 }
 
 /// The damage that a violation shows, the worst first.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, serde::Serialize, serde::Deserialize,
+)]
 pub enum Damage {
     /// Data is wrong or lost.
     WrongData,
@@ -158,6 +160,20 @@ pub enum Damage {
     Stuck,
     /// A program or the test reports an error.
     Error,
+}
+
+impl Damage {
+    /// All kinds, the worst first.
+    pub const ALL: [Damage; 3] = [Damage::WrongData, Damage::Stuck, Damage::Error];
+
+    /// Its name as a severity, in manifests and reports.
+    pub fn name(self) -> &'static str {
+        match self {
+            Damage::WrongData => "data",
+            Damage::Stuck => "stuck",
+            Damage::Error => "transient",
+        }
+    }
 }
 
 /// The use that a seed with few faults makes of a fault family.

@@ -1,14 +1,12 @@
 //! The morning report for GitHub Actions.
 
-use stormglass_replay::internal::shown_lines;
-use stormglass_replay::{escaped, shown};
+use stormglass_replay::internal::github;
+use stormglass_replay::shown;
 
 use super::Morning;
 
 /// GitHub shows so many errors of a step, and drops the others silently.
 const MOST_ERRORS: usize = 10;
-/// GitHub refuses a summary of more than 1 MiB.
-const LONGEST_SUMMARY: usize = 1_000_000;
 
 impl Morning {
     /// Workflow commands that annotate a job with the reasons for which the night fails, one on each line.
@@ -29,19 +27,10 @@ impl Morning {
 
     /// The report in Markdown, for the summary of a job.
     pub fn job_summary(&self, program: &str) -> String {
-        let mut summary = format!("### {}\n\n<pre>\n", self.sentence());
-        for line in self.text(program).lines().map(escaped) {
-            if summary.len() + line.len() > LONGEST_SUMMARY {
-                summary.push_str("…\n");
-                break;
-            }
-            summary.extend([&line, "\n"]);
-        }
-        summary + "</pre>\n"
+        github::job_summary(&self.sentence(), &self.text(program))
     }
 }
 
-fn error(title: &'static str, message: &str) -> String {
-    let message = shown_lines(message).replace('%', "%25").replace('\n', "%0A");
-    format!("::error title={}::{message}", title.replace(',', "%2C"))
+fn error(title: &str, message: &str) -> String {
+    github::annotation("error", &[("title", title)], message)
 }

@@ -48,7 +48,7 @@ pub(super) struct Targets(usize);
 impl Targets {
     pub(super) fn add(&mut self, name: &str) -> Option<Target> {
         self.0 += 1;
-        Some(Target { number: self.0, name: name.to_owned() })
+        Some(Target { number: self.0, name: name.to_owned(), cell: None })
     }
 }
 

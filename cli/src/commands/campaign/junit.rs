@@ -3,28 +3,35 @@
 use stormglass_campaign::internal::junit::{Case, Status, Suite, xml};
 use stormglass_campaign::{Report, title};
 
+use super::findings::Findings;
+use super::search::Results;
 use crate::manifests::TestedImage;
 
 /// The report of these campaigns, and of those that were not begun.
 pub(super) fn report(
-    reports: &[Report],
-    unbegun: &[String],
+    Results { reports, findings, unbegun, .. }: &Results,
     images: &[TestedImage],
     program: &str,
 ) -> String {
     let skipped =
         |title: &String| Case { name: title.clone(), status: Status::Skipped, ..Case::default() };
     let cases =
-        reports.iter().map(|report| case(report, program)).chain(unbegun.iter().map(skipped));
+        reports.iter().zip(findings).map(|it| case(it, program)).chain(unbegun.iter().map(skipped));
     xml(
         &[Suite { name: "stormglass".to_owned(), cases: cases.collect() }],
         &TestedImage::properties(images),
     )
 }
 
-fn case(report: &Report, program: &str) -> Case {
+fn case((report, findings): (&Report, &Findings), program: &str) -> Case {
     let mut text = report.verdict().to_string();
-    text.extend(report.failures.iter().map(|found| report.failure(found, program).to_string()));
+    match findings.page {
+        Some(_) => text.extend(
+            findings.all.iter().map(|it| findings.text(it, (report, Default::default()), true)),
+        ),
+        None => text
+            .extend(report.failures.iter().map(|found| report.failure(found, program).to_string())),
+    }
     text.extend(report.missed().map(|name| format!("  NEVER SEEN: {name}\n")));
     Case {
         name: title(&report.scenario, report.planted.as_deref()),

@@ -1,7 +1,6 @@
 //! The output of a campaign with a ledger.
 
-use std::io::Write as _;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 
 use serde::Serialize;
 use stormglass_nightly::{Morning, Night, Overview};
@@ -59,7 +58,7 @@ pub(super) fn report(
         write_whole(path, morning.junit_with(program, &[images, scopes].concat()).as_bytes())?;
     }
     if arguments.github {
-        annotate(&morning, program)?;
+        super::github::annotate(&morning.annotations(program), &morning.job_summary(program))?;
     }
     // Last, since a failure is new only once.
     let (passed, valid) = (morning.has_passed(), morning.is_valid());
@@ -78,23 +77,4 @@ pub(super) fn report(
         format!("\n{verdict}: {}", page.display())
     });
     Ok(session.exit(passed, morning.failures.iter().any(|failure| failure.status.is_worse())))
-}
-
-/// Prints annotations for GitHub, on standard error because of --json, and adds to the summary of the job.
-fn annotate(morning: &Morning, program: &str) -> Result<(), Problem> {
-    for line in morning.annotations(program) {
-        // Unlike lines of progress, these must be commands. The reader may be gone.
-        let _ = writeln!(std::io::stderr(), "{line}");
-    }
-    let Some(path) = std::env::var_os("GITHUB_STEP_SUMMARY").map(PathBuf::from) else {
-        return Ok(());
-    };
-    let file = std::fs::File::options().create(true).append(true).open(&path);
-    let append = |mut file: std::fs::File| {
-        file.write_all(morning.job_summary(program).as_bytes())?;
-        // A network file system reports its errors only then. A pipe cannot be synced.
-        if path.is_file() { file.sync_data() } else { Ok(()) }
-    };
-    file.and_then(append)
-        .map_err(|error| Problem::file(&path, &error, "check the variable GITHUB_STEP_SUMMARY"))
 }

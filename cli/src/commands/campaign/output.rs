@@ -2,10 +2,12 @@
 
 use serde::Serialize;
 use stormglass_campaign::{Changes, EarlierReports, Job, Options, Report, Scope, Trend, say};
+use stormglass_findings::output;
 use stormglass_nightly::{Ledger, Night};
-use stormglass_replay::internal::{shown_line, shown_lines};
+use stormglass_replay::internal::{github, shown_line, shown_lines};
 use stormglass_replay::write_whole;
 
+use super::findings::Findings;
 use super::search::Results;
 use super::{compare, junit, morning, text};
 use crate::arguments::Reporting;
@@ -23,11 +25,17 @@ pub(super) struct Scoped<'r> {
     report: &'r Report,
     #[serde(skip_serializing_if = "Scope::is_empty")]
     scope: Scope,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    findings: Vec<serde_json::Value>,
 }
 
 impl Scoped<'_> {
     pub(super) fn of(report: &Report) -> Scoped<'_> {
-        Scoped { report, scope: report.scope() }
+        Scoped { report, scope: report.scope(), findings: Vec::new() }
+    }
+
+    fn with<'r>((report, findings): (&'r Report, &Findings)) -> Scoped<'r> {
+        Scoped { findings: findings.json(), ..Scoped::of(report) }
     }
 }
 
@@ -96,6 +104,9 @@ impl<'o> Output<'o> {
         if let Some(path) = &arguments.junit {
             replaced::check(path, Kind::JUnit, "--junit")?;
         }
+        if let Some(path) = &arguments.sarif {
+            replaced::check(path, Kind::Sarif, "--sarif")?;
+        }
         let mut night = None;
         if let Some(folder) = &arguments.ledger {
             Session::probe(
@@ -143,9 +154,7 @@ impl<'o> Output<'o> {
         let passed = unbegun.is_empty() && reports.iter().all(|report| report.passed);
         let comparisons = self.earlier.as_ref().map(|it| compare::with_earlier(it, reports));
         let images = &TestedImage::all(session.manifests);
-        let written = self.arguments.junit.as_ref().map_or(Ok(()), |path| {
-            write_whole(path, junit::report(reports, unbegun, images, &session.program).as_bytes())
-        });
+        let written = self.write_for_ci(session, &results, passed, images);
         if session.json {
             written?;
             self.print_json(session, &results, passed, images, comparisons.as_deref());
@@ -161,10 +170,47 @@ impl<'o> Output<'o> {
         Ok(session.exit(!worse && is_whole, worse))
     }
 
+    /// Writes JUnit, SARIF and the annotations of GitHub, as far as they are wanted.
+    fn write_for_ci(
+        &self,
+        session: &Session,
+        results: &Results,
+        passed: bool,
+        images: &[TestedImage],
+    ) -> Result<(), Problem> {
+        let (Results { reports, findings, .. }, program) = (results, &session.program);
+        let located = || Vec::from_iter(findings.iter().flat_map(Findings::located));
+        if let Some(path) = &self.arguments.junit {
+            write_whole(path, junit::report(results, images, program).as_bytes())?;
+        }
+        if let Some(path) = &self.arguments.sarif {
+            write_whole(path, output::sarif(&located()).as_bytes())?;
+        }
+        if self.arguments.github {
+            let ending = text::Ending {
+                reports,
+                findings,
+                single: self.single,
+                program,
+                form: session.form(false),
+            };
+            let text = String::from_iter(reports.iter().map(text::figures)) + &ending.text();
+            let summary = github::job_summary(
+                if passed { "Stormglass: passed" } else { "Stormglass: FAILED" },
+                &text,
+            );
+            super::github::annotate(
+                &Vec::from_iter(located().iter().map(output::annotation)),
+                &summary,
+            )?;
+        }
+        Ok(())
+    }
+
     fn print_text(
         &self,
         session: &mut Session,
-        Results { reports, unbegun, warnings, .. }: &Results,
+        Results { reports, findings, unbegun, warnings, .. }: &Results,
         images: &[TestedImage],
         comparisons: Option<&[Changes]>,
     ) {
@@ -174,20 +220,20 @@ impl<'o> Output<'o> {
         if !single {
             session.screen.text(text::summary(reports, unbegun.len(), self.fail_fast));
         }
-        session.screen.text(text::Ending { reports, single, program, form }.text());
+        session.screen.text(text::Ending { reports, findings, single, program, form }.text());
         comparisons.into_iter().flatten().for_each(|changes| session.screen.text(changes));
     }
 
     fn print_json(
         &self,
         session: &mut Session,
-        Results { reports, unbegun, warnings, .. }: &Results,
+        Results { reports, findings, unbegun, warnings, .. }: &Results,
         passed: bool,
         images: &[TestedImage],
         comparisons: Option<&[Changes]>,
     ) {
         let (single, program, form) = (self.single, &session.program, session.form(false));
-        let ending = text::Ending { reports, single, program, form };
+        let ending = text::Ending { reports, findings, single, program, form };
         let text = session.manifests.map(|_| {
             let mut parts = ending.parts();
             let detailed = reports.iter().filter(|_| self.arguments.coverage);
@@ -201,14 +247,15 @@ impl<'o> Output<'o> {
         if let (true, [report]) = (single, &reports[..]) {
             let comparison = comparisons.and_then(|all| all.first());
             session.screen.json(&Single {
-                report: Scoped::of(report),
+                report: Scoped::with((report, &findings[0])),
                 images,
                 warnings,
                 comparison,
                 text,
             });
         } else {
-            let (unbegun, scenarios) = (unbegun.len(), reports.iter().map(Scoped::of).collect());
+            let (unbegun, scenarios) =
+                (unbegun.len(), reports.iter().zip(findings).map(Scoped::with).collect());
             let all = Reports { passed, unbegun, scenarios, images, warnings, comparisons, text };
             session.screen.json(&all);
         }

@@ -1,12 +1,15 @@
 //! Runs the jobs of a campaign, here or through an exchange.
 
+use std::sync::OnceLock;
 use std::time::Duration;
 
-use stormglass_campaign::internal::{Extras, SweepSize, cancel};
+use stormglass_campaign::internal::{Extras, SweepSize, Tried, cancel};
 use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
 use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
+use stormglass_replay::internal::KeptStart;
 
+use super::findings::Findings;
 use super::output::Output;
 use crate::arguments::Campaign;
 use crate::problem::Problem;
@@ -66,6 +69,8 @@ impl Prepared {
 #[derive(Default)]
 pub(super) struct Results {
     pub(super) reports: Vec<Report>,
+    /// Those of each report. A night has none.
+    pub(super) findings: Vec<Findings>,
     /// The titles of the jobs that were not begun, because the command was ended early.
     pub(super) unbegun: Vec<String>,
     pub(super) canary: Option<Canary>,
@@ -78,10 +83,34 @@ impl Results {
         self.reports.iter().any(|report| !report.failures.is_empty())
     }
 
-    fn add(&mut self, session: &mut Session, output: &Output, job: &Job, mut report: Report) {
-        report.scenario.clone_from(&job.scenario);
+    /// Adds the report that `make` returns, unless that is cancelled.
+    fn add(
+        &mut self,
+        session: &mut Session,
+        output: &Output,
+        prepared: &Prepared,
+        make: impl FnOnce(Extras<'_>) -> Option<Report>,
+    ) -> Option<()> {
+        let (table, has_pages) = (&OnceLock::<Vec<Tried>>::new(), output.has_pages());
+        // The findings of flows need the start of the sweep after its campaign.
+        let has_flows = session
+            .manifests
+            .and_then(|it| it.called(&prepared.job.scenario))
+            .is_some_and(|it| it.has_flows());
+        let keep =
+            || KeptStart::of_sweep(prepared.scenario.tested().scenario(), &prepared.options.known);
+        let _start = has_flows.then(|| cancel::catch(keep));
+        let mut report = make(Extras { has_pages, table: Some(table), ..Extras::default() })?;
+        report.scenario.clone_from(&prepared.job.scenario);
+        let table = table.get().map_or(&[][..], Vec::as_slice);
+        self.findings.push(if has_pages {
+            Findings::of(session, prepared, &report, table)
+        } else {
+            Findings::default()
+        });
         output.show_figures(session, &report);
         self.reports.push(report);
+        Some(())
     }
 
     /// Adds the result of a job that other processes have run.
@@ -89,18 +118,18 @@ impl Results {
         &mut self,
         session: &mut Session,
         output: &Output,
-        Prepared { job, .. }: &Prepared,
+        prepared: &Prepared,
         reporter: Reporter,
         merged: JobResult,
     ) {
-        match job.canary {
-            true => self.add_canary(session, job, &merged.part),
-            false => self.add(
-                session,
-                output,
-                job,
-                reporter.report_within(merged, session.limit, output.has_pages()),
-            ),
+        let limit = session.limit;
+        match prepared.job.canary {
+            true => self.add_canary(session, &prepared.job, &merged.part),
+            false => {
+                _ = self.add(session, output, prepared, |it| {
+                    Some(reporter.report_within(merged, limit, it))
+                })
+            }
         }
     }
 
@@ -127,7 +156,8 @@ pub(super) fn here(
     arguments: &Campaign,
 ) -> Results {
     let mut results = Results::default();
-    for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
+    for (prepared @ Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs)
+    {
         let interrupted = session.interrupt.is_raised() && !results.reports.is_empty();
         if interrupted || (options.fail_fast && results.has_failures()) {
             results.unbegun.push(job.title());
@@ -136,14 +166,18 @@ pub(super) fn here(
         } else {
             let runs = sweeps_first(arguments, &**scenario).then_some(u64::MAX).or(arguments.sweep);
             let extras = Extras {
-                has_pages: output.has_pages(),
                 keeps_sweep: true,
                 sweeps_anew: arguments.anew,
                 ledger: arguments.reporting.ledger.as_deref(),
                 ..SweepSize { runs, ..arguments.sweep_size() }.extras(options)
             };
-            match cancel::catch(|| scenario.campaign_with(options, extras)) {
-                Some(report) => results.add(session, output, job, report),
+            let make = |Extras { has_pages, table, .. }: Extras<'_>| {
+                cancel::catch(|| {
+                    scenario.campaign_with(options, Extras { has_pages, table, ..extras })
+                })
+            };
+            match results.add(session, output, prepared, make) {
+                Some(()) => {}
                 // Its preparation was cancelled. Without any report, so is the command.
                 None if results.reports.is_empty() => cancel::check(),
                 None => results.unbegun.push(job.title()),

@@ -8,6 +8,8 @@ use serde::Serialize;
 use stormglass_campaign::{Found, Report, counted, title};
 use stormglass_replay::{Form, write_line};
 
+use super::findings::{Findings, failure_of, is_explained};
+
 fn title_of(report: &Report) -> String {
     title(&report.scenario, report.planted.as_deref())
 }
@@ -76,6 +78,7 @@ const OTHERS: usize = 50;
 /// The end of the output of a campaign.
 pub(super) struct Ending<'r> {
     pub(super) reports: &'r [Report],
+    pub(super) findings: &'r [Findings],
     /// There is only one campaign, whose name need not be repeated.
     pub(super) single: bool,
     pub(super) program: &'r str,
@@ -111,7 +114,7 @@ impl Ending<'_> {
     /// without a violation come last.
     pub(super) fn text(&self) -> String {
         if let ([report], true) = (self.reports, self.single) {
-            return format!("\n{}{}", report.verdict(), self.violations());
+            return format!("\n{}{}{}", report.verdict(), self.violations(), self.of_flows());
         }
         let others = self
             .reports
@@ -119,7 +122,40 @@ impl Ending<'_> {
             .filter(|it| !it.passed && !it.interrupted && it.failures.is_empty());
         let verdicts: String = others.map(|report| report.verdict().to_string()).collect();
         let gap = if verdicts.is_empty() { "" } else { "\n" };
-        format!("{}{gap}{verdicts}", self.violations())
+        format!("{}{}{gap}{verdicts}", self.violations(), self.of_flows())
+    }
+
+    fn campaigns_of_flows(&self) -> impl Iterator<Item = (&Report, &Findings)> {
+        self.reports.iter().zip(self.findings).filter(|(_, it)| it.page.is_some())
+    }
+
+    /// The findings of the campaigns of flows, and their pages.
+    fn of_flows(&self) -> String {
+        let mut text = String::new();
+        for (report, findings @ Findings { all, page, accept, .. }) in self.campaigns_of_flows() {
+            if !self.single && !all.is_empty() {
+                let _ = writeln!(text, "\n{}:", title_of(report));
+            }
+            text.extend(
+                all.iter().map(|it| format!("\n{}", findings.text(it, (report, self.form), true))),
+            );
+            let warnings = all.iter().filter(|it| it.is_warning).count() as u64;
+            let (errors, page) = (all.len() as u64 - warnings, page.clone().unwrap_or_default());
+            if !all.is_empty() {
+                let _ = writeln!(
+                    text,
+                    "\n{}: {}, {}",
+                    title_of(report),
+                    counted(errors, "error"),
+                    counted(warnings, "warning")
+                );
+            }
+            let _ = write_line!(text, "  effects and faults: {}", page.display());
+            if errors > 0 && !report.fails_without_faults() {
+                let _ = write_line!(text, "  to fail only for new findings: {accept}");
+            }
+        }
+        text
     }
 
     pub(super) fn parts(&self) -> Parts<'_> {
@@ -128,10 +164,18 @@ impl Ending<'_> {
             self.explain(&mut summary, (nth, &Found { log: None, ..found.clone() }));
             FailurePart { summary, log: found.log.as_deref(), shrinkable: found.is_shrinkable() }
         });
+        let of_flows = self.campaigns_of_flows().flat_map(|(report, findings)| {
+            findings.all.iter().filter(|it| !it.is_warning).map(move |it| FailurePart {
+                summary: findings.text(it, (report, self.form), false),
+                log: it.log.as_deref(),
+                shrinkable: !is_explained(it)
+                    && failure_of(it, report).is_some_and(Found::is_shrinkable),
+            })
+        });
         Parts {
             figures: self.reports.iter().map(figures).collect(),
             verdict: self.reports.iter().map(|report| report.verdict().to_string()).collect(),
-            failures: failures.collect(),
+            failures: failures.chain(of_flows).collect(),
         }
     }
 
@@ -159,11 +203,13 @@ impl Ending<'_> {
         text
     }
 
-    /// All failures, by their rank if they have one. Otherwise the most frequent is first, and of equally frequent ones
+    /// All failures but those of flows, by their rank if they have one. Otherwise the most frequent is first, and of equally frequent ones
     /// the smallest.
     fn failures(&self) -> Vec<Failure<'_>> {
         let mut failures: Vec<Failure<'_>> = Vec::new();
-        for (nth, report) in self.reports.iter().enumerate() {
+        for (nth, report) in
+            self.reports.iter().enumerate().filter(|it| self.findings[it.0].page.is_none())
+        {
             failures.extend(report.failures.iter().map(|found| (nth, found)));
         }
         failures.sort_by_key(|failure| {

@@ -97,7 +97,10 @@ fn a_form_ignores_values_but_not_keys_and_types() {
 
 #[test]
 fn an_error_under_a_status_of_success_has_a_new_mark() {
-    let marks = |answer| Marks::of(&parts(answer).1, parts(answer).2.as_bytes());
+    let marks = |answer: &str| Marks::of(&parts(answer).1, parts(answer).2.as_bytes());
+    let action = |result| {
+        format!("200 | Content-Type: text/x-component || 0:{{\"a\":\"$@1\"}}\n1:{result}\n")
+    };
     for (usual, given, is_new) in [
         ("200", "200 || no space left", true),
         ("200 || <p class='note green'>", "200 || <p class='note red'>", true),
@@ -108,6 +111,8 @@ fn an_error_under_a_status_of_success_has_a_new_mark() {
         (r#"200 || {"ok": true}"#, r#"200 || {"ok": false}"#, true),
         (r#"200 || {"errors": []}"#, r#"200 || {"errors": [1]}"#, true),
         (r#"200 || {"id": "a"}"#, r#"200 || {"id": "b", "note": null}"#, false),
+        (&action(r#"{"ok":true}"#), &action(r#"{"error":"not saved"}"#), true),
+        (&action(r#"{"id":1}"#), &action(r#"{"id":2}"#), false),
         ("201 || Created", "200 || OK", false),
     ] {
         assert_eq!(marks(given).exceed(&marks(usual)), is_new, "{given}");

@@ -53,7 +53,9 @@ pub(crate) fn functions(elf: &Elf) -> impl Fn(u64) -> Option<Range<u64>> {
     let listed = listed_functions(elf).unwrap_or_default();
     move |address| {
         let listed = || listed.iter().find(|function| function.contains(&address)).cloned();
-        unwound_function(elf, address).or_else(listed).or_else(|| go_function(elf, address))
+        unwound_function(elf, address)
+            .or_else(listed)
+            .or_else(|| super::go::function_at(elf, address))
     }
 }
 
@@ -72,7 +74,7 @@ fn candidates(elf: &Elf, segment: &Segment) -> Vec<u64> {
 }
 
 /// The last index below `count` whose start is at most `address`.
-fn search(count: u64, address: u64, start: impl Fn(u64) -> Option<u64>) -> Option<u64> {
+pub(super) fn search(count: u64, address: u64, start: impl Fn(u64) -> Option<u64>) -> Option<u64> {
     let (mut low, mut high) = (0, count);
     while low < high {
         let middle = low + (high - low) / 2;
@@ -116,27 +118,4 @@ fn listed_functions(elf: &Elf) -> Option<Vec<Range<u64>>> {
         at += 4 + size as usize;
     }
     Some(functions)
-}
-
-/// The function around an address, by the table of a Go program.
-fn go_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
-    let table = elf.section(b".gopclntab")?.offset;
-    let (version, _, words): (u32, u32, [u64; 8]) = elf.content.get(table)?;
-    // Since Go 1.18, entries are offsets from the start of the code. Newer versions leave that out.
-    let (entries, text) = match version {
-        0xffff_fffb => (16, None),
-        0xffff_fffa => (words[6], None),
-        0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => {
-            (words[7], Some(elf.section(b".text")?.address))
-        }
-        0xffff_fff0 | 0xffff_fff1 => (words[7], Some(words[2])),
-        _ => return None,
-    };
-    let at = |index: u64, size| table.checked_add(entries)?.checked_add(index.checked_mul(size)?);
-    let start = |index| match text {
-        Some(text) => text.checked_add(elf.content.get::<u32>(at(index, 8)?)?.into()),
-        None => elf.content.get(at(index, 16)?),
-    };
-    let index = search(words[0], address, start)?;
-    Some(start(index)?..start(index + 1)?).filter(|function| function.contains(&address))
 }

@@ -13,7 +13,7 @@ use crate::protocol::{Clocks, NUMBER, PC, RESULT, Registers, Unlocks};
 
 /// An address without a mapping. A guest stops when it gets there.
 pub(super) const RETURN: u64 = 8;
-/// Most system calls and ticks of the timer in one function. The ticks take a few seconds.
+/// Most system calls and ticks of the timer in one function, apart from its output. The ticks take a few seconds.
 const MOST_TRAPS: u32 = 500;
 /// Most bytes that are read of one write.
 const MOST_OUTPUT: u64 = 1 << 16;
@@ -48,6 +48,8 @@ pub(super) struct Guest {
     /// Asyncio hides its event loop from a process with another id.
     pid: i32,
     output: Vec<u8>,
+    /// The one file that it can read at an offset, by any descriptor.
+    pub(super) file: Option<Content>,
 }
 
 impl Guest {
@@ -57,13 +59,24 @@ impl Guest {
         let message = space.stub.message();
         (message.clocks, message.unlocks) =
             (clocks, Unlocks { left: 0, function: original.unlock });
-        Some(Guest { space, registers: Box::new(registers.clone()), pid, output: Vec::new() })
+        Some(Guest {
+            space,
+            registers: Box::new(registers.clone()),
+            pid,
+            output: Vec::new(),
+            file: None,
+        })
     }
 
     /// Puts text and a zero byte into its memory. Returns their address.
     pub(super) fn store(&mut self, bytes: &[u8]) -> Option<u64> {
         let address = self.map([0, bytes.len() as u64 + 1], 0)?;
         self.space.write(address, bytes).ok().map(|()| address)
+    }
+
+    /// Reads a word of its memory.
+    pub(super) fn word(&mut self, address: u64) -> Option<u64> {
+        (&mut self.space as &mut dyn Memory).get(address).ok()
     }
 
     fn map(&mut self, [address, length]: [u64; 2], flags: i32) -> Option<u64> {
@@ -87,20 +100,24 @@ impl Guest {
 
     /// Continues up to [`RETURN`].
     pub(super) fn run(&mut self) -> Option<()> {
-        for _ in 0..MOST_TRAPS {
+        let mut traps = 0;
+        while traps < MOST_TRAPS {
+            let printed = self.output.len();
             match self.space.run(&mut self.registers).ok()?.signal {
                 SIGSEGV if self.registers.general[PC] == RETURN => return Some(()),
                 SIGSYS => self.registers.general[RESULT] = self.system_call()?,
                 SIGVTALRM => {}
                 _ => break,
             }
+            // V8 writes each character by itself.
+            traps += u32::from(printed == self.output.len() || printed as u64 > MOST_OUTPUT);
         }
         None
     }
 
     /// The result of its system call. A wait ends at once, so one for another thread uses up [`MOST_TRAPS`].
     fn system_call(&mut self) -> Option<u64> {
-        let [first, second, third, flags, ..] = self.registers.arguments();
+        let [first, second, third, fourth, ..] = self.registers.arguments();
         match Sysno::new(self.registers.general[NUMBER] as usize)? {
             Sysno::write => self.print(second, third),
             // The C library writes the further parts with its next calls.
@@ -111,11 +128,14 @@ impl Guest {
                 let [address, length]: [u64; 2] = parts.find(|part: &[u64; 2]| part[1] > 0)?;
                 self.print(address, length)
             }
-            Sysno::mmap if flags as i32 & MAP_ANONYMOUS != 0 => {
-                self.map([first, second], flags as i32)
+            Sysno::mmap if fourth as i32 & MAP_ANONYMOUS != 0 => {
+                self.map([first, second], fourth as i32)
             }
             Sysno::mprotect => {
                 self.space.protect(first..first.checked_add(second)?, third as i32).ok().map(|()| 0)
+            }
+            Sysno::pread64 if let Some(file) = &self.file => {
+                self.space.write(second, &file.read(fourth, third)?).ok().map(|()| third)
             }
             Sysno::getpid => Some(self.pid as u64),
             Sysno::brk | Sysno::futex | Sysno::madvise | Sysno::munmap => Some(0),
@@ -123,7 +143,8 @@ impl Guest {
         }
     }
 
-    fn print(&mut self, address: u64, length: u64) -> Option<u64> {
+    /// Adds a part of its memory to its output.
+    pub(super) fn print(&mut self, address: u64, length: u64) -> Option<u64> {
         let mut bytes = vec![0; length.min(MOST_OUTPUT) as usize];
         self.space.read(address, &mut bytes).ok()?;
         self.output.extend(bytes);

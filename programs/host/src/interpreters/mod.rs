@@ -1,8 +1,9 @@
-//! The stacks of Python and JavaScript.
+//! The stacks of interpreters: of the threads of Python and JavaScript, and of the [`callers`] of one system call.
 //!
 //! The layout of their frames changes with each release, but their interfaces for embedders do not. So the interpreter
 //! itself prints its stack, in a [copy](guest) of the process. The run never sees that copy, which may well crash.
 
+pub(crate) mod callers;
 mod guest;
 
 use self::guest::{Exports, Guest, RETURN};
@@ -32,7 +33,10 @@ pub(crate) enum Interpreter {
 impl Interpreter {
     /// The interpreter that a process has loaded.
     pub(crate) fn of(space: &Space) -> Option<Interpreter> {
-        let exports = Exports::of(space);
+        Interpreter::among(&Exports::of(space))
+    }
+
+    fn among(exports: &Exports) -> Option<Interpreter> {
         let python = || {
             Some(Interpreter::Python {
                 lock: exports.find(c"PyGILState_Ensure")?,
@@ -72,9 +76,15 @@ impl Interpreter {
     }
 
     fn ask(self, mut guest: Guest, is_running: bool) -> Option<Vec<Stack>> {
+        self.print(&mut guest, include_bytes!("stacks.py"), is_running)?;
+        Some(read(&guest.output()))
+    }
+
+    /// Lets a guest print its stack. Python runs the script for that.
+    fn print(self, guest: &mut Guest, script: &[u8], is_running: bool) -> Option<()> {
         match self {
             Interpreter::Python { lock, clear_error, run } => {
-                let script = guest.store(include_bytes!("stacks.py"))?;
+                let script = guest.store(script)?;
                 guest.call(lock, [0; 3])?;
                 guest.call(clear_error, [0; 3])?;
                 guest.call(run, [script, 0, 0]).filter(|status| *status as i32 == 0)?;
@@ -89,7 +99,7 @@ impl Interpreter {
                 guest.call(print, [isolate, stream, 0])?;
             }
         }
-        Some(read(&guest.output()))
+        Some(())
     }
 }
 

@@ -39,6 +39,11 @@ impl Kernel {
         &self.actions
     }
 
+    /// The progress of this step just after one of those actions, as [`actions_after`](Kernel::actions_after) takes it.
+    pub fn progress_after(&self, position: usize) -> usize {
+        position + 1 + self.write_back.events.partition_point(|(before, _)| *before <= position)
+    }
+
     /// Visits the operations of this step before its [write-back](Kernel::write_back), each with the position of its
     /// action and its path. That is empty for a file without a name.
     pub fn visit_file_operations(&self, visit: &mut dyn FnMut(usize, FileOperation, &[u8])) {

@@ -1,4 +1,4 @@
-//! The checkers that need no specification, and the keys `automatic` and `accept` that control them.
+//! The checkers that need no specification, and the keys `automatic`, `accept` and `fail_on` that control them.
 
 mod errors;
 mod faults;
@@ -12,6 +12,7 @@ pub(crate) mod watch;
 use std::collections::BTreeSet;
 
 use stormglass_decoders::secrets::masked;
+use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
 use stormglass_simulator::{Counters, Violation};
 
@@ -33,12 +34,14 @@ pub(crate) enum Mode {
     Off,
 }
 
-/// The keys `automatic` and `accept` of `[checks]`.
+/// The keys `automatic`, `accept` and `fail_on` of `[checks]`.
 #[derive(Clone, Debug, Default, Hash)]
 pub(crate) struct Automatic {
     pub(crate) mode: Mode,
-    /// The names of intended findings, in which `*` stands for any text.
+    /// The names of intended findings, in which `*` stands for any text, and the whole signatures of a baseline.
     pub(crate) accepted: Vec<String>,
+    /// The mildest damage that fails a test, unless each damage does.
+    pub(crate) fail_on: Option<Damage>,
 }
 
 impl Automatic {
@@ -89,7 +92,7 @@ fn violation(name: &str, companions: &[String], detail: &str) -> Violation {
 }
 
 /// The name of a finding without its particulars.
-fn broad(name: &str) -> &str {
+pub(crate) fn broad(name: &str) -> &str {
     name.split(NAMELY).next().unwrap_or(name)
 }
 

@@ -25,6 +25,9 @@ pub(crate) const ANSWERED: &str = "requests are answered or closed";
 pub(crate) const CAUSED: &str = "errors have a cause";
 pub(crate) const NO_LEAK: &str = "nothing leaks";
 
+/// The words before the caller and before the server in the name of a missing timeout. Logs contain them, so they are final.
+pub(crate) const LOST_ANSWER: [&str; 2] = [", while ", " awaits a lost answer of "];
+
 /// Time for which the end of a run waits for an answer or a release, unless `checks.within` is longer. It outlasts the
 /// usual timeouts of 60 s and 120 s, and the 127 s of a TCP connect.
 const WAIT: Duration = Duration::from_secs(180);
@@ -253,7 +256,7 @@ impl Watch {
                         call.name,
                         host(dialer)
                     );
-                    let lost = self.lost_connection(manifest);
+                    let lost = self.lost_connection(manifest, service);
                     add(ANSWERED, Subject::Hang(call.name), &lost, call.sent, detail);
                 }
                 State::InTransaction if self.is_of_server(it) && it.is_disturbed => {
@@ -290,13 +293,20 @@ impl Watch {
         }
     }
 
-    /// The end of the name of a hang, if a server still awaits an answer that a fault has lost. A missing timeout is
-    /// common, and must not hide other hangs.
-    fn lost_connection(&self, manifest: &Manifest) -> String {
-        let is_awaited = |it: &&Connection| it.is_lost && it.is_awaited() && self.is_of_server(it);
+    /// The end of the name of a hang, if its server still awaits an answer that a fault has lost, itself or through others.
+    /// A missing timeout is common, and must not hide other hangs.
+    fn lost_connection(&self, manifest: &Manifest, server: NodeId) -> String {
+        let mut waiting = BTreeSet::from([server]);
+        while let Some(next) = self.traffic.iter().find(|it| {
+            it.is_awaited() && waiting.contains(&it.dialer) && !waiting.contains(&it.service)
+        }) {
+            waiting.insert(next.service);
+        }
+        let is_awaited =
+            |it: &&Connection| it.is_lost && it.is_awaited() && waiting.contains(&it.dialer);
         let group = |node| &manifest.group_of(node).name;
         self.traffic.iter().find(is_awaited).map_or_else(String::new, |it| {
-            format!(", while {} awaits a lost answer of {}", group(it.dialer), group(it.service))
+            [LOST_ANSWER[0], group(it.dialer), LOST_ANSWER[1], group(it.service)].concat()
         })
     }
 
@@ -327,7 +337,8 @@ impl Watch {
 }
 
 impl Manifest {
-    fn wait(&self) -> Duration {
+    /// The time after which a request without an answer hangs.
+    pub(crate) fn wait(&self) -> Duration {
         WAIT.max(self.phases.check)
     }
 

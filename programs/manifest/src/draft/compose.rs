@@ -76,7 +76,12 @@ pub(super) fn draft(
         draft.text += LATENCY;
     }
     if tables["clients"].is_null() {
-        flows::write(recordings, server.or(application.address()).as_deref(), &mut draft);
+        flows::write(
+            recordings,
+            server.or(application.address()).as_deref(),
+            !tables["checks"].is_null(),
+            &mut draft,
+        );
     }
     Some(draft)
 }

@@ -18,6 +18,12 @@ url = \"http://<server>\"
 headers = { Host = \"<host>\" }
 ";
 
+const CHECKS: &str = "
+# Damaged data and a stuck system fail the test. Errors that a retry cures only warn.
+[checks]
+fail_on = \"stuck\"
+";
+
 /// The HAR files of a repository.
 pub(super) struct Recordings<'r> {
     repository: Repository<'r>,
@@ -61,18 +67,19 @@ impl<'r> Recordings<'r> {
 }
 
 /// Adds the table of clients for a host and its port. Without these, the table is a comment.
-pub(super) fn write(found: &Recordings, server: Option<&str>, draft: &mut Draft) {
+pub(super) fn write(found: &Recordings, server: Option<&str>, has_checks: bool, draft: &mut Draft) {
     let Recordings { repository, host, usable: recordings, notes } = found;
     let clients = CLIENTS
         .replace("<server>", server.unwrap_or("web:8000"))
         .replace("<host>", host.as_deref().unwrap_or("localhost"));
     draft.notes.extend_from_slice(notes);
+    let checks = if has_checks { "" } else { CHECKS };
     let table = if !recordings.is_empty() {
         let flows =
             Vec::from_iter(recordings.iter().map(|file| json!(file).to_string())).join(", ");
-        format!("# The recorded flows that clients replay.\n{clients}flows = [{flows}]\n")
+        format!("# The recorded flows that clients replay.\n{clients}flows = [{flows}]\n{checks}")
     } else if let Some(flows) = openapi::flows(repository, &mut draft.notes) {
-        format!("# The flows that clients go through.\n{clients}{flows}")
+        format!("# The flows that clients go through.\n{clients}{flows}{checks}")
     } else {
         let port = server.and_then(|it| it.rsplit(':').next()).unwrap_or("8000");
         draft.notes.push(format!(

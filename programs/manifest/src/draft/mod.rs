@@ -125,7 +125,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     application.write(&mut draft);
     application.write_missing(&mut draft);
     draft.text += LATENCY;
-    flows::write(&recordings, application.address().as_deref(), &mut draft);
+    flows::write(&recordings, application.address().as_deref(), false, &mut draft);
     Ok(draft)
 }
 

@@ -10,7 +10,7 @@ use stormglass_flows::{Form, Marks, Progress, Replay};
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
-use stormglass_process::internal::{Agent, Exchange, Failure, Peers};
+use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Peers};
 
 use super::double::DoubleClick;
 use super::study::Studied;
@@ -100,56 +100,17 @@ impl Client {
             let (ended, sent) = match &mut open.state {
                 State::WaitsUntil(time) if now < *time => return None,
                 State::WaitsUntil(_) => {
-                    let mut request = self.flows.request(self.index, &open.replay);
+                    let mut request = self.begin_attempt(open, step);
                     self.flows.site.balance(&mut request, kernel);
                     open.state =
                         State::Asks(Exchange::new(request, open.deadline).into(), self.time);
-                    self.ledger.waiting.insert(open.number, open.replay.clone());
-                    *self.attempts(step, open.sent) += 1;
-                    open.sent += 1;
                     continue;
                 }
                 State::Asks(exchange, began) => (exchange.advance(kernel, now)?, *began),
             };
-            self.ledger.waiting.remove(&open.number);
-            let error = match &ended {
-                Ok(response) => {
-                    (response.status >= 400).then(|| format!("HTTP {}", response.status))
-                }
-                Err(Failure::NotSent(_)) => None,
-                Err(failure) => Some(failure.to_string()),
-            };
-            if let Some(text) = error {
-                self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
-            }
-            let sequel = match ended {
-                Ok(response) => self.read(open, step, &response, sent),
-                Err(Failure::TimedOut) => return Some(None),
-                Err(Failure::Broken(reason)) => Sequel::Error(reason),
-                Err(Failure::NotSent(reason)) => {
-                    open.sent -= 1;
-                    *self.attempts(step, open.sent) -= 1;
-                    Sequel::Error(reason)
-                }
-            };
-            if let Sequel::Error(reason) = &sequel {
-                open.errors += 1;
-                open.first_error.get_or_insert_with(|| self.at(step, reason));
-            }
-            let pause = match sequel {
-                Sequel::NextStep => {
-                    (open.sent, open.errors) = (0, 0);
-                    Duration::ZERO
-                }
-                Sequel::Poll(pause) => pause,
-                Sequel::Error(_) if open.errors < ATTEMPTS => RETRY_AFTER,
-                Sequel::Error(reason) if (step.step, open.sent) == (0, 0) => {
-                    return Some(Some(Answer::Failed(self.at(step, &reason))));
-                }
-                Sequel::Error(reason) => {
-                    return Some(Some(Answer::Unknown(self.at(step, &reason))));
-                }
-                Sequel::End(answer) => return Some(Some(answer)),
+            let pause = match self.end_attempt(open, step, ended, sent) {
+                Ok(pause) => pause,
+                Err(answer) => return Some(answer),
             };
             if now + pause >= open.deadline {
                 return Some(None);
@@ -158,6 +119,88 @@ impl Client {
         }
         let late = |Text(error)| Answer::Answered(Text(format!("ok, after a retry of {error}")));
         Some(Some(open.first_error.take().map_or(Answer::Done, late)))
+    }
+
+    /// Goes through a flow outside of the simulator. `send` waits for a time, and makes a request. Returns true if the last
+    /// step has succeeded, and the outcomes of all steps.
+    pub(crate) fn replay_with(
+        mut self,
+        (flow, number): (usize, u64),
+        send: &mut dyn FnMut(Duration, StepId, HttpRequest) -> Result<Response, Failure>,
+    ) -> (bool, Ledger) {
+        let (mut open, mut pause) =
+            (self.begin(RequestId(number), (flow, number), Time::ZERO), Ok(Duration::ZERO));
+        while let (Some(step), &Ok(time)) =
+            (open.replay.step().map(|step| StepId { flow, step }), &pause)
+        {
+            let ended = send(time, step, self.begin_attempt(&mut open, step));
+            pause = self.end_attempt(&mut open, step, ended, Time::ZERO);
+        }
+        (pause.is_ok(), self.ledger)
+    }
+
+    fn begin(&self, id: RequestId, (flow, number): (usize, u64), now: Time) -> Open {
+        let replay =
+            Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
+        let (began, deadline, state) = (self.time, now + self.patience, State::WaitsUntil(now));
+        let (sent, errors, first_error, unseen) = Default::default();
+        Open { id, flow, number, replay, began, deadline, state, sent, errors, first_error, unseen }
+    }
+
+    fn begin_attempt(&mut self, open: &mut Open, step: StepId) -> HttpRequest {
+        self.ledger.waiting.insert(open.number, open.replay.clone());
+        self.ledger.latest = Some((step, open.number));
+        *self.attempts(step, open.sent) += 1;
+        open.sent += 1;
+        self.flows.request(self.index, &open.replay)
+    }
+
+    /// Returns the pause before the next request, or else the end of the replay.
+    fn end_attempt(
+        &mut self,
+        open: &mut Open,
+        step: StepId,
+        ended: Result<Response, Failure>,
+        sent: Time,
+    ) -> Result<Duration, Option<Answer>> {
+        self.ledger.waiting.remove(&open.number);
+        let error = match &ended {
+            Ok(response) => (response.status >= 400).then(|| format!("HTTP {}", response.status)),
+            Err(Failure::NotSent(_)) => None,
+            Err(failure) => Some(failure.to_string()),
+        };
+        if let Some(text) = error {
+            self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
+        }
+        let sequel = match ended {
+            Ok(response) => self.read(open, step, &response, sent),
+            Err(Failure::TimedOut) => return Err(None),
+            Err(Failure::Broken(reason)) => Sequel::Error(reason),
+            Err(Failure::NotSent(reason)) => {
+                open.sent -= 1;
+                *self.attempts(step, open.sent) -= 1;
+                Sequel::Error(reason)
+            }
+        };
+        if let Sequel::Error(reason) = &sequel {
+            open.errors += 1;
+            open.first_error.get_or_insert_with(|| self.at(step, reason));
+        }
+        Ok(match sequel {
+            Sequel::NextStep => {
+                (open.sent, open.errors) = (0, 0);
+                Duration::ZERO
+            }
+            Sequel::Poll(pause) => pause,
+            Sequel::Error(_) if open.errors < ATTEMPTS => RETRY_AFTER,
+            Sequel::Error(reason) if (step.step, open.sent) == (0, 0) => {
+                return Err(Some(Answer::Failed(self.at(step, &reason))));
+            }
+            Sequel::Error(reason) => {
+                return Err(Some(Answer::Unknown(self.at(step, &reason))));
+            }
+            Sequel::End(answer) => return Err(Some(answer)),
+        })
     }
 
     /// The count to which an attempt belongs, after so many earlier ones.
@@ -249,27 +292,17 @@ impl Agent<Request, Answer> for Client {
         let Some(fields) = body(&request) else { return false };
         let flow = self.flows.all().position(|flow| flow.name() == type_of(&fields));
         let (Some(flow), Some(number)) = (flow, fields["number"].as_u64()) else { return false };
-        let (deadline, state) = (kernel.now() + self.patience, State::WaitsUntil(kernel.now()));
+        let now = kernel.now();
         self.ledger.begun += 1;
-        if DoubleClick::is_asked_by(&fields) {
-            self.double_clicks.push(DoubleClick::new(id, (flow, number), kernel.now(), deadline));
-            return true;
+        match DoubleClick::is_asked_by(&fields) {
+            true => self.double_clicks.push(DoubleClick::new(
+                id,
+                (flow, number),
+                now,
+                now + self.patience,
+            )),
+            false => self.open.push(self.begin(id, (flow, number), now)),
         }
-        let replay =
-            Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
-        self.open.push(Open {
-            id,
-            flow,
-            number,
-            replay,
-            began: self.time,
-            deadline,
-            state,
-            sent: 0,
-            errors: 0,
-            first_error: None,
-            unseen: None,
-        });
         true
     }
 

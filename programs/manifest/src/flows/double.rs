@@ -82,8 +82,7 @@ impl DoubleClick {
         let exchange = self.exchange.get_or_insert_with(|| {
             let mut request = flows.request(index, original);
             flows.site.balance(&mut request, kernel);
-            ledger.tally(step).repeated += 1;
-            ledger.doubled.insert(self.number, step);
+            ledger.note_double_click(step, self.number);
             Exchange::new(request, self.deadline)
         });
         let label = flows.label(step);

@@ -40,6 +40,8 @@ pub(crate) struct Ledger {
     pub(crate) refusals: Vec<Refusal>,
     /// The replays of one client that wait for an answer, by their numbers.
     pub(super) waiting: BTreeMap<u64, Replay>,
+    /// The step that one client has begun last, with the number of its replay.
+    pub(crate) latest: Option<(StepId, u64)>,
 }
 
 /// One request for a step. Its times are those of the run.
@@ -94,6 +96,13 @@ impl Ledger {
 
     pub(super) fn tally(&mut self, step: StepId) -> &mut Tally {
         self.tallies.entry(step).or_default()
+    }
+
+    /// Counts the second request for a step of a replay.
+    pub(crate) fn note_double_click(&mut self, step: StepId, replay: u64) {
+        self.tally(step).repeated += 1;
+        self.doubled.insert(replay, step);
+        self.latest = Some((step, replay));
     }
 
     pub(crate) fn add(&mut self, other: &Ledger) {

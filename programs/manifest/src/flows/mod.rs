@@ -26,7 +26,7 @@ use crate::http::Endpoint;
 pub(crate) const CHECKER: &str = "stormglass-data";
 
 /// The keys `flows` and `flow` of `[clients]`.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(crate) struct Flows {
     /// The `url` and the `headers` of `[clients]`.
     pub(crate) site: Endpoint,

@@ -157,6 +157,11 @@ pub(crate) fn effects(peers: &dyn Peers, outside: NodeId) -> Vec<Effect> {
     })
 }
 
+/// The call that the latest input of the outside world has completed, with true if that has had an effect.
+pub(crate) fn latest_call(cluster: &Cluster<Node>) -> Option<(String, bool)> {
+    server(cluster)?.latest.clone()
+}
+
 /// The reasons for which providers have refused connections or calls so far, apart from faults.
 pub(crate) fn problems(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
     ask(peers, outside, |it| it.mismatches().into_iter().chain(it.problems.clone()).collect())

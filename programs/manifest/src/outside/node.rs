@@ -28,6 +28,8 @@ pub(super) struct Server {
     pub(super) is_healed: Cell<bool>,
     /// The reasons for which it could not serve connections.
     pub(super) problems: BTreeSet<String>,
+    /// The call that its latest input has completed, with true if that has had an effect.
+    pub(super) latest: Option<(String, bool)>,
 }
 
 struct Connection {
@@ -41,8 +43,18 @@ struct Connection {
 impl Server {
     pub(super) fn new(config: Arc<Config>, servers: Vec<String>, ledger: Ledger) -> Server {
         let providers = Providers::new(config.clone(), ledger).into();
-        let (listeners, connections, deadline, is_healed, problems) = Default::default();
-        Server { config, servers, providers, listeners, connections, deadline, is_healed, problems }
+        let (listeners, connections, deadline, is_healed, problems, latest) = Default::default();
+        Server {
+            config,
+            servers,
+            providers,
+            listeners,
+            connections,
+            deadline,
+            is_healed,
+            problems,
+            latest,
+        }
     }
 
     pub(super) fn ledger(&self) -> RefMut<'_, Ledger> {
@@ -87,10 +99,12 @@ impl Server {
         if session.deadline().is_some_and(|due| due <= now || self.is_healed.get()) {
             providers.release(session);
         }
+        let earlier = providers.ledger.effects().len();
         while let Some(Served { call, outcome, .. }) = providers
             .serve(session, now, |pattern| host.and_then(|_| fault(pattern, kernel, fires)))
         {
             kernel.print_line(&format!("{} → {outcome}", masked(&call)));
+            self.latest = Some((call, providers.ledger.effects().len() > earlier));
         }
         if let Some(problem) = session.take_problem() {
             let host = host.map_or("a node of the test", String::as_str);
@@ -103,6 +117,7 @@ impl Server {
 
 impl Service for Server {
     fn advance(&mut self, kernel: &mut Kernel, fires: &mut Fires<'_>) {
+        self.latest = None;
         self.accept(kernel);
         for mut connection in std::mem::take(&mut self.connections) {
             connection.read(kernel);

@@ -35,6 +35,7 @@ use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use stormglass_findings::Damage;
 use stormglass_machine::NodeId;
 
 use self::commands::Commands;
@@ -116,6 +117,7 @@ const CHECK_KEYS: &[&str] = &[
     "history",
     "automatic",
     "accept",
+    "fail_on",
     "stores",
 ];
 const FAULT_KEYS: &[&str] =
@@ -402,7 +404,9 @@ fn checks(table: &Table) -> Result<Checks, Error> {
         Some(false) => Mode::Off,
         None => Mode::Warn,
     };
-    let automatic = Automatic { mode, accepted: messages("accept")? };
+    let fail_on = table.read("fail_on", |it| it.one_of(&Damage::ALL.map(|it| (it.name(), it))))?;
+    let fail_on = fail_on.filter(|it| *it != Damage::Error);
+    let automatic = Automatic { mode, accepted: messages("accept")?, fail_on };
     Ok(Checks {
         times,
         sometimes,

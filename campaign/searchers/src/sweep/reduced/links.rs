@@ -38,10 +38,11 @@ impl Links {
         for item in effects.into_iter().chain(others).filter(|it| it.kind != Kind::Call) {
             let mut faults = self.outages(used, item).unwrap_or_default();
             faults.extend(self.delay(used, item));
-            let target = targets.add(&used.step(item).name);
+            let (target, earlier) = (targets.add(&used.step(item).name), entries.len());
             entries.extend(
                 faults.into_iter().map(|it| Entry::of(used.run((it, Sequel::Nothing), &target))),
             );
+            used.place(item, &mut entries[earlier..]);
         }
         entries
     }

@@ -10,7 +10,9 @@
 //! | `plan` | the runs that its work gets |
 //! | `links` | the runs that each connection between two nodes gets once |
 //! | `reactions` | the classes of errors |
+//! | `cells` | the place of each run in the table of a report |
 
+mod cells;
 mod links;
 mod plan;
 mod reactions;

@@ -59,6 +59,7 @@ impl<'p> Plan<'p> {
         let count = items.iter().filter(|it| it.kind.is_effect()).count();
         let (mut effects, mut is_window_open) = (0, false);
         for item in items {
+            let earlier = self.entries.len();
             let meaning = &used.step(item).meaning;
             // The first write to a table that the request has read may rely on that read.
             let relies = meaning.writes.iter().any(|it| read.contains(it) && !written.contains(it));
@@ -79,6 +80,7 @@ impl<'p> Plan<'p> {
                 Kind::File => self.add_file(item),
                 _ => self.add_effect(item, (job, effects), count),
             }
+            used.place(item, &mut self.entries[earlier..]);
             effects += usize::from(item.kind.is_effect());
         }
     }

@@ -59,6 +59,7 @@ impl Trace {
             self.steps.push(Step {
                 id: StepId { node, key, nth },
                 place: key,
+                object: name.clone(),
                 name,
                 at: self.now,
                 actor: if node == CLIENT { Actor::Client } else { Actor::Server },

@@ -4,7 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
-use stormglass_simulator::internal::steps::{Action, Actor, Change, Passage, Protocol, Step, Way};
+use stormglass_simulator::internal::steps::{
+    Action, Actor, Change, Passage, Protocol, Status, Step, Way,
+};
 
 use crate::System;
 use crate::sweep::lists::samples;
@@ -179,10 +181,14 @@ pub(super) fn items(steps: &[Step], system: &System) -> Vec<Item> {
     let of_exchange = |it: &Exchange| {
         let (step, peer) = (&steps[it.sent], passage(&steps[it.sent])?.peer);
         let is_open = transaction(it).is_some_and(|own| ends[&own] != it.sent);
+        let is_refused =
+            it.replied.is_some_and(|it| steps[it].meaning.status == Some(Status::Refused));
         let kind = match step.meaning.protocol {
             _ if step.actor == Actor::Client => Kind::Request,
             _ if Some(peer) == outside || stores.contains(&step.id.node) => return None,
-            _ if !stores.contains(&peer) || !step.meaning.is_effect() || is_open => Kind::Statement,
+            _ if !stores.contains(&peer) || !step.meaning.is_effect() || is_open || is_refused => {
+                Kind::Statement
+            }
             Protocol::Postgres | Protocol::MySql => Kind::Commit,
             // Most messages of an unknown protocol are reads.
             Protocol::Unknown if !samples[it.sent] => Kind::Statement,

@@ -71,7 +71,7 @@ impl<'u> Use<'u> {
         &self.steps()[item.exchange.map_or(item.position, |it| it.sent)]
     }
 
-    fn job(&self, item: &Item) -> Job {
+    pub(super) fn job(&self, item: &Item) -> Job {
         let first = self
             .items
             .iter()
@@ -111,7 +111,7 @@ impl<'u> Use<'u> {
     fn is_first_file(&self, item: &Item, later: Option<&Use<'_>>) -> bool {
         let step = self.step(item);
         let lacks_it = |later: &Use<'_>| later.steps().iter().all(|it| it.place != step.place);
-        item.kind == Kind::File && self.listed.awaits(step) && later.is_some_and(lacks_it)
+        item.kind == Kind::File && !self.system.is_late(step.at) && later.is_some_and(lacks_it)
     }
 
     /// The positions of the items that a `later` use lacks. An effect that it has less often counts, too.

@@ -21,6 +21,7 @@ pub(crate) const DWARF: [usize; PC + 1] = {
 /// Positions in that order.
 pub(crate) const STACK_POINTER: usize = SP;
 pub(crate) const RETURN_ADDRESS: usize = LR;
+pub(crate) const FRAME_POINTER: usize = 29;
 pub(crate) const DIALECT: Vendor = Vendor::AArch64;
 
 impl Registers {

@@ -36,6 +36,7 @@ pub(crate) const DWARF: [usize; 17] = [13, 12, 14, 11, 9, 8, 10, 15, 0, 1, 2, 3,
 /// Positions in that order.
 pub(crate) const STACK_POINTER: usize = 7;
 pub(crate) const RETURN_ADDRESS: usize = 16;
+pub(crate) const FRAME_POINTER: usize = 6;
 pub(crate) const DIALECT: Vendor = Vendor::Default;
 
 /// Number of bytes that the vector registers of this processor occupy. Most are those of AVX-512.

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_findings::account::Residue;
 use stormglass_history::{CallId, ClientId, History};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
@@ -48,6 +49,8 @@ pub(crate) struct Notes {
     pub(crate) unread: Option<String>,
     /// The nodes that have a database of SQLite.
     pub(crate) with_sqlite: Vec<NodeId>,
+    /// The data before the first request, and those that the finding is about.
+    pub(crate) snapshots: [Snapshot; 2],
 }
 
 #[derive(Clone)]
@@ -57,6 +60,8 @@ pub(crate) struct Finding {
     /// The names of further findings with the same cause.
     pub(crate) companions: Vec<String>,
     pub(crate) detail: String,
+    /// The difference in the terms of the application, without its rows.
+    pub(crate) residue: Option<Residue>,
     /// The replay that has probably gone wrong. If there are several, the check comes first, as it contradicts one of them.
     pub(crate) calls: Vec<CallId>,
 }
@@ -160,6 +165,7 @@ impl Checker {
             property: HONEST,
             name: flows.finding(format!("answer: {}", flows.label(*step)), "", *step),
             companions: Vec::new(),
+            residue: None,
             detail: format!("{} has a status of success, but {text}", flows.describe(*step)),
             calls: Vec::from_iter(self.call_of(*replay)),
         }));
@@ -198,6 +204,7 @@ impl Checker {
             property: first.property(),
             name,
             companions: Vec::from_iter(companions),
+            residue: Some(super::residue::of(differences, flows)),
             detail,
             calls,
         }
@@ -209,11 +216,11 @@ impl Checker {
         let is_last = self.begins >= end;
         let pause = now.since(began).max(SHORTEST_PAUSE);
         self.begins = end.min(now + pause).max(now + SHORTEST_PAUSE);
-        match round.map(|round| self.compare(&round)) {
-            Ok((None, is_final)) if is_final || is_last => Some(Answer::Done),
-            Ok((Some(finding), _)) if is_last => {
+        match round.map(|round| (self.compare(&round), round.snapshot)) {
+            Ok(((None, is_final), _)) if is_final || is_last => Some(Answer::Done),
+            Ok(((Some(finding), _), snapshot)) if is_last => {
                 let answer = Answer::Objection(Text(broad(&finding.name).to_owned()));
-                self.notes.finding = Some(finding);
+                (self.notes.finding, self.notes.snapshots[1]) = (Some(finding), snapshot);
                 Some(answer)
             }
             Err(problem) if is_last => {
@@ -345,6 +352,7 @@ impl Agent<Request, Answer> for Checker {
             (ended, _) => {
                 if let (Ok((_, round)), []) = (ended, &self.calls[..]) {
                     self.studied.footprints.begin_with(&round.snapshot);
+                    self.notes.snapshots[0] = round.snapshot;
                 }
                 self.task = Task::Idle;
             }

@@ -69,22 +69,7 @@ impl Difference<'_> {
                 format!("{}{NAMELY}too {}{after}", quantity.name(), words[usize::from(*is_surplus)])
             }
             Difference::Half { step, parts } => {
-                let [done, missing] = [true, false].map(|is_done| {
-                    let (own, others): (Vec<_>, Vec<_>) =
-                        parts.iter().partition(|it| it.is_done == is_done);
-                    let has_rows = |it: &Quantity| {
-                        own.iter().any(|own| Some(own.quantity) == it.rows().as_ref())
-                    };
-                    let is_split = |it: &Quantity| {
-                        others.iter().any(|other| other.quantity.owner() == it.owner())
-                    };
-                    let quantities = own.iter().map(|it| it.quantity).filter(|it| !has_rows(it));
-                    listed(
-                        quantities.map(|it| {
-                            if is_split(it) { it.place() } else { it.owner().to_owned() }
-                        }),
-                    )
-                });
+                let [done, missing] = sides(parts);
                 match (&*done, &*missing) {
                     ("", _) => half(*step, ""),
                     (_, "") => half(*step, &format!("a part of {done}")),
@@ -160,8 +145,21 @@ impl Part<'_> {
     }
 }
 
+/// The names of the parts that are done, and of those that are missing.
+pub(super) fn sides(parts: &[Part<'_>]) -> [String; 2] {
+    [true, false].map(|is_done| {
+        let (own, others): (Vec<_>, Vec<_>) = parts.iter().partition(|it| it.is_done == is_done);
+        let has_rows =
+            |it: &Quantity| own.iter().any(|own| Some(own.quantity) == it.rows().as_ref());
+        let is_split =
+            |it: &Quantity| others.iter().any(|other| other.quantity.owner() == it.owner());
+        let quantities = own.iter().map(|it| it.quantity).filter(|it| !has_rows(it));
+        listed(quantities.map(|it| if is_split(it) { it.place() } else { it.owner().to_owned() }))
+    })
+}
+
 /// The first few distinct names, and the number of the others.
-fn listed(names: impl Iterator<Item = String>) -> String {
+pub(super) fn listed(names: impl Iterator<Item = String>) -> String {
     let mut names = Vec::from_iter(BTreeSet::from_iter(names));
     if names.len() > MOST_NAMED {
         let others = names.split_off(MOST_NAMED - 1);

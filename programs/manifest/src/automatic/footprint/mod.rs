@@ -13,6 +13,7 @@
 //! | `conduct`, `states` | tell counters of attempts and records of failures by their behaviour |
 //! | `outcomes`, `leeway` | the right outcomes of the requests of a run, and the search for a choice among them |
 //! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
+//! | `residue` | describes that defect in the application's terms |
 //! | `checker` | the agent that does so after the faults, until the system has caught up |
 
 pub(crate) mod census;
@@ -23,6 +24,7 @@ pub(crate) mod learning;
 mod leeway;
 pub(crate) mod model;
 mod outcomes;
+mod residue;
 pub(crate) mod snapshot;
 mod states;
 pub(crate) mod stores;

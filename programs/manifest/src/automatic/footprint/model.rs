@@ -96,10 +96,15 @@ impl Measure {
 
 impl Footprints {
     /// Takes the data before the first request. Those of a run may have other random seed data than those of the study.
-    pub(super) fn begin_with(&mut self, base: &Snapshot) {
+    pub(crate) fn begin_with(&mut self, base: &Snapshot) {
         let census = base.census();
         self.measures.iter_mut().for_each(|it| it.base = census.amount(&it.quantity));
         self.first_signs = self.states.signs(base);
+    }
+
+    /// The steps that change any data.
+    pub(crate) fn steps(&self) -> impl Iterator<Item = StepId> {
+        self.works.iter().map(|it| it.0)
     }
 
     /// The signs of faults that have appeared in each table since then.

@@ -68,7 +68,7 @@ impl InTurns {
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Studied {
     /// The position of the reading of each flow.
-    pub(super) variants: Vec<usize>,
+    pub(crate) variants: Vec<usize>,
     /// The status and the form of each step's success, if all trials have agreed on them.
     forms: Vec<(StepId, u16, Form)>,
     /// The marks of all successes of each step, unless each replay has new ones.

@@ -1,0 +1,57 @@
+//! The place of each run in the table of effects and faults.
+
+use stormglass_simulator::internal::steps::{Step, Way};
+
+use super::Entry;
+use super::trace::{Item, Kind};
+use super::uses::{Job, Use};
+use crate::sweep::trial::{Sequel, Trial};
+use crate::{Cell, Hazard, Row};
+
+impl Use<'_> {
+    /// Gives the runs of an item their cells.
+    pub(super) fn place(&self, item: &Item, entries: &mut [Entry]) {
+        let Some(request) = self.trial.request else { return };
+        let (flow, job) = (&self.system.workload.requests[request as usize], self.job(item));
+        let first = self.items.iter().find(|it| it.kind == Kind::Request && self.job(it) == job);
+        let message = match (job, first) {
+            (Job::Request(number), Some(it)) => Some((number, self.step(it).object.clone())),
+            _ => None,
+        };
+        let runs = entries
+            .iter_mut()
+            .flat_map(|it| [Some(&mut it.run), it.sequel.as_mut(), it.repetition.as_mut()]);
+        for run in runs.flatten() {
+            let Some(target) = &mut run.target else { continue };
+            let (row, hazard) = (self.row(item), self.hazard(item, &run.trial));
+            target.cell = Some(Cell { flow: flow.clone(), message: message.clone(), row, hazard });
+        }
+    }
+
+    fn row(&self, &Item { kind, position, .. }: &Item) -> Row {
+        let Step { name, object, meaning, .. } = &self.steps()[position];
+        let written = Vec::from_iter(meaning.writes.iter().cloned()).join(", ");
+        let name = match kind {
+            Kind::Request => return Row::Answer,
+            Kind::Statement => return Row::Statements,
+            Kind::File => name.clone(),
+            Kind::Call => object.clone(),
+            _ if written.is_empty() => object.clone(),
+            Kind::Write => format!("write to {written}"),
+            Kind::Commit | Kind::EmbeddedCommit => format!("commit to {written}"),
+        };
+        Row::Effect { is_of_first_use: self.trial.later.is_none(), position, name }
+    }
+
+    fn hazard(&self, item: &Item, trial: &Trial) -> Hazard {
+        let fault = trial.faults[0];
+        let is_at_sender = fault.step.node == self.step(item).id.node;
+        match fault.way {
+            _ if matches!(trial.sequel, Sequel::Request(_) | Sequel::DoubleClick) => Hazard::Race,
+            Way::Error if is_at_sender && item.exchange.is_some() => Hazard::LostAnswer,
+            Way::Error | Way::Victim => Hazard::Error,
+            _ if is_at_sender || item.kind == Kind::Request => Hazard::Kill,
+            _ => Hazard::Outage,
+        }
+    }
+}

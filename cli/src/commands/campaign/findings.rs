@@ -1,0 +1,177 @@
+//! The failures of a campaign as findings, with their files and their places in the repository.
+
+use std::path::{Path, PathBuf};
+
+use serde_json::{Value, json};
+use stormglass_campaign::internal::{Excuse, Tried, damage_of, strip_need};
+use stormglass_campaign::{Found, Report, quoted, say};
+use stormglass_findings::output::{self, Located};
+use stormglass_findings::{Finding, Harm, by_cause};
+use stormglass_replay::internal::shown_line;
+use stormglass_replay::{Form, write_whole};
+
+use super::search::Prepared;
+use crate::manifests::explain_all;
+use crate::session::{Session, folder};
+
+/// The findings of one campaign, the worst first.
+#[derive(Default)]
+pub(super) struct Findings {
+    pub(super) all: Vec<Finding>,
+    manifest: Option<PathBuf>,
+    /// The page of a campaign of flows. Only such a campaign prints findings in place of summaries.
+    pub(super) page: Option<PathBuf>,
+    /// The command that accepts them.
+    pub(super) accept: String,
+    program: String,
+    width: usize,
+}
+
+fn signature_of(Found { signature, .. }: &Found) -> String {
+    Excuse::of(signature)
+        .map(|it| it.1)
+        .or_else(|| strip_need(signature))
+        .unwrap_or(signature.clone())
+}
+
+/// A page or a report is not worth the verdict of its campaign.
+fn write(path: &Path, content: &str) {
+    if let Err(error) = write_whole(path, content.as_bytes()) {
+        say(&shown_line(&error.to_string()));
+    }
+}
+
+impl Findings {
+    /// Explains the failures and the warnings of flows, and writes their pages. Other failures keep their summaries.
+    pub(super) fn of(
+        session: &Session,
+        Prepared { scenario, options, .. }: &Prepared,
+        report: &Report,
+        table: &[Tried],
+    ) -> Findings {
+        let is_warning =
+            |it: &&Found| matches!(Excuse::of(&it.signature), Some((Excuse::Warning, _)));
+        let warnings = report.known.iter().filter(is_warning).map(|it| (it, true));
+        let mut all = Vec::from_iter(
+            report.failures.iter().map(|it| (it, false)).chain(warnings).map(|(it, is_warning)| {
+                let plain = Finding::plain(
+                    Harm::Other(damage_of(scenario.tested(), it)),
+                    &signature_of(it),
+                    &it.detail,
+                );
+                Finding {
+                    is_warning,
+                    needs_no_fault: report.fails_without_faults(),
+                    log: it.log.clone(),
+                    ..plain
+                }
+            }),
+        );
+        let manifest = session.manifests.and_then(|it| it.called(&report.scenario));
+        let (program, width) = (session.program.clone(), session.width.unwrap_or(output::WIDTH));
+        let mut findings = Findings {
+            manifest: manifest.map(|it| it.file().to_owned()),
+            program,
+            width,
+            ..Findings::default()
+        };
+        if let Some(manifest) = manifest.filter(|it| it.has_flows()) {
+            let is_complete =
+                !report.interrupted && report.scope().sweep.is_some_and(|it| it.complete);
+            explain_all(manifest, &**scenario, &mut all, (&options.out, is_complete));
+            all.iter().for_each(|it| findings.write_files(it));
+            all = by_cause(all);
+            let (page, verdict) = (
+                options.out.join(format!("{}.html", report.scenario)),
+                report.verdict().to_string(),
+            );
+            write(
+                &page,
+                &output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, table),
+            );
+            findings.page = Some(page);
+            findings.accept = format!("{} accept {}", session.program, quoted(manifest.file()));
+            if options.out != Path::new(crate::arguments::DEFAULT_OUT) {
+                findings.accept += &format!(" --out {}", quoted(&options.out));
+            }
+        }
+        Findings { all, ..findings }
+    }
+
+    fn write_files(&self, finding: &Finding) {
+        let Some(log) = &finding.log else { return };
+        let page = log.with_extension("html");
+        // The campaign has written the page of any other failure.
+        if is_explained(finding) || !page.exists() {
+            let story = [("story", format!("{} replay {} --story", self.program, quoted(log)))];
+            write(&page, &output::page(finding, &story));
+            write(&log.with_extension("md"), &output::markdown(finding));
+        }
+    }
+
+    /// The text of a finding, with or without the command that replays it.
+    pub(super) fn text(
+        &self,
+        finding: &Finding,
+        (report, form): (&Report, Form),
+        has_command: bool,
+    ) -> String {
+        let log = finding.log.clone().filter(|_| has_command);
+        let found = failure_of(finding, report);
+        if let Some(found) = found.filter(|_| !is_explained(finding)) {
+            return report
+                .failure_in(&Found { log, ..found.clone() }, &self.program, form)
+                .to_string();
+        }
+        let replay = log.map(|it| ("replay", format!("{} replay {}", self.program, quoted(&it))));
+        let trouble = found.and_then(|it| Some(("note", it.trouble.clone()?)));
+        output::text(finding, &Vec::from_iter(trouble.into_iter().chain(replay)), self.width)
+    }
+
+    /// Each finding at its line in the project, or else at the first line of its manifest or log.
+    pub(super) fn located(&self) -> impl Iterator<Item = Located<'_>> {
+        self.all.iter().map(|finding| {
+            let whole = self.manifest.clone().or(finding.log.clone()).unwrap_or(".".into());
+            let (file, line) = finding
+                .own_line()
+                .map_or((whole.clone(), 1), |it| (folder(&whole).join(&it.file), it.line));
+            Located { finding, file: in_repository(&file), line }
+        })
+    }
+
+    pub(super) fn json(&self) -> Vec<Value> {
+        let json = |it: &Finding| {
+            json!({
+                "title": it.title,
+                "level": it.level(),
+                "severity": it.harm.damage().name(),
+                "rule": it.harm.rule(),
+                "signatures": it.signatures,
+                "file": it.culprit().map(|it| &it.file),
+                "line": it.culprit().map(|it| it.line),
+                "log": it.log.as_ref().map(|it| it.to_string_lossy()),
+                "text": output::text(it, &[], output::WIDTH),
+            })
+        };
+        self.all.iter().filter(|_| self.page.is_some()).map(json).collect()
+    }
+}
+
+pub(super) fn failure_of<'r>(finding: &Finding, report: &'r Report) -> Option<&'r Found> {
+    report
+        .failures
+        .iter()
+        .find(|it| it.log == finding.log && signature_of(it) == finding.signatures[0])
+}
+
+pub(super) fn is_explained(finding: &Finding) -> bool {
+    !matches!(finding.harm, Harm::Other(_))
+}
+
+/// The path of a file from the root of its repository, or else from the working directory.
+fn in_repository(file: &Path) -> String {
+    let whole = file.canonicalize().unwrap_or(file.to_owned());
+    let root = whole.ancestors().find(|it| it.join(".git").exists()).map(Path::to_owned);
+    let relative = root.or(std::env::current_dir().ok()).and_then(|it| whole.strip_prefix(it).ok());
+    relative.unwrap_or(file).to_string_lossy().into_owned()
+}

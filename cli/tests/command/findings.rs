@@ -1,0 +1,209 @@
+//! The findings of flows: their text and files, severities, the baseline, and their confirmation on real Linux.
+
+#![cfg(feature = "manifests")]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
+
+use std::fs;
+use std::io::{BufRead as _, BufReader};
+use std::net::TcpListener;
+use std::process::{Child, Command, Stdio};
+
+use serde_json::Value;
+use tempfile::TempDir;
+
+use crate::Ran;
+use crate::manifests::stormglass;
+
+const SOURCE: &str = include_str!("shop.py");
+const TOKEN: &str = "a-secret-of-the-shop";
+
+struct Shop(TempDir);
+
+impl Shop {
+    fn new(flaws: &str, fault: &str, rest: &str) -> Shop {
+        let manifest = format!(
+            "name = 'shop'
+            env_file = 'secrets'
+            nodes.db.server = 'redis'
+            nodes.web = {{ run = '/usr/bin/python3 -S shop.py 80 db 6379', depends_on = 'db' }}
+            faults = {{ only = ['{fault}'], lasts = '4s', latency = '500us' }}
+            clients = {{ url = 'http://web', operations = 1, flow.buy = [
+                {{ request = 'POST /orders/{{fresh}}', status = 201 }}, {{ request = 'POST /payments/{{fresh}}', status = 201 }}] }}
+            {rest}"
+        );
+        let (shop, secrets) = (Shop(tempfile::tempdir().unwrap()), format!("API_TOKEN={TOKEN}"));
+        [
+            ("stormglass.toml", &*manifest),
+            ("shop.py", SOURCE),
+            ("flaws", flaws),
+            ("secrets", &secrets),
+        ]
+        .into_iter()
+        .for_each(|(file, it)| shop.write(file, it));
+        shop
+    }
+
+    fn write(&self, file: &str, content: &str) {
+        fs::write(self.0.path().join(file), content).unwrap();
+    }
+
+    fn read(&self, file: &str) -> String {
+        fs::read_to_string(self.0.path().join(file)).unwrap()
+    }
+
+    #[track_caller]
+    fn run(&self, line: &str, code: u8) -> Ran {
+        let ran = stormglass(self.0.path(), line);
+        assert_eq!(ran.code, code, "{}{}", ran.errors, ran.out);
+        ran
+    }
+
+    #[track_caller]
+    fn campaign(&self, flags: &str, code: u8) -> Ran {
+        self.run(format!("campaign stormglass.toml --seeds 1 --sweep all {flags}").trim_end(), code)
+    }
+
+    /// Confirms a log against the real application with these flaws.
+    #[track_caller]
+    fn confirm(&self, log: &str, flaws: &str, code: u8) -> Ran {
+        self.write("flaws", flaws);
+        let sockets = [(); 3].map(|()| TcpListener::bind("127.0.0.1:0").unwrap());
+        let [web, proxy, db] = sockets.map(|it| it.local_addr().unwrap().port());
+        let start = |line: String| {
+            let mut command = Command::new("sh");
+            command
+                .args(["-c", &format!("exec {line}")])
+                .current_dir(&self.0)
+                .stdout(Stdio::piped());
+            Running(command.envs([("API_TOKEN", TOKEN), ("BIND", "127.0.0.1")]).spawn().unwrap())
+        };
+        let mut redis = start(format!("redis-server --bind 127.0.0.1 --port {db} --save ''"));
+        assert!(
+            BufReader::new(redis.0.stdout.as_mut().unwrap())
+                .lines()
+                .any(|it| it.unwrap().contains("Ready to accept"))
+        );
+        let _web = start(format!("/usr/bin/python3 -S shop.py {web} 127.0.0.1 {proxy}"));
+        let system = format!(
+            "--url http://127.0.0.1:{web} --database redis://127.0.0.1:{db} --listen {proxy}"
+        );
+        self.run(&format!("confirm {log} {system} --wait 6s"), code)
+    }
+}
+
+struct Running(Child);
+
+impl Drop for Running {
+    fn drop(&mut self) {
+        self.0.kill().and_then(|()| self.0.wait()).unwrap();
+    }
+}
+
+fn line_of(code: &str) -> usize {
+    1 + SOURCE.lines().position(|it| it.contains(code)).unwrap()
+}
+
+fn only_finding(ran: &Ran) -> Value {
+    let findings = ran.object()["findings"].take();
+    assert_eq!(findings.as_array().map(Vec::len), Some(1), "{findings:#}");
+    findings[0].clone()
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_finding_has_its_line_in_each_form_and_shows_on_real_linux() {
+    let (shop, line) = (Shop::new("order", "connection reset", ""), line_of("f\"item:"));
+    let ran = shop.campaign("--json --github --sarif out.sarif --junit out.xml", 1);
+    let finding = only_finding(&ran);
+    let (text, log) = (finding["text"].as_str().unwrap(), finding["log"].as_str().unwrap());
+    for part in [
+        &format!("--> shop.py:{line}\n"),
+        "saved      HSET order:",
+        "skipped    HSET item:",
+        "503; a retry gets 409",
+    ] {
+        assert!(text.contains(part) && text.lines().count() <= 20, "{part}: {text}");
+    }
+    assert!(ran.errors.contains(&format!("\n::error file=shop.py,line={line},")), "{}", ran.errors);
+    let sarif: Value = serde_json::from_str(&shop.read("out.sarif")).unwrap();
+    assert_eq!(
+        sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"]["region"]["startLine"],
+        line
+    );
+    let [page, report] = [".html", ".md"].map(|it| log.replace(".json", it));
+    for file in [&*page, &report, "out.sarif", "out.xml", "stormglass-logs/shop.findings"] {
+        assert!(
+            shop.read(file).contains("HSET item:") && !shop.read(file).contains(TOKEN),
+            "{file}"
+        );
+    }
+    let table = shop.read("stormglass-logs/shop.html");
+    assert!(table.contains(">fails (1)</a>") && table.contains(">survives"), "{table}");
+    let replayed = shop.run(&format!("replay {log}"), 0).out;
+    assert!(replayed.starts_with("exact") && replayed.contains(text), "{replayed}");
+
+    let shown = shop.confirm(log, "order", 0);
+    assert!(
+        shown.errors.lines().next().unwrap().contains("WRITES DATA")
+            && shown.out.starts_with("confirmed: POST /orders"),
+        "{shown:?}"
+    );
+    assert_eq!(shop.confirm(log, "", 1).out, "not confirmed: the data are right\n");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_baseline_survives_moved_lines_and_fails_only_for_new_findings() {
+    let shop = Shop::new("order", "connection reset", "");
+    shop.run("accept", 2).assert_refused(&["shop.findings", "campaign stormglass.toml"]);
+    shop.campaign("", 1);
+    assert!(shop.run("accept", 0).out.contains("accepts 1 finding"));
+    shop.write("shop.py", &format!("\n{SOURCE}"));
+    let green = shop.campaign("", 0).out;
+    assert!(green.contains("accepted, in ") && !green.contains("matched nothing"), "{green}");
+
+    shop.write("flaws", "order pay");
+    assert_eq!(only_finding(&shop.campaign("--json", 1))["line"], 1 + line_of("f\"receipt:"));
+    shop.write("flaws", "");
+    let mended = shop.campaign("", 0).out;
+    assert!(mended.contains("has matched nothing: steps take effect wholly"), "{mended}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_mild_finding_only_warns_if_the_manifest_says_so() {
+    assert_eq!(
+        only_finding(&Shop::new("race", "delay", "").campaign("--json --fail-fast", 1))["level"],
+        "error"
+    );
+    let shop = Shop::new("race", "delay", "checks.fail_on = 'stuck'");
+    let ran = shop.campaign("--json --fail-fast", 0);
+    let finding = only_finding(&ran);
+    assert_eq!([&finding["level"], &finding["severity"]], ["warning", "transient"]);
+    assert_eq!(ran.object()["scope"]["sweep"]["complete"], true);
+    assert!(finding["text"].as_str().unwrap().contains("│ its double click"), "{finding}");
+    assert!(shop.confirm(finding["log"].as_str().unwrap(), "race", 0).out.contains("gets 500"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_without_any_fault_cannot_join_the_baseline() {
+    let shop = Shop::new("", "kill", "checks.finally = 'false'");
+    let manifest = shop.read("stormglass.toml");
+    shop.campaign("--shrink-runs 0", 1);
+    assert!(shop.run("accept", 1).out.contains("would hide other failures"));
+    assert_eq!(shop.read("stormglass.toml"), manifest);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_fault_that_no_proxy_can_make_is_named() {
+    let shop = Shop::new("order", "kill", "");
+    let log = only_finding(&shop.campaign("--json --fail-fast -j1", 1))["log"].take();
+    shop.confirm(log.as_str().unwrap(), "order", 2)
+        .assert_refused(&["cannot make this fault: web is killed"]);
+}

@@ -1,0 +1,58 @@
+"""A shop on Redis. Its arguments are its own port, and the host and the port of Redis."""
+
+import os
+import socket
+import sys
+import threading
+
+FLAWS = open("flaws").read().split()
+
+
+def ask(link: socket.socket, *words: str) -> bytes:
+    link.sendall((f"*{len(words)}\r\n" + "".join(f"${len(it)}\r\n{it}\r\n" for it in words)).encode())
+    if not (reply := link.recv(999)):
+        raise ConnectionError
+    return reply
+
+
+def order(link: socket.socket, name: str) -> int:
+    if ask(link, "HEXISTS", f"order:{name}", "note") == b":1\r\n":
+        return 409
+    if "order" not in FLAWS:
+        ask(link, "MULTI")
+    ask(link, "HSET", f"order:{name}", "note", f"<b>{name}</b>", "token", os.environ["API_TOKEN"])
+    ask(link, "HSET", f"item:{name}", "book", name)
+    if "order" not in FLAWS and b":0" in ask(link, "EXEC") and "race" in FLAWS:
+        return 500
+    return 201
+
+
+def pay(link: socket.socket, name: str) -> int:
+    if ask(link, "HEXISTS", f"payment:{name}", "note") == b":1\r\n":
+        return 409
+    if "pay" not in FLAWS:
+        ask(link, "MULTI")
+    ask(link, "HSET", f"payment:{name}", "note", name)
+    ask(link, "HSET", f"receipt:{name}", "note", name)
+    if "pay" not in FLAWS:
+        ask(link, "EXEC")
+    return 201
+
+
+def serve(client: socket.socket) -> None:
+    with client:
+        try:
+            _, action, name = client.recv(999).decode().split(" ")[1].split("/")
+            with socket.create_connection((sys.argv[2], int(sys.argv[3])), timeout=9) as link:
+                status = (order if action == "orders" else pay)(link, str(int(name.encode().hex(), 16)))
+        except (OSError, IndexError):
+            status = 503
+        try:
+            client.sendall(b"HTTP/1.0 %d X\r\nContent-Length: 0\r\n\r\n" % status)
+        except OSError:
+            pass
+
+
+listener = socket.create_server((os.environ.get("BIND", ""), int(sys.argv[1])))
+while True:
+    threading.Thread(target=serve, args=listener.accept()[:1]).start()

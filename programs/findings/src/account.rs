@@ -1,0 +1,214 @@
+//! The requests, statements and faults of one run. Its texts have no secrets.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use stormglass_simulator::internal::steps::{Change, Meaning};
+
+/// One run after its warm-up. Its parts refer to each other by their positions.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Account {
+    /// The requests of users, in the order in which they were sent.
+    pub requests: Vec<Request>,
+    /// The work of the application, in the order in which it was begun.
+    pub acts: Vec<Act>,
+    /// The faults, in their order.
+    pub faults: Vec<Fault>,
+    /// The difference that the checker of data has found.
+    pub residue: Option<Residue>,
+}
+
+/// One attempt of a user at a step of a flow.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Request {
+    /// The name of the flow.
+    pub flow: String,
+    /// The position of the step.
+    pub step: usize,
+    /// Its method and its route.
+    pub label: String,
+    /// The number of its replay of the flow.
+    pub user: u64,
+    /// It repeats a request that is still open.
+    pub is_double_click: bool,
+    /// It follows the end of all faults.
+    pub is_final: bool,
+    /// The time at which it was sent.
+    pub sent: Duration,
+    /// Its end. Without one, the server has neither answered nor closed the connection.
+    pub answer: Option<Answer>,
+}
+
+/// The end of a request.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Answer {
+    /// Its time.
+    pub at: Duration,
+    /// `None` if the connection has broken.
+    pub status: Option<u16>,
+    /// The status with the beginning of a short body.
+    pub text: String,
+}
+
+/// The number of an input of any node after the warm-up, and the position of an action of that input.
+pub type ActId = (u64, usize);
+
+/// A statement, a command, an outside call or a change of a file.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Act {
+    /// Names it in a further run with the same deviations.
+    pub id: ActId,
+    /// The time at which it was begun.
+    pub at: Duration,
+    /// The group of its node.
+    pub node: String,
+    /// The group of its server. A change of a file has none.
+    pub server: Option<String>,
+    /// That server is the outside world.
+    pub is_outside: bool,
+    /// The number of its connection.
+    pub connection: u32,
+    /// The request for which the node works.
+    pub request: Option<usize>,
+    /// The [key](stormglass_simulator::internal::steps::Operation::key) of its operation.
+    pub key: u64,
+    /// Its beginning as text.
+    pub text: String,
+    /// Its tables and its transaction.
+    pub meaning: Meaning,
+    /// The time at which it was carried out or refused.
+    pub ended: Option<Duration>,
+    /// The error with which the server has refused it.
+    pub refusal: Option<String>,
+    /// Its stack from the innermost frame on, if that was asked for.
+    pub stack: Vec<Frame>,
+}
+
+impl Act {
+    /// True if it ends a transaction that has written.
+    pub fn is_commit(&self) -> bool {
+        self.meaning.transaction.is_some() && self.meaning.change == Change::Durable
+    }
+
+    /// True if it changes or locks data, at once or with its transaction.
+    pub fn is_write(&self) -> bool {
+        self.meaning.change != Change::Nothing && !self.is_commit()
+    }
+
+    pub(crate) fn has_succeeded(&self) -> bool {
+        self.ended.is_some() && self.refusal.is_none()
+    }
+
+    pub(crate) fn writes_any(&self, tables: &BTreeSet<String>) -> bool {
+        let is_named = |own: &String| tables.iter().any(|it| is_same_table(own, it));
+        self.meaning.writes.iter().any(is_named)
+    }
+}
+
+/// Statements and databases may spell a table with another case, and with or without its schema.
+pub fn is_same_table(one: &str, other: &str) -> bool {
+    let [one, other] = [one, other].map(|it| it.rsplit('.').next().unwrap_or(it));
+    one.eq_ignore_ascii_case(other)
+}
+
+/// A line of source code on a stack.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Frame {
+    /// Tells the functions of a file apart. It may be minified or empty.
+    pub function: String,
+    /// The path of a file of the project is relative to the manifest.
+    pub file: String,
+    /// From 1.
+    pub line: u32,
+    /// The text of that line, if the file can be read.
+    pub text: Option<String>,
+    /// The package of a file that is not the project's own.
+    pub package: Option<String>,
+}
+
+/// A fault, as the application meets it.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct Fault {
+    /// Its time.
+    pub at: Duration,
+    /// Its kind.
+    pub kind: FaultKind,
+    /// The group of the node at which it occurs.
+    pub node: String,
+    /// The work that it hits.
+    pub act: Option<usize>,
+    /// The request that it hits.
+    pub request: Option<usize>,
+}
+
+/// The kinds of faults.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum FaultKind {
+    /// A connection breaks before a message arrives.
+    Reset,
+    /// A connection breaks before the answer to a message arrives.
+    LostAnswer,
+    /// A database refuses a statement as the victim of a deadlock.
+    Victim,
+    /// A node is killed.
+    Kill,
+    /// A node loses its power, so its peers learn nothing.
+    PowerFailure,
+    /// A node cannot be reached for a long time.
+    Silence,
+    /// A message or a thread is late.
+    Delay,
+    /// The answer to a message is late.
+    LateAnswer,
+    /// Any other fault, in words.
+    Other(String),
+}
+
+/// The data that a run has left, and that no order of its requests explains.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Residue {
+    /// The predicate of a sentence about a request, such as `saves orders without items`.
+    pub harm: String,
+    /// The labels of the steps that change these data.
+    pub requests: Vec<String>,
+    /// The tables that differ.
+    pub tables: BTreeSet<String>,
+    /// The data have too much of a change.
+    pub is_surplus: bool,
+    /// The changed amounts in words.
+    pub amounts: Vec<String>,
+    /// The new and the updated rows of these tables.
+    pub rows: Vec<StoredRow>,
+}
+
+/// A row at the end of a run.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct StoredRow {
+    /// Its table with its most telling values.
+    pub text: String,
+    /// The statement that has written it, if only one fits its values.
+    pub act: usize,
+}
+
+impl Account {
+    /// True if a write is in the data: it has succeeded, and so has the commit of its transaction.
+    pub fn is_saved(&self, act: &Act) -> bool {
+        let transaction = |it: &Act| (it.connection, it.meaning.transaction);
+        let commits =
+            |it: &Act| it.is_commit() && it.has_succeeded() && transaction(it) == transaction(act);
+        act.has_succeeded() && (act.meaning.transaction.is_none() || self.acts.iter().any(commits))
+    }
+
+    /// The work for a request.
+    pub(crate) fn work_for(&self, request: usize) -> impl DoubleEndedIterator<Item = &Act> {
+        self.acts.iter().filter(move |it| it.request == Some(request))
+    }
+
+    /// The positions of all attempts of a user at the step of a request.
+    pub(crate) fn attempts(&self, of: &Request) -> impl Iterator<Item = usize> {
+        let is_same =
+            move |it: &Request| (&it.flow, it.user, it.step) == (&of.flow, of.user, of.step);
+        (0..self.requests.len()).filter(move |it| is_same(&self.requests[*it]))
+    }
+}

@@ -1,0 +1,169 @@
+//! Compares a failing run with the run without its faults, and makes the finding.
+//!
+//! The stack of a statement costs a copy of its process. So an analysis first [names](Analysis::questions) the few statements
+//! that matter. Its caller makes both runs again with these questions, and analyses the new accounts.
+
+mod interruption;
+mod race;
+mod recipe;
+mod source;
+mod words;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use self::interruption::Interruption;
+use self::race::Race;
+use crate::account::{Account, Act, ActId, Fault, FaultKind, Request};
+use crate::{Finding, Harm};
+
+/// The statements of one background job follow each other within this time.
+const BURST: Duration = Duration::from_millis(500);
+
+/// The parts of two runs that explain a failure.
+pub struct Analysis<'a> {
+    harm: &'a Harm,
+    run: &'a Account,
+    /// The same run without faults.
+    control: &'a Account,
+    /// The fault that has probably done the harm.
+    fault: Option<&'a Fault>,
+    /// The request that the fault has hit, or that has caused the work which it has hit.
+    request: Option<usize>,
+    /// The tables whose data are wrong.
+    tables: BTreeSet<String>,
+}
+
+/// The course of a failure.
+enum Course<'a> {
+    Interruption(Interruption<'a>),
+    Race(Race<'a>),
+}
+
+/// A statement whose source line a finding shows, with its remark. An empty remark only helps to choose the other line.
+type Cited<'a> = (&'a Act, &'static str);
+
+impl<'a> Analysis<'a> {
+    /// Begins with the harm, the name that its checker has given it, the failing run and the run without faults.
+    pub fn new(harm: &'a Harm, name: &str, [run, control]: [&'a Account; 2]) -> Self {
+        let is_named = |request: &usize| {
+            let label = &run.requests[*request].label;
+            match &run.residue {
+                Some(residue) => residue.requests.contains(label),
+                None => name.split(label).skip(1).any(|rest| rest.starts_with([' ', ',', ']'])),
+            }
+        };
+        let is_harmed = |request: &usize| match (harm, &run.requests[*request].answer) {
+            (Harm::Race(status), Some(answer)) => answer.status == Some(*status),
+            (Harm::Hang | Harm::MissingTimeout(..), answer) => answer.is_none(),
+            _ => false,
+        };
+        let fault = run.faults.iter().min_by_key(|it| {
+            let is_late = matches!(it.kind, FaultKind::Delay | FaultKind::LateAnswer);
+            let lacks = |sign: &dyn Fn(&usize) -> bool| !it.request.iter().any(sign);
+            (lacks(&is_harmed), lacks(&is_named), is_late, it.act.is_none())
+        });
+        let named = (0..run.requests.len()).filter(is_named);
+        let is_earlier = |it: &usize| fault.is_none_or(|fault| run.requests[*it].sent <= fault.at);
+        let mut writing = run
+            .acts
+            .iter()
+            .filter(|it| it.is_write() && fault.is_some())
+            .filter_map(|it| it.request);
+        let earlier = named.clone().rfind(is_earlier).or(writing.rfind(is_earlier));
+        let request = fault.and_then(|it| it.request).or(named.clone().find(is_harmed)).or(earlier);
+        let tables = run.residue.iter().flat_map(|it| it.tables.clone()).collect();
+        Analysis { harm, run, control, fault, request, tables }
+    }
+
+    fn hit(&self) -> Option<&'a Act> {
+        Some(&self.run.acts[self.fault?.act?])
+    }
+
+    fn request(&self) -> Option<&'a Request> {
+        Some(&self.run.requests[self.request?])
+    }
+
+    /// The statement of a background job that the fault has hit.
+    fn hit_in_background(&self) -> Option<&'a Act> {
+        self.hit().filter(|it| it.request.is_none())
+    }
+
+    /// The work that the fault hits, in one of the runs.
+    fn work_in(&self, account: &'a Account) -> Vec<&'a Act> {
+        if let Some(hit) = self.hit_in_background() {
+            let is_near = |it: &&Act| {
+                it.node == hit.node && it.request.is_none() && it.at.abs_diff(hit.at) < BURST
+            };
+            return account.acts.iter().filter(is_near).collect();
+        }
+        let request = match std::ptr::eq(account, self.run) {
+            true => self.request,
+            false => self.request().and_then(|it| account.attempts(it).next()),
+        };
+        request.into_iter().flat_map(|it| account.work_for(it)).collect()
+    }
+
+    fn course(&self) -> Course<'a> {
+        Race::of(self).map_or_else(|| Course::Interruption(Interruption::of(self)), Course::Race)
+    }
+
+    /// An earlier statement and the culprit.
+    fn cited(&self, course: &Course<'a>) -> [Option<Cited<'a>>; 2] {
+        match course {
+            Course::Interruption(it) => it.cited(self),
+            Course::Race(it) => it.cited(),
+        }
+    }
+
+    /// A read and a write of a node. The frames that they share are those of its driver.
+    fn references(&self, node: &str) -> [Option<&'a Act>; 2] {
+        let own = || self.run.acts.iter().filter(|it| it.node == node && it.server.is_some());
+        [
+            own().find(|it| !it.is_write() && !it.meaning.reads.is_empty()),
+            own().find(|it| it.is_write() && !it.meaning.writes.is_empty()),
+        ]
+    }
+
+    /// The statements whose stacks it wants, of the failing run and of the run without faults.
+    pub fn questions(&self) -> [Vec<ActId>; 2] {
+        let cited = self.cited(&self.course()).map(|it| Some(it?.0));
+        let references = cited[1].map(|it| self.references(&it.node)).unwrap_or_default();
+        let all = Vec::from_iter(cited.into_iter().chain(references).flatten());
+        [self.run, self.control].map(|account| {
+            let is_own =
+                |it: &&&Act| account.acts.as_ptr_range().contains(&std::ptr::from_ref(**it));
+            all.iter().filter(is_own).map(|it| it.id).collect()
+        })
+    }
+
+    /// Completes a [plain](Finding::plain) finding.
+    pub fn explain(&self, plain: Finding) -> Finding {
+        let course = self.course();
+        let (labels, caller) = match self.cited(&course) {
+            [earlier, Some(culprit)] => {
+                source::labels(earlier, culprit, self.references(&culprit.0.node))
+            }
+            _ => Default::default(),
+        };
+        let lanes = match &course {
+            Course::Interruption(it) => it.lanes(self),
+            Course::Race(it) => it.lanes(self),
+        };
+        let mut facts = self.facts(&course);
+        if *self.harm == Harm::FalseSuccess || facts.is_empty() {
+            facts.extend(plain.facts.clone());
+        }
+        let (title, cure, recipe) = (self.title(&course), self.cure(&course), self.recipe(&course));
+        Finding {
+            title,
+            labels,
+            caller,
+            facts,
+            lanes,
+            cure: Some(cure.to_owned()),
+            recipe,
+            ..plain
+        }
+    }
+}

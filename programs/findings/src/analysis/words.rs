@@ -1,0 +1,233 @@
+//! The sentences of a finding.
+
+use stormglass_simulator::internal::steps::Protocol;
+
+use super::{Analysis, Course};
+use crate::Harm;
+use crate::account::{Act, Fault, FaultKind, Request};
+
+/// Most lines of each fact.
+const MOST_LINES: usize = 3;
+
+pub(super) fn answer(request: &Request) -> &str {
+    request.answer.as_ref().map_or("no answer", |it| &it.text)
+}
+
+fn has_succeeded(request: &Request) -> bool {
+    request.answer.as_ref().is_some_and(|it| matches!(it.status, Some(..400)))
+}
+
+/// The first lines, and the number of the others.
+fn few(mut lines: Vec<String>) -> Vec<String> {
+    if lines.len() > MOST_LINES {
+        let more = lines.split_off(MOST_LINES - 1).len();
+        lines.push(format!("and {more} more"));
+    }
+    lines
+}
+
+impl<'a> Analysis<'a> {
+    pub(super) fn title(&self, course: &Course<'a>) -> String {
+        let request = self.request().map_or("a request", |it| &it.label);
+        let beside = match course {
+            Course::Race(it) if it.sides[0].request.user == it.sides[1].request.user => {
+                " after a double click"
+            }
+            Course::Race(_) => " beside another user",
+            Course::Interruption(_) => "",
+        };
+        match (self.harm, &self.run.residue) {
+            (Harm::HalfDone | Harm::WrongAmount, Some(residue)) => {
+                let is_own = residue.requests.iter().any(|it| it == request);
+                let request = residue.requests.first().filter(|_| !is_own).map_or(request, |it| it);
+                format!("{request} {}{beside}", residue.harm)
+            }
+            (Harm::Race(status), _) => {
+                format!("{} gets {status}{beside}", self.harmed().map_or(request, |it| &it.label))
+            }
+            (Harm::RepeatedCall(pattern), _) => format!("{pattern} takes effect twice"),
+            (Harm::FalseSuccess, _) => {
+                format!("{request} reports a success without its usual content")
+            }
+            (Harm::MissingTimeout(node, server), _) => {
+                format!("{node} waits for {server} without a timeout")
+            }
+            (Harm::Hang, _) => format!("{request} never gets an answer{beside}"),
+            (Harm::Leak(resource), _) => format!("errors leak {resource}"),
+            (Harm::Stuck, _) => {
+                format!("{} keeps failing", self.harmed().map_or("the application", |it| &it.label))
+            }
+            _ => format!("{request} fails{beside}"),
+        }
+    }
+
+    /// The request that shows the harm, which need not be the one with the fault.
+    fn harmed(&self) -> Option<&'a Request> {
+        let mut all = self.run.requests.iter();
+        match self.harm {
+            Harm::Race(status) => {
+                all.find(|it| it.answer.as_ref().is_some_and(|it| it.status == Some(*status)))
+            }
+            // The last attempt has ended at the step that fails.
+            Harm::Stuck => all.rfind(|it| it.is_final),
+            _ => None,
+        }
+    }
+
+    pub(super) fn describe(&self, Fault { kind, node, act, .. }: &Fault) -> String {
+        let act = act.map(|it| &self.run.acts[it]);
+        let server = act.map_or("the user", |it| it.server.as_ref().unwrap_or(node));
+        let (event, link) = match kind {
+            FaultKind::Reset => (format!("the connection to {server} breaks"), "before"),
+            FaultKind::LostAnswer => (format!("the connection to {server} breaks"), "just after"),
+            FaultKind::Victim => (format!("{server} reports a deadlock"), "for"),
+            FaultKind::Kill => (
+                format!("{node} is killed"),
+                if act.is_some_and(Act::has_succeeded) { "after" } else { "before" },
+            ),
+            FaultKind::PowerFailure => (format!("{node} loses its power"), "at"),
+            FaultKind::Silence => (format!("{server} cannot be reached for a while"), "at"),
+            FaultKind::Delay => (format!("{node} is delayed"), "before"),
+            FaultKind::LateAnswer => (format!("{node} answers late"), "to"),
+            FaultKind::Other(words) if act.is_some_and(|it| it.is_outside) => return words.clone(),
+            FaultKind::Other(words) => (words.clone(), "at"),
+        };
+        act.map_or(event.clone(), |it| format!("{event} {link} {}", it.text))
+    }
+
+    /// The likely cause, and the number of the other faults that are more than delays.
+    pub(super) fn faults(&self) -> Vec<String> {
+        let Some(first) = self.fault else { return Vec::new() };
+        let is_further = |it: &&Fault| {
+            let is_part =
+                matches!(it.kind, FaultKind::Delay | FaultKind::LateAnswer | FaultKind::Silence);
+            !is_part && !std::ptr::eq(*it, first)
+        };
+        let further = match Vec::from_iter(self.run.faults.iter().filter(is_further))[..] {
+            [] => None,
+            [second] => Some(self.describe(second)),
+            ref all => Some(format!("and {} more", all.len())),
+        };
+        [self.describe(first)].into_iter().chain(further).collect()
+    }
+
+    /// The answers to the attempts at the step.
+    fn answers(&self) -> Option<String> {
+        let attempts = self.run.attempts(self.request()?).filter(|it| Some(*it) >= self.request);
+        let mut all = Vec::from_iter(attempts.map(|it| answer(&self.run.requests[it])));
+        all.truncate(2);
+        Some(all.join("; a retry gets "))
+    }
+
+    /// The rows of the interrupted work, and the amounts that differ.
+    fn left(&self) -> Vec<String> {
+        let (Some(residue), work) = (&self.run.residue, self.work_in(self.run)) else {
+            return Vec::new();
+        };
+        let rows = residue
+            .rows
+            .iter()
+            .filter(|it| work.iter().any(|act| act.id == self.run.acts[it.act].id));
+        let rows = Vec::from_iter(rows.map(|it| it.text.clone()));
+        let amounts = if rows.is_empty() || *self.harm != Harm::HalfDone {
+            &residue.amounts[..]
+        } else {
+            &[]
+        };
+        few([amounts, &rows].concat())
+    }
+
+    pub(super) fn facts(&self, course: &Course<'a>) -> Vec<(String, String)> {
+        let mut all = Vec::new();
+        let mut add = |heading: &str, lines: Vec<String>| {
+            all.extend(lines.into_iter().map(|it| (heading.to_owned(), it)))
+        };
+        let job =
+            self.hit_in_background().map(|it| format!(", and its background work in {}", it.node));
+        let request = |it: &Request| {
+            format!(
+                "{}, step {} of `{}`{}",
+                it.label,
+                it.step + 1,
+                it.flow,
+                job.unwrap_or_default()
+            )
+        };
+        add("request", Vec::from_iter(self.request().map(request)));
+        let has_writes =
+            !matches!(self.harm, Harm::MissingTimeout(..) | Harm::Leak(_) | Harm::RepeatedCall(_));
+        // The writes to the wrong tables come first if there are too many for all.
+        let texts = |acts: &[&Act]| {
+            let mut all = Vec::from_iter(acts.iter().filter(|_| has_writes));
+            all.sort_by_key(|it| acts.len() > MOST_LINES && !it.writes_any(&self.tables));
+            few(all.into_iter().map(|it| it.text.clone()).collect())
+        };
+        if let Course::Interruption(it) = course {
+            add("saved", texts(&it.saved));
+            add("fault", self.faults());
+            add("skipped", texts(&it.skipped));
+        }
+        add("left", self.left());
+        let shown = match course {
+            Course::Interruption(_) => {
+                add("user sees", Vec::from_iter(self.answers()));
+                Vec::from_iter(self.request())
+            }
+            Course::Race(it) => it.sides.iter().map(|it| it.request).collect(),
+        };
+        let later = self.harmed().filter(|it| !shown.iter().any(|shown| std::ptr::eq(*shown, *it)));
+        add("later", Vec::from_iter(later.map(|it| format!("{} gets {}", it.label, answer(it)))));
+        all
+    }
+
+    pub(super) fn cure(&self, course: &Course<'a>) -> &'static str {
+        let work = match (self.harm, course) {
+            (Harm::MissingTimeout(..), _) => {
+                return "Give this connection a timeout for reading, or TCP keepalive.";
+            }
+            (Harm::RepeatedCall(_), _) => {
+                return "Store an idempotency key before the call, and send it with each attempt.";
+            }
+            (Harm::Leak(_), _) => {
+                return "Release the resource on each path of an error, as in a `finally` block.";
+            }
+            (_, Course::Race(it)) if it.sides.iter().any(|it| it.is_refused()) => {
+                return "Handle the conflict: catch this error, write with an upsert, or lock before the read.";
+            }
+            (_, Course::Race(_)) => {
+                return "Read and write in one statement, or under a lock such as SELECT … FOR UPDATE.";
+            }
+            (Harm::Hang, _) => {
+                return "Answer the request on each path of an error, and release its locks there.";
+            }
+            (_, Course::Interruption(it)) => it,
+        };
+        let server = work.saved.first().map(|it| &it.server);
+        let is_torn = server.is_some() && !work.skipped.is_empty();
+        let is_surplus = self.run.residue.as_ref().is_some_and(|it| it.is_surplus);
+        match self.harm {
+            _ if self.hit_in_background().is_some() && !is_surplus => {
+                "Mark a job as done only after its work, and take up unfinished jobs again."
+            }
+            _ if self.request().is_some_and(has_succeeded) && !work.skipped.is_empty() => {
+                "Do not report a success after this error: fail the request and undo its writes, or retry."
+            }
+            _ if is_torn
+                && work.skipped.iter().any(|it| Some(&it.server) == server && !it.is_outside) =>
+            {
+                match work.skipped[0].meaning.protocol == Protocol::Unknown {
+                    true => "Write a new file, sync it, and rename it over the old one.",
+                    false => "Put these writes into one transaction.",
+                }
+            }
+            _ if is_torn => {
+                "No transaction spans both: record the rest of the work with the first write, and let a job finish it."
+            }
+            Harm::Stuck => {
+                "Recover from this fault: replace broken connections, release locks, and repair files at the start."
+            }
+            _ if is_surplus => "Make the work idempotent, for example with a unique key.",
+            _ => "Answer only when the work is durable, and let a retry finish it.",
+        }
+    }
+}

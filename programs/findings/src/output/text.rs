@@ -1,0 +1,87 @@
+//! A finding in the form of a compiler's error.
+
+use stormglass_replay::internal::{shortened, shown_line, wrap};
+use stormglass_replay::shown;
+
+use crate::account::Frame;
+use crate::finding::Lanes;
+use crate::{Finding, Label};
+
+/// The width of the headings, with their indentation.
+const MARGIN: usize = 13;
+/// A narrower terminal wraps the lines itself.
+const NARROWEST: usize = 80;
+/// Most titles of further failures.
+const MOST_OTHERS: usize = 2;
+
+/// The lines of a finding, and then the `further` facts, which are not cut.
+pub fn text(finding: &Finding, further: &[(&str, String)], width: usize) -> String {
+    let Finding { harm, title, also, facts, lanes, cure, .. } = finding;
+    let (width, severity) = (width.max(NARROWEST), harm.damage().name());
+    let room = width - MARGIN;
+    let mut rows = Vec::new();
+    for (nth, (heading, fact)) in facts.iter().enumerate() {
+        match &**heading {
+            "detail" => rows.extend(wrap(fact, room).into_iter().map(|it| ("detail", it))),
+            heading => rows.push((heading, cut(fact, room))),
+        }
+        if nth == 0 && finding.is_race() {
+            rows.extend(side_by_side(lanes, room).into_iter().map(|it| ("race", it)));
+        }
+    }
+    rows.extend(also.iter().take(MOST_OTHERS).map(|it| ("also", cut(it, room))));
+    rows.extend(
+        (also.len() > MOST_OTHERS)
+            .then(|| ("also", format!("and {} more", also.len() - MOST_OTHERS))),
+    );
+    rows.extend(cure.iter().flat_map(|it| wrap(it, room)).map(|it| ("help", it)));
+    rows.extend_from_slice(further);
+    let mut lines = vec![format!("{}[{severity}]: {title}", finding.level())];
+    lines.extend(snippet(finding, width));
+    for (nth, (heading, row)) in rows.iter().enumerate() {
+        let heading = if nth > 0 && rows[nth - 1].0 == *heading { "" } else { heading };
+        lines.push(format!("  {heading:width$}{row}", width = MARGIN - 2));
+    }
+    lines.iter().map(|it| shown_line(it.trim_end()) + "\n").collect()
+}
+
+fn cut(text: &str, room: usize) -> String {
+    let text = shown(text);
+    if text.chars().count() <= room { text } else { shortened(&text, room - 2) }
+}
+
+/// The lines of source code, each with its remark.
+pub(super) fn snippet(Finding { labels, caller, .. }: &Finding, width: usize) -> Vec<String> {
+    let digits = labels.iter().map(|it| it.frame.line.to_string().len()).max().unwrap_or(0) + 1;
+    let (gutter, mut lines) = (" ".repeat(digits), Vec::new());
+    for (nth, Label { frame: Frame { file, line, text, .. }, remark }) in labels.iter().enumerate()
+    {
+        let Some(text) = text else {
+            lines.push(format!("{gutter}--> {file}:{line}: {remark}"));
+            continue;
+        };
+        if nth == 0 || labels[nth - 1].frame.file != *file {
+            let last =
+                labels.iter().rfind(|it| it.frame.file == *file).map_or(*line, |it| it.frame.line);
+            lines.push(format!("{gutter}--> {file}:{last}"));
+        }
+        let (room, sign) = (width - digits - 3, if nth + 1 == labels.len() { "^" } else { "-" });
+        let code = cut(&text.trim().replace('\t', " "), room);
+        let underline =
+            sign.repeat(code.chars().count().min(room.saturating_sub(remark.len() + 1)));
+        lines.extend([
+            format!("{line:digits$} | {code}"),
+            format!("{gutter} | {underline} {remark}"),
+        ]);
+    }
+    lines.extend(caller.iter().map(|it| format!("{gutter} = called from {}:{}", it.file, it.line)));
+    lines
+}
+
+fn side_by_side(Lanes { names, entries }: &Lanes, room: usize) -> Vec<String> {
+    let half = (room - 3) / 2;
+    let row = |left: &str, right: &str| format!("{:half$} │ {}", cut(left, half), cut(right, half));
+    let rows =
+        entries.iter().map(|it| if it.lane == 0 { row(&it.text, "") } else { row("", &it.text) });
+    [row(&names[0], &names[1])].into_iter().chain(rows).collect()
+}

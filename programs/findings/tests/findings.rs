@@ -1,0 +1,283 @@
+//! Findings of written accounts.
+
+use std::time::Duration;
+
+use stormglass_findings::account::{
+    Account, Act, Answer, Fault, FaultKind, Frame, Request, Residue,
+};
+use stormglass_findings::output::{self, Located};
+use stormglass_findings::{Analysis, Break, Finding, Harm, by_cause};
+use stormglass_simulator::internal::steps::{Change, Meaning, Protocol};
+
+const fn ms(count: u64) -> Duration {
+    Duration::from_millis(count)
+}
+
+/// Reads frames such as `lib/orm.py:save:7`. The files in a folder belong to the package of that name.
+fn stack(frames: &str) -> Vec<Frame> {
+    let frame = |text: &str| {
+        let [file, function, line] = Vec::from_iter(text.split(':'))[..] else { panic!("{text}") };
+        let (package, text) =
+            (file.split_once('/').map(|it| it.0.to_owned()), Some(format!("  code({line})")));
+        Frame {
+            function: function.into(),
+            file: file.into(),
+            line: line.parse().unwrap(),
+            text,
+            package,
+        }
+    };
+    ["driver/wire.py:send:1"].into_iter().chain(frames.split(' ')).map(frame).collect()
+}
+
+/// A statement such as `INSERT orders`, which succeeds at once.
+fn act(at: u64, request: usize, text: &str, frames: &str) -> Act {
+    let (verb, table) = text.split_once(' ').unwrap();
+    let mut meaning =
+        Meaning { protocol: Protocol::Postgres, change: Change::Nothing, ..Meaning::default() };
+    match verb {
+        "SELECT" => meaning.reads = [table.into()].into(),
+        _ => (meaning.change, meaning.writes) = (Change::Durable, [table.into()].into()),
+    }
+    let (id, key, request) = ((at, 0), text.bytes().map(u64::from).sum(), Some(request));
+    let (node, server, text) = ("web".into(), Some("db".into()), text.into());
+    Act {
+        id,
+        at: ms(at),
+        node,
+        server,
+        request,
+        key,
+        text,
+        meaning,
+        ended: Some(ms(at)),
+        stack: stack(frames),
+        ..Act::default()
+    }
+}
+
+fn request(user: u64, [sent, answered]: [u64; 2], status: u16) -> Request {
+    let answer = Some(Answer { at: ms(answered), status: Some(status), text: status.to_string() });
+    Request {
+        flow: "buy".into(),
+        label: "POST /orders".into(),
+        user,
+        sent: ms(sent),
+        answer,
+        ..Request::default()
+    }
+}
+
+fn fault(at: u64, kind: FaultKind, act: usize) -> Fault {
+    Fault { at: ms(at), kind, node: "db".into(), act: Some(act), request: Some(0) }
+}
+
+fn explain(harm: &Harm, accounts: [&Account; 2]) -> Finding {
+    let name = "a property [POST /orders]";
+    Analysis::new(harm, name, accounts).explain(Finding::plain(harm.clone(), name, ""))
+}
+
+/// A run whose second write is lost, and its control. The writes have these stacks.
+fn interrupted(first: &str, second: &str) -> [Account; 2] {
+    let acts = vec![
+        act(1, 0, "SELECT users", "auth.py:check:5"),
+        act(2, 0, "INSERT orders", first),
+        act(3, 0, "INSERT items", second),
+    ];
+    let control = Account { requests: vec![request(1, [0, 9], 201)], acts, ..Account::default() };
+    let residue = Residue {
+        harm: "saves orders without items".into(),
+        requests: vec!["POST /orders".into()],
+        tables: ["orders".into(), "items".into()].into(),
+        amounts: vec!["one more row in orders".into()],
+        ..Residue::default()
+    };
+    let (requests, faults) = (
+        vec![request(1, [0, 9], 500), request(1, [20, 29], 409)],
+        vec![fault(3, FaultKind::Reset, 2)],
+    );
+    let mut run = Account { requests, faults, residue: Some(residue), ..control.clone() };
+    run.acts[2].ended = None;
+    [run, control]
+}
+
+fn half_done(first: &str, second: &str) -> Finding {
+    explain(&Harm::HalfDone, interrupted(first, second).each_ref())
+}
+
+fn lines(finding: &Finding) -> Vec<(&str, u32)> {
+    finding.labels.iter().map(|it| (&*it.frame.file, it.frame.line)).collect()
+}
+
+#[test]
+fn a_half_done_request_has_its_writes_and_the_function_in_which_they_part() {
+    let finding = half_done("models.py:save:7 views.py:buy:20", "models.py:save:7 views.py:buy:24");
+    assert_eq!(
+        output::text(&finding, &[], 100),
+        "\
+error[data]: POST /orders saves orders without items
+   --> views.py:24
+ 20 | code(20)
+    | -------- this is saved
+ 24 | code(24)
+    | ^^^^^^^^ this is not saved
+  request    POST /orders, step 1 of `buy`
+  saved      INSERT orders
+  fault      the connection to db breaks before INSERT items
+  skipped    INSERT items
+  left       one more row in orders
+  user sees  500; a retry gets 409
+  help       Put these writes into one transaction.
+"
+    );
+    assert_eq!(finding.recipe.unwrap().fault, Break::Reset);
+}
+
+#[test]
+fn a_write_whose_transaction_has_no_commit_is_not_saved() {
+    let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
+    run.acts[1].meaning =
+        Meaning { transaction: Some(0), change: Change::Pending, ..run.acts[1].meaning.clone() };
+    let text = output::text(&explain(&Harm::HalfDone, [&run, &control]), &[], 100);
+    assert!(text.contains("skipped    INSERT orders") && !text.contains("  saved"), "{text}");
+}
+
+#[test]
+fn a_bug_of_a_library_has_its_line_and_its_caller() {
+    let finding =
+        half_done("shop/cart.py:order:3 views.py:buy:20", "shop/cart.py:order:9 views.py:buy:20");
+    assert_eq!(lines(&finding), [("shop/cart.py", 3), ("shop/cart.py", 9)]);
+    assert_eq!(finding.own_line().map(|it| it.line), Some(20));
+}
+
+#[test]
+fn a_framework_that_calls_the_project_twice_is_not_blamed() {
+    let finding =
+        half_done("views.py:buy:20 web/app.py:serve:1", "hooks.py:after:4 web/app.py:serve:2");
+    assert_eq!(lines(&finding), [("views.py", 20), ("hooks.py", 4)]);
+}
+
+#[test]
+fn a_stack_with_only_its_driver_gives_no_line() {
+    assert_eq!(lines(&half_done("driver/pool.py:next:2", "driver/pool.py:next:3")), []);
+    assert_eq!(lines(&half_done("pool/index.js:next:2", "pool/index.js:next:2")), []);
+}
+
+fn race() -> Finding {
+    let refusal = Some("duplicate key".into());
+    let acts = vec![
+        act(1, 0, "SELECT orders", "views.py:buy:18"),
+        Act { ended: Some(ms(8)), refusal, ..act(2, 0, "INSERT orders", "views.py:buy:20") },
+        act(4, 1, "SELECT orders", "views.py:buy:18"),
+        act(5, 1, "INSERT orders", "views.py:buy:20"),
+    ];
+    let requests =
+        vec![request(1, [0, 9], 500), Request { is_double_click: true, ..request(1, [3, 6], 201) }];
+    let run =
+        Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 1)], residue: None };
+    explain(&Harm::Race(500), [&run, &Account::default()])
+}
+
+#[test]
+fn a_race_without_a_write_of_the_loser_has_its_last_read_and_no_invented_hang() {
+    let acts = vec![
+        act(2, 0, "SELECT users", "views.py:buy:12"),
+        act(5, 1, "INSERT orders", "views.py:buy:20"),
+        act(8, 0, "SELECT orders", "views.py:buy:18"),
+    ];
+    let requests =
+        vec![request(1, [0, 9], 500), Request { answer: None, ..request(1, [3, 6], 201) }];
+    let run =
+        Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 0)], residue: None };
+    let text = output::text(&explain(&Harm::Race(500), [&run, &Account::default()]), &[], 80);
+    assert!(text.contains("│ INSERT orders\n             SELECT orders"), "{text}");
+    assert!(
+        text.contains("this read meets the other request") && !text.contains("no answer"),
+        "{text}"
+    );
+}
+
+#[test]
+fn a_race_has_both_requests_side_by_side() {
+    let text = output::text(&race(), &[], 80);
+    let lanes = "
+  race       POST /orders                     │ its double click
+             SELECT orders                    │
+             (is delayed)                     │
+                                              │ SELECT orders
+                                              │ INSERT orders
+                                              │ → 201
+             INSERT orders                    │
+             duplicate key                    │
+             → 500                            │
+";
+    assert!(
+        text.starts_with("error[transient]: POST /orders gets 500 after a double click\n")
+            && text.contains(lanes),
+        "{text}"
+    );
+    assert_eq!(lines(&race()), [("views.py", 18), ("views.py", 20)]);
+}
+
+#[test]
+fn each_cause_has_one_finding_and_the_worst_comes_first() {
+    let timeout = |server: &str, name| {
+        Finding::plain(Harm::MissingTimeout("web".into(), server.into()), name, "")
+    };
+    let half = half_done("views.py:buy:20", "views.py:buy:24");
+    let stuck = Finding { harm: Harm::Stuck, title: "stuck".into(), ..half.clone() };
+    let all = by_cause(vec![
+        timeout("db", "a"),
+        race(),
+        stuck,
+        timeout("cache", "b"),
+        half,
+        timeout("db", "c"),
+    ]);
+    let causes = Vec::from_iter(all.iter().map(|it| (it.harm.rule(), it.signatures.len())));
+    assert_eq!(
+        causes,
+        [("half-done", 2), ("race", 1), ("missing-timeout", 2), ("missing-timeout", 1)]
+    );
+}
+
+#[test]
+fn the_texts_of_an_application_stay_text_in_each_form() {
+    const HOSTILE: &str = "<script>```[a](b)\n::error::\x1b[2J{0}%0A";
+    let [mut run, mut control] = interrupted("views.py:buy:20", "views.py:buy:24");
+    for act in run.acts.iter_mut().chain(&mut control.acts) {
+        act.text = HOSTILE.into();
+        act.stack.iter_mut().for_each(|it| it.text = Some(HOSTILE.into()));
+    }
+    let finding = &Finding { title: HOSTILE.into(), ..explain(&Harm::HalfDone, [&run, &control]) };
+    let located = Located { finding, file: "a b,c:[d].py".into(), line: 1 };
+    let [text, markdown] = [output::text(finding, &[], 200), output::markdown(finding)];
+    assert!(
+        [&text, &markdown].iter().all(|it| !it.contains('\x1b') && !it.contains("\n::")),
+        "{text}"
+    );
+    assert!(
+        markdown.starts_with("# ```` <script>") && markdown.contains("\n````text\n"),
+        "{markdown}"
+    );
+    for page in [
+        output::page(finding, &[]),
+        output::campaign_page(HOSTILE, std::slice::from_ref(finding), &[]),
+    ] {
+        assert!(page.contains("&lt;script&gt;") && !page.contains("<script"), "{page}");
+    }
+    let annotation = output::annotation(&located);
+    assert!(annotation.starts_with("::error file=a b%2Cc%3A[d].py,line=1,title="), "{annotation}");
+    assert!(!annotation.contains('\n') && annotation.contains("%250A"), "{annotation}");
+    let sarif: serde_json::Value = serde_json::from_str(&output::sarif(&[located])).unwrap();
+    let result = &sarif["runs"][0]["results"][0];
+    assert_eq!(
+        result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"],
+        "a%20b%2Cc%3A%5Bd%5D.py"
+    );
+    assert!(
+        result["message"]["text"]
+            .as_str()
+            .is_some_and(|it| it.contains(r"\[a\](b)") && it.contains("{{0}}"))
+    );
+}

@@ -1,0 +1,282 @@
+//! The control and the run with the fault.
+
+use std::hash::{BuildHasher as _, RandomState};
+use std::sync::{Arc, OnceLock};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use stormglass_decoders::secrets::masked;
+use stormglass_findings::account::Residue;
+use stormglass_findings::{Break, Harm, Recipe};
+use stormglass_http::Response;
+use stormglass_process::internal::{Agent as _, Failure, HttpRequest};
+use stormglass_stores::Address;
+
+use super::Confirmation;
+use super::proxy::Proxy;
+use super::sockets::{POLL, read_data, send};
+use crate::Manifest;
+use crate::automatic::footprint::model::Footprints;
+use crate::findings::{Explained, answer_in_words};
+use crate::flows::client::Client;
+use crate::flows::study::Studied;
+use crate::flows::{Flows, Ledger, StepId};
+
+/// A rival may wait for a lock of the held request. So it gets only this share of the time for an answer.
+const SHARE_OF_RIVAL: u32 = 4;
+/// The number of a replay decides its fresh values. It is random and below this, since the data of earlier commands stay.
+const REPLAYS: u64 = 1_000_000;
+
+pub(super) struct Bench<'b> {
+    pub(super) manifest: &'b Manifest,
+    pub(super) flows: Arc<Flows>,
+    pub(super) explained: &'b Explained,
+    pub(super) recipe: &'b Recipe,
+    /// The step that meets the fault.
+    pub(super) step: StepId,
+    pub(super) studied: Studied,
+    pub(super) database: Address,
+    pub(super) proxy: Proxy,
+    pub(super) wait: Duration,
+}
+
+/// The requests of one user.
+#[derive(Default)]
+struct Visit {
+    is_complete: bool,
+    ledger: Ledger,
+    answers: Vec<(StepId, Result<Response, Failure>)>,
+}
+
+impl Visit {
+    fn statuses(&self) -> String {
+        let status = |(_, answer): &(_, Result<Response, Failure>)| match answer {
+            Ok(response) => response.status.to_string(),
+            Err(Failure::TimedOut) => "no answer".to_owned(),
+            Err(_) => "broken connection".to_owned(),
+        };
+        Vec::from_iter(self.answers.iter().map(status)).join(", ")
+    }
+}
+
+impl Bench<'_> {
+    /// The time for an answer. A hang gets as long as in the simulator, so that a late timeout counts as a fix.
+    pub(super) fn patience(&self) -> Duration {
+        let hangs = matches!(self.explained.finding.harm, Harm::Hang | Harm::MissingTimeout(..));
+        if hangs { self.wait.max(self.manifest.wait()) } else { self.wait }
+    }
+
+    /// Goes through a flow as a new user. `before` sees each request before it is sent.
+    fn visit(&self, flow: usize, before: &dyn Fn(StepId, &HttpRequest)) -> Visit {
+        let (mut client, mut answers, mut waited) =
+            (Client::new(self.manifest, self.flows.clone(), 0), Vec::new(), Duration::ZERO);
+        client.learn(&self.explained.studied);
+        let number = RandomState::new().hash_one(()) % REPLAYS;
+        let (is_complete, ledger) =
+            client.replay_with((flow, number), &mut |pause, step, request| {
+                thread::sleep(pause);
+                waited += pause;
+                before(step, &request);
+                let answer = if waited > self.wait + self.manifest.phases.patience {
+                    Err(Failure::NotSent("it has polled for too long".to_owned()))
+                } else {
+                    send(&request, self.patience())
+                };
+                answers.push((step, answer.clone()));
+                answer
+            });
+        Visit { is_complete, ledger, answers }
+    }
+
+    /// The footprints of the wrong tables, from the present data on. `None` if the finding is not about data.
+    fn footprints(&self) -> Result<Option<Footprints>, String> {
+        let tables = &self.explained.tables;
+        if !matches!(self.explained.finding.harm, Harm::HalfDone | Harm::WrongAmount) {
+            return Ok(None);
+        }
+        let (base, mut footprints) = (
+            read_data(&self.database, &self.studied.stores.counted)?,
+            self.studied.footprints.clone(),
+        );
+        if let Some(name) = tables
+            .iter()
+            .find(|name| base.stores.values().all(|it| !it.sizes().contains_key(&***name)))
+        {
+            return Err(format!(
+                "the finding concerns {name}, which is no table of {}; this command sees no other store and no outside call",
+                self.database
+            ));
+        }
+        footprints.measures.retain(|it| tables.contains(it.quantity.owner()));
+        footprints.begin_with(&base);
+        Ok(Some(footprints))
+    }
+
+    /// The residue that stays, although background work has had its time.
+    fn residue(
+        &self,
+        footprints: Option<&Footprints>,
+        ledger: &Ledger,
+    ) -> Result<Option<Residue>, String> {
+        let (Some(footprints), start) = (footprints, Instant::now()) else { return Ok(None) };
+        loop {
+            let residue = footprints.residue(
+                ledger,
+                &read_data(&self.database, &self.studied.stores.counted)?,
+                &self.flows,
+            );
+            if residue.is_none() || start.elapsed() >= self.wait {
+                return Ok(residue);
+            }
+            thread::sleep(POLL.max(start.elapsed() / 2));
+        }
+    }
+
+    fn describe(&self, (step, answer): &(StepId, Result<Response, Failure>)) -> String {
+        let answer = answer.as_ref().map_or_else(|it| format!("no answer ({it})"), answer_in_words);
+        format!("{} gets {answer}", self.flows.operation(*step))
+    }
+
+    /// The sign of the finding's harm after some requests, and the words for its absence.
+    fn evidence(
+        &self,
+        footprints: Option<&Footprints>,
+        visit: &Visit,
+    ) -> Result<(Option<String>, &'static str), String> {
+        let answer = |fits: &dyn Fn(&Result<Response, Failure>) -> bool| {
+            visit.answers.iter().find(|it| fits(&it.1)).map(|it| self.describe(it))
+        };
+        Ok(match self.explained.finding.harm {
+            Harm::Race(status) => (
+                answer(&|it| it.as_ref().is_ok_and(|it| it.status == status)),
+                "no request gets that status",
+            ),
+            Harm::Hang | Harm::MissingTimeout(..) => {
+                (answer(&|it| matches!(it, Err(Failure::TimedOut))), "each request ends in time")
+            }
+            Harm::FalseSuccess => (
+                visit.ledger.unusual.values().next().map(|it| it.text.clone()),
+                "each success has its usual form",
+            ),
+            _ => {
+                let words = |it: Residue| {
+                    format!(
+                        "{} {}: {}",
+                        self.flows.operation(self.step),
+                        it.harm,
+                        it.amounts.join("; ")
+                    )
+                };
+                (self.residue(footprints, &visit.ledger)?.map(words), "the data are right")
+            }
+        })
+    }
+
+    /// Checks that the flow works without the fault, and through the proxy.
+    pub(super) fn control(&self, say: &mut dyn FnMut(&str)) -> Result<(), String> {
+        let (footprints, visit) = (self.footprints()?, self.visit(self.step.flow, &|_, _| {}));
+        say(&format!("  control      {}", visit.statuses()));
+        if let Some(last) = visit.answers.last().filter(|_| !visit.is_complete) {
+            return Err(format!(
+                "the control fails: {}; give the application the data that the manifest seeds",
+                self.describe(last)
+            ));
+        }
+        self.check_proxy()?;
+        match self.evidence(footprints.as_ref(), &visit)?.0 {
+            Some(it) => Err(format!(
+                "even in the control, {it}; stop other users of this system, or run the campaign again"
+            )),
+            None => Ok(()),
+        }
+    }
+
+    fn check_proxy(&self) -> Result<(), String> {
+        let state = self.proxy.state();
+        match (state.messages, state.understood) {
+            (0, _) => Err("the application has not used the proxy; give it the address of --listen as its database".to_owned()),
+            (_, 0) => Err("the proxy cannot read the application's statements; turn TLS off, as with sslmode=disable".to_owned()),
+            _ => Ok(()),
+        }
+    }
+
+    /// The requests beside a held statement, which belongs to this request.
+    fn rival(&self, held: &HttpRequest) -> Option<Visit> {
+        match &self.recipe.fault {
+            Break::SecondUser(name) => {
+                Some(self.visit(self.flows.all().position(|it| it.name() == name)?, &|_, _| {}))
+            }
+            Break::DoubleClick => {
+                let mut visit = Visit {
+                    answers: vec![(self.step, send(held, self.patience()))],
+                    ..Visit::default()
+                };
+                visit.ledger.note_double_click(self.step, REPLAYS);
+                Some(visit)
+            }
+            _ => None,
+        }
+    }
+
+    /// Returns the visits of the user who meets the fault, and of the rival if there is one.
+    fn break_visit(&self) -> (Visit, Option<Visit>) {
+        let held = &OnceLock::new();
+        let arm = |step, request: &HttpRequest| {
+            if step == self.step && held.set(request.clone()).is_ok() {
+                self.proxy.arm(self.recipe);
+            }
+        };
+        thread::scope(|scope| {
+            let user = scope.spawn(|| self.visit(self.step.flow, &arm));
+            while held.get().is_none() && !user.is_finished() {
+                thread::sleep(POLL);
+            }
+            let held = held.get().filter(|_| self.proxy.await_statement(self.wait));
+            let (rival, start) = (scope.spawn(move || self.rival(held?)), Instant::now());
+            while !rival.is_finished() && start.elapsed() < self.wait / SHARE_OF_RIVAL {
+                thread::sleep(POLL);
+            }
+            self.proxy.release();
+            (
+                user.join().expect("a visit does not panic"),
+                rival.join().expect("a visit does not panic"),
+            )
+        })
+    }
+
+    /// Makes the fault, and looks for the harm.
+    pub(super) fn trial(&self, say: &mut dyn FnMut(&str)) -> Result<Confirmation, String> {
+        let (footprints, (mut user, rival)) = (self.footprints()?, self.break_visit());
+        say(&format!("  with fault   {}", user.statuses()));
+        if let Some(rival) = rival {
+            say(&format!("  beside it    {}", rival.statuses()));
+            user.ledger.add(&rival.ledger);
+            user.answers.extend(rival.answers);
+        }
+        self.check_proxy()?;
+        if !self.proxy.state().is_sprung {
+            let remedy = if self.recipe.is_first_use {
+                "start it with new data, and add --first-use"
+            } else {
+                "run the campaign again"
+            };
+            return Err(format!(
+                "the application has not sent `{}`; {remedy}",
+                self.recipe.statement
+            ));
+        }
+        let (evidence, otherwise) = if self.explained.finding.harm == Harm::Stuck {
+            thread::sleep(self.manifest.phases.recovery.min(self.wait));
+            let later = self.visit(self.step.flow, &|_, _| {});
+            say(&format!("  later        {}", later.statuses()));
+            let refused = later.answers.last().filter(|_| !later.is_complete);
+            (refused.map(|it| self.describe(it)), "a later user gets through")
+        } else {
+            self.evidence(footprints.as_ref(), &user)?
+        };
+        Ok(evidence.map_or_else(
+            || Confirmation::NotShown(otherwise.to_owned()),
+            |it| Confirmation::Shown(masked(&it)),
+        ))
+    }
+}

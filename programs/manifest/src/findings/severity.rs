@@ -1,0 +1,80 @@
+//! The harm of a failure, and the failures that do not fail their test.
+//!
+//! A run continues after a warning, so that mild harm hides no worse one. It ends at a failure of the baseline, as it did
+//! when the baseline was written. So the same campaign then passes.
+
+use stormglass_findings::{Damage, Harm};
+use stormglass_process::internal::CHANGES;
+use stormglass_simulator::internal::{Excuse, unlisted};
+use stormglass_simulator::{Failure, NO_PANIC, Signature};
+
+use crate::automatic::broad;
+use crate::automatic::footprint::{HONEST, ONCE, WHOLE};
+use crate::automatic::watch::{ANSWERED, CAUSED, LOST_ANSWER, NO_LEAK};
+use crate::checkers::{Checkers, PROGRESS};
+use crate::{Manifest, outside};
+
+/// The properties that Stormglass checks by itself. All others are the user's own, or concern the test.
+pub(crate) const EXPLAINED: [&str; 9] =
+    [ONCE, WHOLE, HONEST, CAUSED, ANSWERED, NO_LEAK, PROGRESS, CHANGES, outside::ONCE];
+
+/// The signature of a failure, whether or not it is known.
+pub(super) fn plain_signature(Failure { property, violation, .. }: &Failure) -> String {
+    Signature { property: property.clone(), cause: unlisted(&violation.cause).to_owned() }
+        .to_string()
+}
+
+/// The line of `accept` for a signature, if a baseline may have it. Any request may meet a missing timeout.
+///
+/// The signature of a user's own check would stand for all its failures, and that of the test's own problem for no bug.
+pub(super) fn line_for(harm: &Harm, signature: &str) -> Option<String> {
+    if let Harm::MissingTimeout(node, server) = harm {
+        return Some(
+            [ANSWERED, " [hang: *", LOST_ANSWER[0], node, LOST_ANSWER[1], server, "]"].concat(),
+        );
+    }
+    let property = signature.split(" [").next()?;
+    (EXPLAINED.contains(&property) || property == NO_PANIC).then(|| signature.to_owned())
+}
+
+impl Manifest {
+    /// A replay log keeps only the name of a failure, so its harm follows from that.
+    pub(super) fn harm_of(&self, Failure { property, violation, .. }: &Failure) -> Harm {
+        let cause = broad(unlisted(&violation.cause));
+        let race = || cause.strip_prefix("race: ")?.rsplit(' ').next()?.parse().ok();
+        let timeout = || cause.rsplit_once(LOST_ANSWER[0])?.1.split_once(LOST_ANSWER[1]);
+        match &**property {
+            WHOLE => Harm::HalfDone,
+            ONCE => Harm::WrongAmount,
+            outside::ONCE => Harm::RepeatedCall(cause.to_owned()),
+            HONEST => Harm::FalseSuccess,
+            CAUSED => race().map_or(Harm::Other(Damage::Error), Harm::Race),
+            ANSWERED => timeout().map_or(Harm::Hang, |(node, server)| {
+                Harm::MissingTimeout(node.into(), server.into())
+            }),
+            NO_LEAK => Harm::Leak(cause.trim_start_matches("leak: ").to_owned()),
+            PROGRESS | CHANGES => Harm::Stuck,
+            _ => Harm::Other(Damage::WrongData),
+        }
+    }
+
+    fn is_mild(&self, failure: &Failure) -> bool {
+        self.checks.automatic.fail_on.is_some_and(|it| self.harm_of(failure).damage() > it)
+    }
+
+    /// The reason why a failure does not fail the test, if there is one.
+    pub(crate) fn excuse(&self, failure: &Failure) -> Option<Excuse> {
+        let signature = plain_signature(failure);
+        let lines = [self.harm_of(failure), Harm::Hang].map(|it| line_for(&it, &signature));
+        match lines.iter().flatten().any(|it| self.checks.automatic.accepted.contains(it)) {
+            true => Some(Excuse::Accepted),
+            false => self.is_mild(failure).then_some(Excuse::Warning),
+        }
+    }
+
+    /// Notes a failure with an excuse. Returns true if its run goes on.
+    pub(crate) fn continues_after(&self, checkers: &mut Checkers, failure: &Failure) -> bool {
+        checkers.warnings.accepted.insert(plain_signature(failure));
+        self.is_mild(failure)
+    }
+}

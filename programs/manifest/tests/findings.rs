@@ -1,0 +1,70 @@
+//! The lines of a baseline in a manifest, and the source lines of compiled JavaScript.
+
+use stormglass_findings::{Finding, Harm};
+use stormglass_replay::{RawLog, Simulate as _};
+
+use crate::Project;
+
+#[test]
+fn a_baseline_fits_into_each_form_of_checks() {
+    let finding = Finding::plain(Harm::HalfDone, "nothing leaks [half \"done\"]", "");
+    for checks in [
+        "",
+        "[checks]",
+        "[checks] # why\r\ntimes = 2\r\n[faults]\r\n",
+        "checks.times = 2",
+        "checks = { times = 2 }",
+        "checks = {}",
+        "checks.accept = []",
+        "checks.accept = 'old'",
+        "[checks]\naccept = ['old'] # why",
+        "[checks]\naccept = [\n  # why\n  'old'\n]",
+    ] {
+        let text = format!("name = 'a'\nnodes.web.run = 'true'\n{checks}");
+        let edit = |text: &str| {
+            Project::new(text).open().unwrap().with_accepted(text, &[&finding]).unwrap()
+        };
+        let new = edit(&text).unwrap();
+        assert!(
+            ["'old'", "# why", "times = 2", "\r"]
+                .iter()
+                .all(|it| new.contains(it) == text.contains(it)),
+            "{new}"
+        );
+        assert_eq!(edit(&new), None, "{new}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_repeated_call_has_its_text_and_its_line_before_compilation() {
+    let manifest = "name = 'pay'
+        nodes.web.run = '/usr/bin/node bundle.js'
+        faults = { only = ['lost answer'], lasts = '4s' }
+        clients = { url = 'http://web', flow.pay = ['POST /'], operations = 1 }";
+    let script = "require('http').createServer((_, out) => { const link = require('tls').connect({ port: 443, host: 'pay.example', servername: 'pay.example' }, () => setImmediate(() =>
+        link.write('POST /charges HTTP/1.1\\r\\nHost: pay.example\\r\\nContent-Length: 8\\r\\n\\r\\namount=5'))); out.statusCode = 503;
+        link.on('data', () => { out.statusCode = 200; link.destroy() }).on('error', () => {}).on('close', () => out.end()) }).listen(80)
+        //# sourceMappingURL=bundle.js.map";
+    // Line 2 of the bundle is line 3 of its source.
+    let map = r#"{"version": 3, "sections": [{"offset": {"line": 1, "column": 0},
+        "map": {"version": 3, "names": [], "sources": ["pay.ts"], "mappings": "AAEA"}}]}"#;
+    let project = Project::new(manifest)
+        .with("bundle.js", script)
+        .with("bundle.js.map", map)
+        .with("pay.ts", "\n\ncharge(5);");
+    let (manifest, out) = (project.open().unwrap(), tempfile::tempdir().unwrap());
+    let (scenario, usual) = (manifest.scenario().unwrap(), stormglass_campaign::Options::new(0..1));
+    let options = stormglass_campaign::Options {
+        out: out.path().into(),
+        shrink_attempts: 0,
+        fail_fast: true,
+        ..usual
+    };
+    let report = stormglass_campaign::campaign_with_sweep(&scenario, &options, u64::MAX);
+    let (world, log) =
+        (scenario.world(false), RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap());
+    let finding = manifest.explain(&*world, &world.read(&log).unwrap()).unwrap().finding;
+    let text = stormglass_findings::output::text(&finding, &[], 120);
+    assert!(text.contains("--> pay.ts:3\n 3 | charge(5);") && text.contains("amount=5"), "{text}");
+}
