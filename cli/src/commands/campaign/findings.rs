@@ -1,5 +1,6 @@
 //! The failures of a campaign as findings, with their files and their places in the repository.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
@@ -39,6 +40,28 @@ fn write(path: &Path, content: &str) {
     if let Err(error) = write_whole(path, content.as_bytes()) {
         say(&shown_line(&error.to_string()));
     }
+}
+
+/// The verdict without a number of failures, since one finding may stand for several.
+fn verdict_of_flows(report: &Report) -> String {
+    let mut report = report.clone();
+    report.failures.truncate(1);
+    report.verdict().to_string()
+}
+
+/// Names the messages of a table by their routes. A flow that polls has more messages than routes, and keeps its names.
+fn with_routes(table: &[Tried], routes_of: &dyn Fn(&str) -> Option<Vec<String>>) -> Vec<Tried> {
+    let (flows, mut named) =
+        (BTreeSet::from_iter(table.iter().map(|it| &it.cell.flow)), table.to_vec());
+    for flow in flows {
+        let routes = routes_of(flow).unwrap_or_default();
+        let own = named.iter_mut().filter(|it| it.cell.flow == *flow);
+        let messages = Vec::from_iter(own.filter_map(|it| it.cell.message.as_mut()));
+        if messages.iter().map(|it| it.0 as usize + 1).max() == Some(routes.len()) {
+            messages.into_iter().for_each(|it| it.1.clone_from(&routes[it.0 as usize]));
+        }
+    }
+    named
 }
 
 impl Findings {
@@ -81,13 +104,12 @@ impl Findings {
             explain_all(manifest, &**scenario, &mut all, (&options.out, is_complete));
             all.iter().for_each(|it| findings.write_files(it));
             all = by_cause(all);
-            let (page, verdict) = (
-                options.out.join(format!("{}.html", report.scenario)),
-                report.verdict().to_string(),
-            );
+            let (page, verdict) =
+                (options.out.join(format!("{}.html", report.scenario)), verdict_of_flows(report));
+            let table = with_routes(table, &|flow| manifest.requests_of(flow));
             write(
                 &page,
-                &output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, table),
+                &output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, &table),
             );
             findings.page = Some(page);
             findings.accept = format!("{} accept {}", session.program, quoted(manifest.file()));
@@ -96,6 +118,10 @@ impl Findings {
             }
         }
         Findings { all, ..findings }
+    }
+
+    pub(super) fn verdict(&self, report: &Report) -> String {
+        if self.page.is_some() { verdict_of_flows(report) } else { report.verdict().to_string() }
     }
 
     fn write_files(&self, finding: &Finding) {

@@ -114,7 +114,12 @@ impl Ending<'_> {
     /// without a violation come last.
     pub(super) fn text(&self) -> String {
         if let ([report], true) = (self.reports, self.single) {
-            return format!("\n{}{}{}", report.verdict(), self.violations(), self.of_flows());
+            return format!(
+                "\n{}{}{}",
+                self.findings[0].verdict(report),
+                self.violations(),
+                self.of_flows()
+            );
         }
         let others = self
             .reports
@@ -174,7 +179,12 @@ impl Ending<'_> {
         });
         Parts {
             figures: self.reports.iter().map(figures).collect(),
-            verdict: self.reports.iter().map(|report| report.verdict().to_string()).collect(),
+            verdict: self
+                .reports
+                .iter()
+                .zip(self.findings)
+                .map(|(report, it)| it.verdict(report))
+                .collect(),
             failures: failures.chain(of_flows).collect(),
         }
     }

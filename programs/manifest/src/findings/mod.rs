@@ -66,6 +66,17 @@ impl Manifest {
         self.flows.is_some()
     }
 
+    /// The requests of a flow, such as `POST /orders/{id}`.
+    pub fn requests_of(&self, name: &str) -> Option<Vec<String>> {
+        let flows = self.flows.as_ref()?;
+        let (flow, found) = flows.all().enumerate().find(|it| it.1.name() == name)?;
+        Some(
+            (0..found.steps().len())
+                .map(|step| flows.operation(crate::flows::StepId { flow, step }))
+                .collect(),
+        )
+    }
+
     /// Its file, as the command has named it.
     pub fn file(&self) -> &std::path::Path {
         &self.file
