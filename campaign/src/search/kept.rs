@@ -2,18 +2,15 @@
 //!
 //! Each type of request has an entry of its own, and so have the runs without a type.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use stormglass_machine::internal::hash_of;
 use stormglass_searchers::Results;
 use stormglass_simulator::internal::KeptRuns;
 
 use super::context::Campaign;
-use super::searchers::Searchers;
+use super::searchers::{Searchers, Sources};
 use crate::results::SweptPart;
-
-/// For each type of request, the [sources](stormglass_simulator::internal::execution::Observed::sources) of its runs.
-pub(super) type Sources = BTreeMap<Option<u32>, BTreeSet<String>>;
 
 /// The results of runs, and the scope of their verdicts.
 type Stored = (Results, BTreeSet<String>);

@@ -10,13 +10,15 @@ use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Outcome, Signature};
 
 use super::context::{Campaign, Extras};
-use super::kept::Sources;
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::options::Options;
 use crate::results::{Hit, Part, SweptPart};
 use crate::tested::Tested;
 use crate::worker::{Ended, Runner};
+
+/// For each type of request, the [sources](stormglass_simulator::internal::execution::Observed::sources) of its runs.
+pub(super) type Sources = BTreeMap<Option<u32>, BTreeSet<String>>;
 
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;

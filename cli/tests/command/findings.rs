@@ -143,7 +143,7 @@ fn a_finding_has_its_line_in_each_form_and_shows_on_real_linux() {
     }
     let table = shop.read("stormglass-logs/shop.html");
     assert!(table.contains(">fails (1)</a>") && table.contains(">survives"), "{table}");
-    assert!(table.contains(">POST /orders\n"), "{table}");
+    assert!(table.contains(">POST /orders/{fresh}\n"), "{table}");
     let replayed = shop.run(&format!("replay {log}"), 0).out;
     assert!(replayed.starts_with("exact") && replayed.contains(text), "{replayed}");
 

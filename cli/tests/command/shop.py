@@ -4,8 +4,9 @@ import os
 import socket
 import sys
 import threading
+from pathlib import Path
 
-FLAWS = open("flaws").read().split()
+FLAWS = Path("flaws").read_text().split()
 
 
 def ask(link: socket.socket, *words: str) -> bytes:

@@ -167,8 +167,11 @@ impl Finding {
             || self.culprit().zip(other.culprit()).is_some_and(is_same_function);
         // One transaction around a request mends each of its halves.
         let are_halves = self.harm == Harm::HalfDone && other.harm == Harm::HalfDone;
+        // A lost call and a repeated call have the same line, but opposite cures.
+        let repeats = |it: &Finding| matches!(it.harm, Harm::RepeatedCall(_));
         own.steps.last() == its.steps.last()
             && self.is_race() == other.is_race()
+            && repeats(self) == repeats(other)
             && (is_same_place || are_halves)
     }
 }

@@ -158,6 +158,20 @@ fn a_framework_that_calls_the_project_twice_is_not_blamed() {
 }
 
 #[test]
+fn a_statement_of_the_driver_itself_does_not_hide_the_driver() {
+    let [mut run, control] = interrupted("shop/cart.py:order:3", "shop/stock.py:take:9");
+    run.acts.insert(
+        0,
+        Act { stack: Vec::new(), ..act(0, 0, "SELECT pg_type", "driver/types.py:load:2") },
+    );
+    run.faults[0].act = Some(3);
+    assert_eq!(
+        lines(&explain(&Harm::HalfDone, [&run, &control])),
+        [("shop/cart.py", 3), ("shop/stock.py", 9)]
+    );
+}
+
+#[test]
 fn a_stack_with_only_its_driver_gives_no_line() {
     assert_eq!(lines(&half_done("driver/pool.py:next:2", "driver/pool.py:next:3")), []);
     assert_eq!(lines(&half_done("pool/index.js:next:2", "pool/index.js:next:2")), []);
@@ -217,6 +231,14 @@ fn a_race_has_both_requests_side_by_side() {
         "{text}"
     );
     assert_eq!(lines(&race()), [("views.py", 18), ("views.py", 20)]);
+}
+
+#[test]
+fn a_repeated_call_is_another_cause_than_a_lost_one() {
+    let lost = half_done("views.py:buy:20", "views.py:buy:24");
+    let repeated =
+        Finding { harm: Harm::RepeatedCall("POST pay.example.com".into()), ..lost.clone() };
+    assert_eq!(by_cause(vec![lost, repeated]).len(), 2);
 }
 
 #[test]

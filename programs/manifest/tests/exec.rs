@@ -124,7 +124,7 @@ fn a_node_without_a_process_runs_commands_with_the_network() {
 fn later_faults_do_not_occur_and_a_crashed_node_returns() {
     let keys = "faults.only = ['crash']\nnodes.db.fail_on_output = ['again']";
     let failed =
-        Failed::new(keys, "test -e starts && echo again; printf x >>starts; sync; sleep 999");
+        Failed::new(keys, "test -s starts && echo again; printf x >>starts; sync; sleep 999");
     let all = failed.at_each_step("sh -c 'sleep 50; cat starts'");
     assert!(all.contains(&"x0".to_owned()) && all.ends_with(&["xx0".to_owned()]), "{all:?}");
     assert!(all.iter().any(|it| it.contains("the node is down") && it.ends_with("xx0")), "{all:?}");

@@ -42,8 +42,8 @@ fn a_repeated_call_has_its_text_and_its_line_before_compilation() {
         nodes.web.run = '/usr/bin/node bundle.js'
         faults = { only = ['lost answer'], lasts = '4s' }
         clients = { url = 'http://web', flow.pay = ['POST /'], operations = 1 }";
-    let script = "require('http').createServer((_, out) => { const link = require('tls').connect({ port: 443, host: 'pay.example', servername: 'pay.example' }, () => setImmediate(() =>
-        link.write('POST /charges HTTP/1.1\\r\\nHost: pay.example\\r\\nContent-Length: 8\\r\\n\\r\\namount=5'))); out.statusCode = 503;
+    let script = "require('http').createServer((_, out) => { const link = require('tls').connect({ port: 443, host: 'pay.example', servername: 'pay.example' }, () => setTimeout(() =>
+        link.write('POST /charges HTTP/1.1\\r\\nHost: pay.example\\r\\nContent-Length: 8\\r\\n\\r\\namount=5'), 100)); out.statusCode = 503;
         link.on('data', () => { out.statusCode = 200; link.destroy() }).on('error', () => {}).on('close', () => out.end()) }).listen(80)
         //# sourceMappingURL=bundle.js.map";
     // Line 2 of the bundle is line 3 of its source.
@@ -55,13 +55,13 @@ fn a_repeated_call_has_its_text_and_its_line_before_compilation() {
         .with("pay.ts", "\n\ncharge(5);");
     let (manifest, out) = (project.open().unwrap(), tempfile::tempdir().unwrap());
     let (scenario, usual) = (manifest.scenario().unwrap(), stormglass_campaign::Options::new(0..1));
-    let options = stormglass_campaign::Options {
-        out: out.path().into(),
-        shrink_attempts: 0,
-        fail_fast: true,
-        ..usual
-    };
+    let options =
+        stormglass_campaign::Options { out: out.path().into(), shrink_attempts: 0, ..usual };
     let report = stormglass_campaign::campaign_with_sweep(&scenario, &options, u64::MAX);
+    assert!(
+        report.figures().to_string().contains("the 1 outside call of `pay` fails in"),
+        "{report}"
+    );
     let (world, log) =
         (scenario.world(false), RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap());
     let finding = manifest.explain(&*world, &world.read(&log).unwrap()).unwrap().finding;

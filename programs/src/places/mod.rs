@@ -366,7 +366,7 @@ impl Places {
             choice = choice.or(self.choose_action(kernel, sites));
         }
         choice.and_then(|choice| self.strike(choice, kernel, sites));
-        if self.tries_places {
+        if self.tries_places || self.names_steps {
             self.follow_syncs(kernel, sites);
             self.passes.clear();
         }
@@ -447,7 +447,11 @@ impl Places {
         if !aims.strikes.is_empty() || self.cached.is_some() || !aims.allows(kernel.node(), harm) {
             return None;
         }
-        let (place, delay) = self.syncs.take_failed(self.now, aims).or_else(|| {
+        let failed = match self.tries_places {
+            true => self.syncs.take_failed(self.now, aims),
+            false => Some(self.syncs.take_retried(aims)?),
+        };
+        let (place, delay) = failed.or_else(|| {
             let (pass, ..) = self.passes.iter().find(|it| it.0.class == Class::Sending)?;
             let is_free = aims.tries < MOST_TRIES && !self.syncs.awaits_retry();
             (is_free && self.syncs.is_pending(self.now) && aims.rng.below(2) == 0)

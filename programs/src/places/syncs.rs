@@ -82,6 +82,11 @@ impl Syncs {
         now < self.slow_until
     }
 
+    /// The place of a failed sync whose retry has just succeeded, and the delay of its power failure in a swept run.
+    pub(super) fn take_retried(&mut self, aims: &Aims) -> Option<(u64, Duration)> {
+        Some((self.failed.take_if(|it| it.is_retried)?.place, recovery(aims) / 4))
+    }
+
     /// The place of a failed sync and the delay of its power failure, once that is due.
     ///
     /// An early one precedes the next write to the lost page. By a late one, the program may have dropped its own copy.

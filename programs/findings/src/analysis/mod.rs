@@ -118,11 +118,14 @@ impl<'a> Analysis<'a> {
 
     /// A read and a write of a node. The frames that they share are those of its driver.
     fn references(&self, node: &str) -> [Option<&'a Act>; 2] {
-        let own = || self.run.acts.iter().filter(|it| it.node == node && it.server.is_some());
-        [
-            own().find(|it| !it.is_write() && !it.meaning.reads.is_empty()),
-            own().find(|it| it.is_write() && !it.meaning.writes.is_empty()),
-        ]
+        let of = |account: &'a Account| {
+            let own = || account.acts.iter().filter(|it| it.node == node && it.server.is_some());
+            let write = own().find(|it| it.is_write() && !it.meaning.writes.is_empty())?;
+            let reads = || own().filter(|it| !it.is_write() && !it.meaning.reads.is_empty());
+            // The first reads may be the driver's own, which asks the server for its types.
+            Some([reads().rfind(|it| it.id < write.id).or(reads().next()), Some(write)])
+        };
+        of(self.run).or_else(|| of(self.control)).unwrap_or_default()
     }
 
     /// The statements whose stacks it wants, of the failing run and of the run without faults.

@@ -117,12 +117,12 @@ impl<'a> Race<'a> {
             (false, Some(_)) => "this relies on that read",
             (false, None) => "both requests write here",
         };
-        let of_read = if loser.write.is_some() {
-            "this read gets outdated"
-        } else {
-            "this read meets the other request"
-        };
-        [loser.read.map(|it| (it, of_read)), loser.write.map(|it| (it, remark))]
+        match loser.write {
+            Some(write) => {
+                [loser.read.map(|it| (it, "this read gets outdated")), Some((write, remark))]
+            }
+            None => [None, loser.read.map(|it| (it, "this read meets the other request"))],
+        }
     }
 
     /// Both sides in the order in which their statements have ended.

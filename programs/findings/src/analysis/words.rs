@@ -154,11 +154,14 @@ impl<'a> Analysis<'a> {
             )
         };
         add("request", Vec::from_iter(self.request().map(request)));
-        let has_writes =
-            !matches!(self.harm, Harm::MissingTimeout(..) | Harm::Leak(_) | Harm::RepeatedCall(_));
+        let matters = |act: &Act| match self.harm {
+            Harm::MissingTimeout(..) | Harm::Leak(_) => false,
+            Harm::RepeatedCall(_) => self.hit().is_some_and(|it| std::ptr::eq(it, act)),
+            _ => true,
+        };
         // The writes to the wrong tables come first if there are too many for all.
         let texts = |acts: &[&Act]| {
-            let mut all = Vec::from_iter(acts.iter().filter(|_| has_writes));
+            let mut all = Vec::from_iter(acts.iter().filter(|it| matters(it)));
             all.sort_by_key(|it| acts.len() > MOST_LINES && !it.writes_any(&self.tables));
             few(all.into_iter().map(|it| it.text.clone()).collect())
         };

@@ -98,16 +98,18 @@ impl Bench<'_> {
             read_data(&self.database, &self.studied.stores.counted)?,
             self.studied.footprints.clone(),
         );
-        if let Some(name) = tables
+        let (seen, hidden): (Vec<_>, Vec<_>) = tables
             .iter()
-            .find(|name| base.stores.values().all(|it| !it.sizes().contains_key(&***name)))
-        {
+            .partition(|name| base.stores.values().any(|it| it.sizes().contains_key(&***name)));
+        // One wrong amount is evidence enough, but a half needs its other half.
+        let needs_all = seen.is_empty() || self.explained.finding.harm == Harm::HalfDone;
+        if let Some(name) = hidden.first().filter(|_| needs_all) {
             return Err(format!(
                 "the finding concerns {name}, which is no table of {}; this command sees no other store and no outside call",
                 self.database
             ));
         }
-        footprints.measures.retain(|it| tables.contains(it.quantity.owner()));
+        footprints.measures.retain(|it| seen.iter().any(|name| **name == it.quantity.owner()));
         footprints.begin_with(&base);
         Ok(Some(footprints))
     }

@@ -35,7 +35,7 @@ impl Use<'_> {
             Kind::Request => return Row::Answer,
             Kind::Statement => return Row::Statements,
             Kind::File => name.clone(),
-            Kind::Call => object.clone(),
+            Kind::Call => name_of_call(&self.steps()[position..]),
             _ if written.is_empty() => object.clone(),
             Kind::Write => format!("write to {written}"),
             Kind::Commit | Kind::EmbeddedCommit => format!("commit to {written}"),
@@ -54,4 +54,13 @@ impl Use<'_> {
             _ => Hazard::Outage,
         }
     }
+}
+
+/// An outside call has a step for each of its faults. Their names begin with that of the call.
+fn name_of_call(steps: &[Step]) -> String {
+    let all = steps.iter().take_while(|it| it.action == steps[0].action);
+    let names =
+        Vec::from_iter(all.map(|it| Vec::from_iter(it.object.trim_matches('"').split(' '))));
+    let is_shared = |length: &usize| names.iter().all(|it| it.starts_with(&names[0][..*length]));
+    names[0][..(1..=names[0].len()).rfind(is_shared).unwrap_or(names[0].len())].join(" ")
 }

@@ -58,6 +58,12 @@ impl<'p> Plan<'p> {
         let (used, mut read, mut written) = (self.used, BTreeSet::new(), BTreeSet::new());
         let count = items.iter().filter(|it| it.kind.is_effect()).count();
         let (mut effects, mut is_window_open) = (0, false);
+        // A request without effects may still change the memory of its server, after any answer that it awaits.
+        let is_awaited = |it: &&Item| {
+            it.kind == Kind::Statement && it.exchange.is_some_and(|it| it.replied.is_some())
+        };
+        let last_wait =
+            items.iter().rfind(is_awaited).filter(|_| count == 0 && matches!(job, Job::Request(_)));
         for item in items {
             let earlier = self.entries.len();
             let meaning = &used.step(item).meaning;
@@ -65,7 +71,9 @@ impl<'p> Plan<'p> {
             let relies = meaning.writes.iter().any(|it| read.contains(it) && !written.contains(it));
             read.extend(&meaning.reads);
             written.extend(meaning.writes.iter().filter(|it| read.contains(it)));
-            if item.kind != Kind::Request && (relies || item.kind.is_effect() && is_new(item)) {
+            let may_change =
+                item.kind.is_effect() || last_wait.is_some_and(|it| it.position == item.position);
+            if item.kind != Kind::Request && (relies || may_change && is_new(item)) {
                 // A double click meets the locks of a transaction in the same way as at its earlier stall.
                 let has_double_click =
                     matches!(job, Job::Request(_)) && (relies || !is_window_open);

@@ -122,6 +122,8 @@ impl<'u> Use<'u> {
             *spare.entry(used.step(item).id.key).or_default() += 1;
         }
         let is_new = |item: &&Item| match spare.get_mut(&self.step(item).id.key) {
+            // Just after an equal call of an earlier use, a repeated call passes for a heartbeat.
+            _ if item.kind == Kind::Call => true,
             Some(left) if item.kind.is_effect() => {
                 std::mem::replace(left, left.saturating_sub(1)) == 0
             }
