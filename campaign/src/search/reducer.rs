@@ -107,17 +107,17 @@ impl<'r> Reducer<'r> {
             !is_late.get()
         };
         let before = Size { deviations: first.plan.len(), events };
-        let has_budget = options.shrink_attempts > 0 && !is_small && keep_going();
+        let attempts = if is_small { 0 } else { options.shrink_attempts };
+        // All swept runs have one seed, and a later one may have written the first log.
+        let is_final = |log: &Log| {
+            log.seed == first.seed
+                && if attempts == 0 { log.deviations == first.plan } else { !keep_going() }
+        };
         let written = journal.read(world, signature);
         let shrunk = match &written {
-            Some(log) if !has_budget && log.seed == first.seed => None,
+            Some(log) if is_final(log) => None,
             _ => cancel::catch(|| {
-                self.shrink(
-                    world,
-                    (first, others, before),
-                    (options.shrink_attempts, &keep_going),
-                    &interim,
-                )
+                self.shrink(world, (first, others, before), (attempts, &keep_going), &interim)
             }),
         };
         let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));

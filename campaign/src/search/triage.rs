@@ -302,12 +302,11 @@ pub(super) fn record_and_reduce(
     }
     // Faults get simpler within the bounds of the scenario, also if those of the seed went beyond.
     let within_bounds = &*scenario.scenario().world(false);
+    // A swept run with one fault is as small as an explanation needs it.
+    let has_one_fault =
+        |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
+    let is_small = campaign.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault);
     if let Some(first) = logged(campaign, within_bounds, signature, hit) {
-        // A swept run with one fault is as small as an explanation needs it.
-        let has_one_fault =
-            |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
-        let is_small =
-            campaign.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault);
         let first = Confirmed { is_small, ..first };
         return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);
     }
@@ -338,12 +337,8 @@ pub(super) fn record_and_reduce(
         }
     };
     let run = FailingRun { seed: found.seed, plan };
-    let first = Confirmed {
-        run,
-        events: recorded.outcome.events,
-        run_time: watch.elapsed() / 2,
-        is_small: false,
-    };
+    let first =
+        Confirmed { run, events: recorded.outcome.events, run_time: watch.elapsed() / 2, is_small };
     reducer.reduce(world, signature, (first, &hit.others), limit, found);
 }
 
