@@ -17,6 +17,7 @@ use super::proxy::Proxy;
 use super::sockets::{POLL, read_data, send};
 use crate::Manifest;
 use crate::automatic::footprint::model::Footprints;
+use crate::automatic::footprint::snapshot::Snapshot;
 use crate::findings::{Explained, answer_in_words};
 use crate::flows::client::Client;
 use crate::flows::study::Studied;
@@ -88,19 +89,19 @@ impl Bench<'_> {
         Visit { is_complete, ledger, answers }
     }
 
-    /// The footprints of the wrong tables, from the present data on. `None` if the finding is not about data.
-    fn footprints(&self) -> Result<Option<Footprints>, String> {
-        let tables = &self.explained.tables;
-        if !matches!(self.explained.finding.harm, Harm::HalfDone | Harm::WrongAmount) {
-            return Ok(None);
-        }
-        let (base, mut footprints) = (
-            read_data(&self.database, &self.studied.stores.counted)?,
-            self.studied.footprints.clone(),
-        );
+    /// The present data. `None` if the finding is not about data.
+    fn data(&self) -> Result<Option<Snapshot>, String> {
+        let matter = matches!(self.explained.finding.harm, Harm::HalfDone | Harm::WrongAmount);
+        matter.then(|| read_data(&self.database, &self.studied.stores.counted)).transpose()
+    }
+
+    /// The footprints of the wrong tables, from earlier data on. Redis has a kind of key only after its first write.
+    fn footprints(&self, base: Option<Snapshot>) -> Result<Option<Footprints>, String> {
+        let Some((base, now)) = base.zip(self.data()?) else { return Ok(None) };
+        let (tables, mut footprints) = (&self.explained.tables, self.studied.footprints.clone());
         let (seen, hidden): (Vec<_>, Vec<_>) = tables
             .iter()
-            .partition(|name| base.stores.values().any(|it| it.sizes().contains_key(&***name)));
+            .partition(|name| now.stores.values().any(|it| it.sizes().contains_key(&***name)));
         // One wrong amount is evidence enough, but a half needs its other half.
         let needs_all = seen.is_empty() || self.explained.finding.harm == Harm::HalfDone;
         if let Some(name) = hidden.first().filter(|_| needs_all) {
@@ -176,7 +177,7 @@ impl Bench<'_> {
 
     /// Checks that the flow works without the fault, and through the proxy.
     pub(super) fn control(&self, say: &mut dyn FnMut(&str)) -> Result<(), String> {
-        let (footprints, visit) = (self.footprints()?, self.visit(self.step.flow, &|_, _| {}));
+        let (base, visit) = (self.data()?, self.visit(self.step.flow, &|_, _| {}));
         say(&format!("  control      {}", visit.statuses()));
         if let Some(last) = visit.answers.last().filter(|_| !visit.is_complete) {
             return Err(format!(
@@ -185,7 +186,7 @@ impl Bench<'_> {
             ));
         }
         self.check_proxy()?;
-        match self.evidence(footprints.as_ref(), &visit)?.0 {
+        match self.evidence(self.footprints(base)?.as_ref(), &visit)?.0 {
             Some(it) => Err(format!(
                 "even in the control, {it}; stop other users of this system, or run the campaign again"
             )),
@@ -248,7 +249,7 @@ impl Bench<'_> {
 
     /// Makes the fault, and looks for the harm.
     pub(super) fn trial(&self, say: &mut dyn FnMut(&str)) -> Result<Confirmation, String> {
-        let (footprints, (mut user, rival)) = (self.footprints()?, self.break_visit());
+        let (base, (mut user, rival)) = (self.data()?, self.break_visit());
         say(&format!("  with fault   {}", user.statuses()));
         if let Some(rival) = rival {
             say(&format!("  beside it    {}", rival.statuses()));
@@ -274,7 +275,7 @@ impl Bench<'_> {
             let refused = later.answers.last().filter(|_| !later.is_complete);
             (refused.map(|it| self.describe(it)), "a later user gets through")
         } else {
-            self.evidence(footprints.as_ref(), &user)?
+            self.evidence(self.footprints(base)?.as_ref(), &user)?
         };
         Ok(evidence.map_or_else(
             || Confirmation::NotShown(otherwise.to_owned()),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use stormglass_simulator::internal::execution::{End, RunSpec};
-use stormglass_simulator::internal::steps::{Action, Listing, StepFault, Way};
+use stormglass_simulator::internal::steps::{Action, Actor, Listing, StepFault, Way};
 
 use super::Entry;
 use super::reactions::Site;
@@ -200,7 +200,16 @@ impl<'p> Plan<'p> {
         let (used, steps, step) = (self.used, self.used.steps(), self.used.step(item));
         let is_hold = |it: &StepFault| matches!(it.way, Way::Delay(_) | Way::HoldBefore { .. });
         let places = match item.exchange {
-            Some(exchange) => vec![exchange.sent],
+            Some(exchange) => {
+                // The first message of a connection cannot be late by itself. An earlier message or its reply then stands in.
+                let earlier =
+                    (0..=exchange.sent).rev().take_while(|it| steps[*it].actor != Actor::Client);
+                let mut own =
+                    earlier.filter(|it| steps[*it].request == step.request).chain(exchange.replied);
+                Vec::from_iter(
+                    own.find(|it| steps[*it].ways.iter().any(|it| matches!(it, Way::Delay(_)))),
+                )
+            }
             None => {
                 // The holds of an input follow its other steps. The first pass of each call comes before the change.
                 let is_of_input =
