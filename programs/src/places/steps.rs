@@ -1,4 +1,4 @@
-//! Names the [steps](stormglass_simulator::internal::steps) of a node, lists them with the faults that fit them, and breaks those
+//! Names the [steps] of a node, lists them with the faults that fit them, and breaks those
 //! that the description of the run names.
 
 use std::fmt::Display;
