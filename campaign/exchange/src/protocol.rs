@@ -20,7 +20,7 @@ const LARGEST_JSON: usize = 64 << 20;
 const PROBED: u64 = 10;
 
 /// A range of seeds of the job at a position of the campaign. The positions after the jobs stand for their
-/// [searchers](crate::searches), and the seeds for the positions of runs.
+/// searchers, and the seeds for the positions of runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[doc(hidden)]
 pub struct Batch {

@@ -28,7 +28,7 @@ pub trait Executor {
     /// Lets further lists continue from snapshots of earlier ones, and seeds share a process that is rewound, if the
     /// scenario has that. Their processes then have this one's memory of an earlier time.
     fn use_snapshots(&self) {}
-    /// Lets further runs ignore the [kept starts](super::kept), so that they can confirm the runs of those.
+    /// Lets further runs ignore the kept starts, so that they can confirm the runs of those.
     fn avoid_kept_starts(&self) {}
     /// Number of events that runs have skipped by snapshots.
     fn skipped_events(&self) -> u64 {
