@@ -18,7 +18,7 @@ use std::time::Duration;
 use libc::{POLLIN, POLLRDHUP, pid_t, pollfd};
 
 use crate::copies::fork::{Child, wait_for_input};
-use crate::copies::snapshot::copy_process;
+use crate::copies::snapshot::{copy_process, is_of_this_user};
 
 /// Milliseconds between two looks for children that have ended.
 const REAP_EVERY: c_int = 20;
@@ -261,15 +261,4 @@ fn leave_session() -> io::Result<()> {
         }
     }
     Ok(())
-}
-
-pub(super) fn is_of_this_user(stream: &UnixStream) -> bool {
-    let mut peer = libc::ucred { pid: 0, uid: 0, gid: 0 };
-    let (socket, mut length) = (stream.as_raw_fd(), size_of_val(&peer) as libc::socklen_t);
-    // SAFETY: the pointer comes with the size of its structure.
-    unsafe {
-        let into = (&raw mut peer).cast();
-        libc::getsockopt(socket, libc::SOL_SOCKET, libc::SO_PEERCRED, into, &raw mut length) == 0
-            && peer.uid == libc::geteuid()
-    }
 }

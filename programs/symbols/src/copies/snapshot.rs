@@ -3,6 +3,7 @@
 use std::cell::RefCell;
 use std::io::{self, PipeWriter, Read, Write};
 use std::net::Shutdown;
+use std::os::fd::AsRawFd as _;
 use std::os::linux::net::SocketAddrExt as _;
 use std::os::unix::net::{SocketAddr, UnixListener, UnixStream};
 
@@ -11,7 +12,6 @@ use stormglass_kernel::calls::Sysno;
 #[cfg(target_arch = "aarch64")]
 use crate::aarch64::on_linux;
 use crate::copies::fork::{Child, wait_for_input};
-use crate::copies::fork_server::is_of_this_user;
 use crate::system::coverage;
 use crate::system::forked::has_other_threads;
 #[cfg(target_arch = "x86_64")]
@@ -91,6 +91,17 @@ impl Orders {
                 return Ok(Orders(stream));
             }
         }
+    }
+}
+
+pub(super) fn is_of_this_user(stream: &UnixStream) -> bool {
+    let mut peer = libc::ucred { pid: 0, uid: 0, gid: 0 };
+    let (socket, mut length) = (stream.as_raw_fd(), size_of_val(&peer) as libc::socklen_t);
+    // SAFETY: the pointer comes with the size of its structure.
+    unsafe {
+        let into = (&raw mut peer).cast();
+        libc::getsockopt(socket, libc::SOL_SOCKET, libc::SO_PEERCRED, into, &raw mut length) == 0
+            && peer.uid == libc::geteuid()
     }
 }
 
