@@ -173,8 +173,10 @@ def write_wheel(out: Path, system: str, command: bytes | Files, level: int) -> P
 
 
 def write_archive(path: Path, folder: str, files: Files, level: int) -> Path:
+    # Users extract the command of a plain archive as `*/stormglass`, which must match no folder.
+    skill = SKILL if path.suffix == ".tgz" else "skill/"
     with gzip.GzipFile(path, "wb", level, mtime=SECONDS) as packed, tarfile.open(fileobj=packed, mode="w") as archive:
-        for file, content in (files | read(HERE, "README.md") | read(HERE / SKILL, "*", SKILL) | read(ROOT, "LICENSE-*")).items():
+        for file, content in (files | read(HERE, "README.md") | read(HERE / SKILL, "*", skill) | read(ROOT, "LICENSE-*")).items():
             entry = tarfile.TarInfo(f"{folder}/{file}")
             entry.size, entry.mode, entry.mtime = len(content), mode(content), SECONDS
             archive.addfile(entry, io.BytesIO(content))
