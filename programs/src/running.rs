@@ -186,7 +186,7 @@ impl Running {
     pub(crate) fn thaw(&mut self, lane: u32) -> bool {
         self.kernel().thaw();
         match self {
-            Running::Executable(processes) => processes.thaw(lane).is_ok(),
+            Running::Executable(processes) => processes.thaw_in(lane).is_ok(),
             _ => true,
         }
     }

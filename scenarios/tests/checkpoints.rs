@@ -82,10 +82,10 @@ fn check_pauses<S: Scenario>(scenario: &S) -> usize {
         let (mut plan, rng) = (world.record_plan(seed).deviations, &mut Rng::new(seed, "edits", 0));
         let mut run = world.begin_run(&Spec::of_list(seed, &plan), None);
         world.continue_as(&mut run, &bounded(seed, &plan), None);
-        while world.run_to_pause(&mut run, &bounded(seed, &plan), &bounded(seed, &plan)) {
+        while world.run_until_pause(&mut run, &bounded(seed, &plan), &bounded(seed, &plan)) {
             for _ in 0..8 {
                 let other = edited(&plan, rng);
-                if other != plan && world.can_continue_as(&run, &bounded(seed, &other)) {
+                if other != plan && world.can_become(&run, &bounded(seed, &other)) {
                     world.continue_as(&mut run, &bounded(seed, &other), None);
                     (plan, changes) = (other, changes + 1);
                 }
@@ -117,9 +117,9 @@ fn pauses_of_a_node_that_end_together_keep_their_order() {
     let lists = [[early.clone(), late.clone()], [late, early]];
     let [own, swapped] = lists.each_ref().map(|list| Spec::of_list(0, list));
     let mut run = world.begin_run(&own, None);
-    assert!(world.run_to_pause(&mut run, &own, &own));
-    assert!(world.can_continue_as(&run, &own));
-    assert!(!world.can_continue_as(&run, &swapped));
+    assert!(world.run_until_pause(&mut run, &own, &own));
+    assert!(world.can_become(&run, &own));
+    assert!(!world.can_become(&run, &swapped));
 }
 
 /// Lets other seeds draw the rest of seeds and of their lists. Returns the number of different runs.

@@ -32,10 +32,15 @@ impl Processes {
         }
     }
 
-    /// Copies the real processes, in a copy of the simulator's process. Copies that exist at the same time need different
-    /// `lanes` from 1 on.
-    pub fn thaw(&mut self, lane: u32) -> Result<(), Error> {
+    /// [`thaw`](Self::thaw) for copies that exist at the same time. They need different lanes from 1 on.
+    #[doc(hidden)]
+    pub fn thaw_in(&mut self, lane: u32) -> Result<(), Error> {
         self.channels.move_to(lane);
+        self.thaw()
+    }
+
+    /// Copies the real processes, in a copy of the simulator's process.
+    pub fn thaw(&mut self) -> Result<(), Error> {
         self.each_stub(Stub::thaw)
     }
 

@@ -234,8 +234,8 @@ impl<S: Scenario> Engine for TypedWorld<'_, S> {
         self.world.borrow().types_of_requests(list)
     }
 
-    fn start_of(&self, spec: &Spec<'_>) -> Start {
-        self.world.borrow_mut().start_of(spec)
+    fn start_for(&self, spec: &Spec<'_>) -> Start {
+        self.world.borrow_mut().start_for(spec)
     }
 
     fn shares_start(&self, spec: &Spec<'_>) -> bool {

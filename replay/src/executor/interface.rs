@@ -47,7 +47,7 @@ pub trait Engine {
     /// See [`World::types_of_requests`](stormglass_simulator::World::types_of_requests).
     fn types_of_requests(&self, list: &[Deviation]) -> Vec<u32>;
     /// The start of a run.
-    fn start_of(&self, spec: &Spec<'_>) -> Start;
+    fn start_for(&self, spec: &Spec<'_>) -> Start;
     /// True if a run may continue a warm-up that it has not made itself.
     fn shares_start(&self, spec: &Spec<'_>) -> bool;
     /// Begins a run.
@@ -64,9 +64,9 @@ pub trait Paused {
     /// Number of its events so far.
     fn events(&self) -> u64;
     /// True if another run with its start is the same so far.
-    fn can_continue_as(&self, spec: &Spec<'_>) -> bool;
+    fn can_become(&self, spec: &Spec<'_>) -> bool;
     /// Runs to the next pause that is worth a snapshot. False if there is none; the run can then only finish.
-    fn run_to_pause(&mut self, spec: &Spec<'_>, previous: &Spec<'_>) -> bool;
+    fn run_until_pause(&mut self, spec: &Spec<'_>, previous: &Spec<'_>) -> bool;
     /// Runs to the end. Returns nothing if the view needs an observer that the run has not had from its start.
     fn finish(&mut self, spec: &Spec<'_>, view: &View) -> Option<Executed>;
     /// Continues a watched warm-up with the fault-free run, whole or up to the end of its fault phase.

@@ -30,7 +30,7 @@ impl KeptStart {
     /// Keeps the start of the runs without random faults. Without `known` failures, the fault-free run has that start, too.
     pub fn of_sweep(scenario: &dyn Simulate, known: &[Signature]) -> Option<KeptStart> {
         let starts = Starts::of(scenario)?;
-        KeptStart::new(starts, &starts.start_of(&Baseline::spec(), known), None)
+        KeptStart::new(starts, &starts.start_for(&Baseline::spec(), known), None)
     }
 
     /// Keeps the start of the run of a plan.
@@ -49,7 +49,7 @@ impl KeptStart {
     pub fn of_seed(scenario: &dyn Simulate, seed: u64) -> Option<KeptStart> {
         let (starts, usual) = (Starts::of(scenario)?, KeptStart::of_sweep(scenario, &[]));
         starts.learn(false);
-        let start = starts.start_of(&Spec::of_seed(seed), &[]);
+        let start = starts.start_for(&Spec::of_seed(seed), &[]);
         usual
             .filter(|it| it.name == starts.name(&start))
             .or_else(|| KeptStart::new(starts, &start, None))
@@ -58,7 +58,7 @@ impl KeptStart {
     /// Makes the warm-up of the [sweep](KeptStart::of_sweep), if any caller keeps that start.
     pub fn warm_up_sweep(scenario: &dyn Simulate, known: &[Signature]) {
         Starts::of(scenario)
-            .and_then(|it| it.connect(&it.name(&it.start_of(&Baseline::spec(), known))));
+            .and_then(|it| it.connect(&it.name(&it.start_for(&Baseline::spec(), known))));
     }
 
     /// Makes the fault-free run of a scenario if its start is kept. Otherwise the scenario makes that run when it is asked.
@@ -99,10 +99,10 @@ impl<'s> Starts<'s> {
         Some(Starts { scenario, snapshots: scenario.isolation()?.snapshots()?, sharing })
     }
 
-    fn start_of(&self, spec: &Spec<'_>, known: &[Signature]) -> Start {
+    fn start_for(&self, spec: &Spec<'_>, known: &[Signature]) -> Start {
         let world = self.scenario.world_here(false);
         world.continue_after(known);
-        world.runs().engine().start_of(spec)
+        world.runs().engine().start_for(spec)
     }
 
     /// The name of the process that keeps a start.
@@ -127,7 +127,7 @@ impl<'s> Starts<'s> {
         let is_known = if is_whole { baseline.get().is_some() } else { profile.get().is_some() };
         self.scenario.hooks().strategy().filter(|it| it.learns && !is_known)?;
         let learned = cache.read(is_whole).or_else(|| {
-            let mut copy = self.copy(&self.start_of(&Baseline::spec(), &[]))?;
+            let mut copy = self.copy(&self.start_for(&Baseline::spec(), &[]))?;
             let reply = Order::Learn { is_whole }.ask(&mut *copy);
             cancel::check();
             if let Some(Reply::Learned(learned)) = reply { Some(*learned) } else { None }

@@ -174,16 +174,16 @@ impl<S: Scenario> Paused for TypedRun<'_, '_, S> {
         self.world.borrow().events()
     }
 
-    fn can_continue_as(&self, spec: &Spec<'_>) -> bool {
-        self.run.as_ref().is_some_and(|run| self.world.borrow().can_continue_as(run, spec))
+    fn can_become(&self, spec: &Spec<'_>) -> bool {
+        self.run.as_ref().is_some_and(|run| self.world.borrow().can_become(run, spec))
     }
 
-    fn run_to_pause(&mut self, spec: &Spec<'_>, previous: &Spec<'_>) -> bool {
+    fn run_until_pause(&mut self, spec: &Spec<'_>, previous: &Spec<'_>) -> bool {
         let (Some(run), mut world) = (&mut self.run, self.world.borrow_mut()) else { return false };
         if std::mem::take(&mut self.is_frozen) {
             world.continue_as(run, spec, None);
         }
-        world.run_to_pause(run, spec, previous)
+        world.run_until_pause(run, spec, previous)
     }
 
     fn finish(&mut self, spec: &Spec<'_>, view: &View) -> Option<Executed> {

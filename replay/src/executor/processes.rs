@@ -108,10 +108,10 @@ impl<'s> Processes<'s> {
         work(Fresh { scenario, isolation, beyond, known: &self.known.borrow() })
     }
 
-    fn start_of(&self, spec: &Spec<'_>) -> Start {
+    fn start_for(&self, spec: &Spec<'_>) -> Start {
         let world = self.draws.get_or_init(|| self.scenario.world_here(self.beyond));
         world.continue_after(&self.known.borrow());
-        world.runs().engine().start_of(spec)
+        world.runs().engine().start_for(spec)
     }
 
     /// True if similar runs will follow, so that a run should use and leave snapshots.
@@ -133,7 +133,7 @@ impl<'s> Processes<'s> {
         if matches!(spec.end, End::Fatal(_)) || tree.is_none() && starts.is_none() {
             return Err(None);
         }
-        let start = self.start_of(spec);
+        let start = self.start_for(spec);
         let digest = hash_of(&start);
         match self.failures.get() {
             (MOST_FAILURES, reason) => return Err(reason),

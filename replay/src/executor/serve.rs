@@ -58,12 +58,12 @@ impl Server<'_> {
         let spec = &order.spec.borrowed();
         // Never dropped: the process ends after this, and machines may run long destructors.
         let run = match warm_up {
-            Some(run) if run.can_continue_as(spec) => return self.go_on(run, order, link),
+            Some(run) if run.can_become(spec) => return self.go_on(run, order, link),
             Some(_) => return send(&Reply::Declined, link),
             None if spec.list().is_some() || !engine.shares_start(spec) => {
                 Box::leak(engine.begin(spec))
             }
-            None => match engine.warm_up(&engine.start_of(spec)) {
+            None => match engine.warm_up(&engine.start_for(spec)) {
                 Some(run) => Box::leak(run),
                 None => return send(&Reply::Failed(Fallback::WarmUp), link),
             },
@@ -77,7 +77,8 @@ impl Server<'_> {
         let mut own: Option<Box<dyn Link>> = None;
         let mut release: Option<Box<dyn FnOnce()>> = None;
         while let Some(slot) = &order.task.slot
-            && run.run_to_pause(&order.spec.borrowed(), &self.numbered(&slot.previous).borrowed())
+            && run
+                .run_until_pause(&order.spec.borrowed(), &self.numbered(&slot.previous).borrowed())
         {
             run.freeze();
             let (reply, link) = (
@@ -114,7 +115,7 @@ impl Server<'_> {
                 return None;
             };
             let order = self.read(*task);
-            if !run.can_continue_as(&order.spec.borrowed()) {
+            if !run.can_become(&order.spec.borrowed()) {
                 send(&Reply::Declined, link);
                 continue;
             }

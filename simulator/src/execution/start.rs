@@ -109,7 +109,7 @@ pub(crate) fn is_setting(deviation: &Deviation) -> bool {
 #[doc(hidden)]
 impl<S: Scenario> World<'_, S> {
     /// The start of a run.
-    pub fn start_of(&mut self, spec: &Spec<'_>) -> Start {
+    pub fn start_for(&mut self, spec: &Spec<'_>) -> Start {
         if let Plan::Listed(list, _) = spec.plan {
             return Start::of(self.scenario, spec.seed, list);
         }

@@ -126,7 +126,7 @@ impl<S: Scenario> World<'_, S> {
 
     /// Runs to the next pause that is worth a snapshot. False if there is none. The run after it probably resembles
     /// the `previous` one.
-    pub fn run_to_pause(
+    pub fn run_until_pause(
         &mut self,
         run: &mut Underway,
         spec: &Spec<'_>,
@@ -141,11 +141,11 @@ impl<S: Scenario> World<'_, S> {
             }
             Course::Drawn(_) => self.pause_drawn(run, spec),
         };
-        is_paused && self.can_continue_as(run, spec)
+        is_paused && self.can_become(run, spec)
     }
 
     /// True if another run with the same [start](super::Start) would have been the same up to this pause.
-    pub fn can_continue_as(&self, run: &Underway, spec: &Spec<'_>) -> bool {
+    pub fn can_become(&self, run: &Underway, spec: &Spec<'_>) -> bool {
         let is_in_time = self.events < spec.end.most_events()
             && spec.further.is_none_or(|it| self.events < it.after)
             && !matches!(spec.end, End::Fatal(_));
@@ -157,7 +157,7 @@ impl<S: Scenario> World<'_, S> {
             }
     }
 
-    /// Turns a paused run into one that it [can continue as](World::can_continue_as).
+    /// Turns a paused run into one that it [can become](World::can_become).
     pub fn continue_as(&mut self, run: &mut Underway, spec: &Spec<'_>, watch: Watched<S>) {
         run.bound = self.bound_of(spec);
         self.set_bounds(run.bound);
