@@ -23,7 +23,7 @@ mod supported;
 
 pub(crate) use supported::{
     CachedText, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain, explain_all,
-    findings, images, show_preparations, try_out,
+    findings, flow, images, show_preparations, try_out,
 };
 
 /// The first manifest of a repository.

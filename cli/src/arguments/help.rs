@@ -22,7 +22,7 @@ pub(crate) const SHIPPED: &str = "The shipped machines and their planted bugs";
 
 /// The subcommands by task, in the order of the help.
 const GROUPS: [(&str, &[&str]); 7] = [
-    ("Test an application", &["new", "record", "campaign", "replay", "accept", "confirm"]),
+    ("Test an application", &["new", "record", "flow", "campaign", "replay", "accept", "confirm"]),
     (
         "Understand a failure",
         &["story", "explain", "exec", "files", "debug", "walk", "run", "shrink"],

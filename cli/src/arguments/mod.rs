@@ -6,6 +6,7 @@ mod exchange;
 mod executables;
 mod exhaust;
 mod findings;
+mod flow;
 pub(crate) mod help;
 mod history;
 pub(crate) mod images;
@@ -31,6 +32,7 @@ pub(crate) use exchange::{Fraction, Merge, Status, Worker};
 pub(crate) use executables::{Exec, Files, LogManifest};
 pub(crate) use exhaust::Exhaust;
 pub(crate) use findings::{Accept, Confirm};
+pub(crate) use flow::Flow;
 pub(crate) use history::{EventOrder, History, Model};
 pub(crate) use images::Images;
 pub(crate) use incident::Incident;
@@ -96,6 +98,7 @@ pub(crate) enum Command {
     Exhaust(Exhaust),
     Replay(Replay),
     Accept(Accept),
+    Flow(Flow),
     Confirm(Confirm),
     Story(Story),
     Explain(Explain),

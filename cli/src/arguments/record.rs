@@ -24,6 +24,9 @@ pub(crate) struct Record {
     /// File for the recording.
     #[arg(long, value_name = "FILE.har", default_value = "flow.har")]
     pub(crate) out: PathBuf,
+    /// Also write one recording for each test of the command, into a new folder with the name of --out.
+    #[arg(long)]
+    pub(crate) split: bool,
     /// Port of the recorder [default: a free one].
     #[arg(long, value_name = "N")]
     pub(crate) port: Option<u16>,

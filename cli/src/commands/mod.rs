@@ -98,6 +98,7 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Replay(arguments) if arguments.repair => repair::repair(session, &arguments),
         Command::Replay(arguments) => replay::replay(session, &arguments),
         Command::Accept(arguments) => crate::manifests::accept(session, &arguments),
+        Command::Flow(arguments) => crate::manifests::flow(session, &arguments),
         Command::Confirm(arguments) => crate::manifests::confirm(session, &arguments),
         Command::Story(arguments) => story::story(session, &arguments),
         Command::Explain(arguments) => explain::explain(session, &arguments),

@@ -3,6 +3,7 @@
 mod archive;
 mod message;
 mod proxy;
+mod split;
 
 use std::ffi::OsString;
 use std::net::{Ipv4Addr, TcpListener};
@@ -38,18 +39,25 @@ const PAUSE: Duration = Duration::from_millis(20);
 /// After Ctrl-C, a command has so many pauses to end by itself.
 const LAST_PAUSES: u32 = 100;
 
-#[derive(Serialize)]
-struct Recorded<'r> {
+#[derive(Default, Serialize)]
+struct Recorded {
     file: String,
-    steps: Vec<&'r str>,
+    steps: Vec<String>,
     secrets: Vec<String>,
     notes: Vec<String>,
+    /// The recordings of its tests, if it was split.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tests: Vec<Recorded>,
+    /// The operation of each step, after a space.
+    #[serde(skip)]
+    operations: Vec<String>,
 }
 
 pub(crate) fn record(session: &mut Session, arguments: &Record) -> Result<Exit, Problem> {
-    let Record { url, out, port, command } = arguments;
+    let Record { url, out, split, port, command } = arguments;
     let application = Application::at(url)?;
     replaced::check(out, Kind::Recording, "--out")?;
+    split.then(|| split::folder_of(out)).transpose()?;
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, port.unwrap_or(0)));
     let (port, listener) = listener
         .and_then(|listener| Ok((listener.local_addr()?.port(), listener)))
@@ -68,7 +76,8 @@ pub(crate) fn record(session: &mut Session, arguments: &Record) -> Result<Exit, 
     proxy.serve(listener);
     if child.is_none() {
         let line = format!(
-            "recording; open {address} in a private window, and press Ctrl-C when you are done\n"
+            "recording; open {address} in a private window, and press Ctrl-C when you are done\n\
+             give a link from a mail this host and port, too\n"
         );
         match session.json {
             true => eprint!("{line}"),
@@ -90,7 +99,26 @@ pub(crate) fn record(session: &mut Session, arguments: &Record) -> Result<Exit, 
         let line = format!("no request was recorded; {advice}");
         return Err(Problem::with_details(line, &lines(&notes)));
     }
-    report(session, out, notes)?;
+    let recorded = match split {
+        true => {
+            let tests = split::split(out, &text_of(out)?)?
+                .into_iter()
+                .map(|it| Recorded::read(&it, Vec::new()));
+            Recorded {
+                file: out.display().to_string(),
+                notes,
+                tests: tests.collect::<Result<_, _>>()?,
+                ..Recorded::default()
+            }
+        }
+        false => Recorded::read(out, notes)?,
+    };
+    let next = if has_failed {
+        vec!["the recording may be incomplete, since the command failed".to_owned()]
+    } else {
+        recorded.next(&session.program)
+    };
+    session.print(&recorded, || lines(&[recorded.lines(), next].concat()));
     Ok(Exit::of(!has_failed))
 }
 
@@ -133,24 +161,38 @@ fn wait(mut child: Option<Child>, stop: &AtomicBool) -> Option<String> {
     }
 }
 
-/// Reads the file as a campaign will, and prints its steps.
-fn report(session: &mut Session, out: &Path, mut notes: Vec<String>) -> Result<(), Problem> {
-    let file = out.display().to_string();
-    let text =
-        std::fs::read_to_string(out).map_err(|it| Problem::file(out, &it, "record again"))?;
-    let flow = Flow::from_har(&file, &text)
-        .map_err(|error| Problem::with_details(format!("{file}: {error}"), &lines(&notes)))?;
-    notes.extend(
-        flow.dropped().iter().map(|it| format!("no step, since {}: {}", it.obstacle, it.label)),
-    );
-    let steps = Vec::from_iter(flow.steps().iter().map(|step| step.label()));
-    let secrets = Vec::from_iter(flow.secrets().iter().map(ToString::to_string));
-    let recorded = Recorded { file, steps, secrets, notes };
-    let program = session.program.clone();
-    session.print(&recorded, || {
-        let Recorded { file, steps, secrets, notes } = &recorded;
-        let mut all = vec![format!("{file}: recorded these steps")];
-        all.extend(steps.iter().zip(1..).map(|(step, number)| format!("{number:4}  {step}")));
+fn text_of(file: &Path) -> Result<String, Problem> {
+    std::fs::read_to_string(file).map_err(|it| Problem::file(file, &it, "record again"))
+}
+
+impl Recorded {
+    /// Reads a file as a campaign will.
+    fn read(path: &Path, mut notes: Vec<String>) -> Result<Recorded, Problem> {
+        let file = path.display().to_string();
+        let flow = Flow::from_har(&file, &text_of(path)?)
+            .map_err(|error| Problem::with_details(format!("{file}: {error}"), &lines(&notes)))?;
+        notes.extend(
+            flow.dropped().iter().map(|it| format!("no step, since {}: {}", it.obstacle, it.label)),
+        );
+        let names = flow.steps().iter().map(|it| {
+            (it.label().to_owned(), String::from_iter(it.operation().map(|it| format!(" {it}"))))
+        });
+        let ((steps, operations), secrets) =
+            (names.unzip(), flow.secrets().iter().map(ToString::to_string).collect());
+        Ok(Recorded { file, steps, secrets, notes, tests: Vec::new(), operations })
+    }
+
+    fn lines(&self) -> Vec<String> {
+        let Recorded { file, steps, secrets, notes, tests, operations } = self;
+        let mut all = Vec::from_iter(tests.iter().flat_map(Recorded::lines));
+        all.extend(tests.is_empty().then(|| format!("{file}: recorded these steps")));
+        all.extend(
+            steps
+                .iter()
+                .zip(operations)
+                .zip(1..)
+                .map(|((step, name), number)| format!("{number:4}  {step}{name}")),
+        );
         all.extend(notes.iter().cloned());
         if !secrets.is_empty() {
             all.push(
@@ -158,14 +200,22 @@ fn report(session: &mut Session, out: &Path, mut notes: Vec<String>) -> Result<(
             );
             all.extend(secrets.iter().map(|secret| format!("  {secret}")));
         }
-        if Path::new("stormglass.toml").exists() {
-            all.push("next, add this line to [clients] in stormglass.toml:".into());
-            all.push(format!("  flows = [{}]", serde_json::json!(file)));
-        } else {
-            all.push("next, in the folder of your application:".into());
-            all.push(format!("  {program} new"));
+        all
+    }
+
+    /// The lines that tell the user how to go on.
+    fn next(&self, program: &str) -> Vec<String> {
+        if !Path::new("stormglass.toml").exists() && self.tests.is_empty() {
+            return vec![
+                "next, in the folder of your application:".into(),
+                format!("  {program} new"),
+            ];
         }
-        lines(&all)
-    });
-    Ok(())
+        let flows = if self.tests.is_empty() { std::slice::from_ref(self) } else { &self.tests };
+        let files = Vec::from_iter(flows.iter().map(|it| serde_json::json!(it.file).to_string()));
+        vec![
+            "next, add this line to [clients] in stormglass.toml:".into(),
+            format!("  flows = [{}]", files.join(", ")),
+        ]
+    }
 }

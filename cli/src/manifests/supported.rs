@@ -3,6 +3,7 @@
 mod doctor;
 mod exec;
 mod explained;
+mod flow;
 mod images;
 
 use std::hash::Hash;
@@ -18,6 +19,7 @@ use stormglass_replay::RawLog;
 pub(crate) use self::doctor::findings;
 pub(crate) use self::exec::exec;
 pub(crate) use self::explained::{accept, confirm, explain, explain_all};
+pub(crate) use self::flow::flow;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
 use crate::arguments::LogManifest;
 use crate::manifests::Draft;

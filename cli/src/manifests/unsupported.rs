@@ -7,7 +7,7 @@ use stormglass_campaign::{Registry, Runnable, quoted};
 use stormglass_findings::Finding as Explained;
 use stormglass_replay::RawLog;
 
-use crate::arguments::{Accept, Confirm, Exec, Images, LogManifest};
+use crate::arguments::{Accept, Confirm, Exec, Flow, Images, LogManifest};
 use crate::commands::doctor::{Finding, State};
 use crate::exit::Exit;
 use crate::manifests::{Draft, TestedImage};
@@ -129,6 +129,10 @@ pub(crate) fn exec(_: &mut Session, arguments: &Exec) -> Result<Exit, Problem> {
 }
 
 pub(crate) fn accept(_: &mut Session, arguments: &Accept) -> Result<Exit, Problem> {
+    Err(unsupported(&arguments.manifest))
+}
+
+pub(crate) fn flow(_: &mut Session, arguments: &Flow) -> Result<Exit, Problem> {
     Err(unsupported(&arguments.manifest))
 }
 

@@ -8,47 +8,15 @@ use crate::document::Document;
 use crate::expected::shows;
 use crate::flow::Step;
 use crate::locator::{self, Locator, Offer};
+use crate::mend::{Mend, Reading, Word};
 use crate::recording::Recording;
-use crate::source::{Choice, Source};
+use crate::source::{Channel, Choice, Source};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
-use crate::typed::{Freshness, SHORTEST_INNER, Typed, typed_values};
+use crate::typed::{SHORTEST_INNER, Typed, typed_values};
 use crate::words::{
     is_distinctive, is_id, is_id_key, is_password_key, letters, mentions, noun, occurrences,
 };
 use crate::{csrf, header, url};
-
-/// An answer to each question that a recording leaves open.
-#[derive(Clone, Copy, Debug)]
-pub(crate) struct Guess {
-    pub freshness: Freshness,
-    pub doubts_account: bool,
-    /// Whether to act on weak hints: equal ids under unrelated names, a token that no request shows, and
-    /// links in a page that the recording lacks.
-    pub is_bold: bool,
-    /// Whether a word of a path is an id if a write has brought it up, as the code of a short link is.
-    pub takes_words: bool,
-    /// Whether a small id comes from the latest link to the whole path. In a new database, all kinds of ids are 1.
-    pub follows_links: bool,
-}
-
-impl Guess {
-    const fn new(freshness: Freshness, doubts_account: bool, is_bold: bool) -> Self {
-        Self { freshness, doubts_account, is_bold, takes_words: false, follows_links: false }
-    }
-
-    /// The most probable first.
-    pub(crate) const ALL: [Self; 9] = [
-        Self::new(Freshness::Names, false, true),
-        Self::new(Freshness::Names, true, true),
-        Self::new(Freshness::Names, false, false),
-        Self::new(Freshness::Texts, false, true),
-        Self::new(Freshness::Accounts, false, true),
-        Self::new(Freshness::Keys, false, false),
-        Self { takes_words: true, ..Self::new(Freshness::Names, false, true) },
-        Self::new(Freshness::Urls, false, true),
-        Self { follows_links: true, ..Self::new(Freshness::Names, false, true) },
-    ];
-}
 
 /// The steps of a flow, and the origins of their variable values.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -59,12 +27,19 @@ pub(crate) struct Plan {
     pub typed: Vec<String>,
 }
 
+impl Plan {
+    /// True if a replay replaces this recorded segment of a path.
+    pub(crate) fn varies(&self, segment: &str) -> bool {
+        shows(segment, &self.typed)
+            || !is_id(segment) && self.sources.iter().any(|it| it.recorded == segment)
+    }
+}
+
 struct Binder<'a, 'd> {
     recording: &'a Recording,
     documents: &'a [Document<'d>],
-    guess: Guess,
-    /// The ids that look like words.
-    codes: Vec<String>,
+    /// The mends that keep or take a value, each with its first step and its word.
+    mends: Vec<(usize, Word<'a>, &'a Mend)>,
     typed: Vec<Typed>,
     /// The step of each typed value, by its letters.
     typed_at: BTreeMap<String, usize>,
@@ -73,28 +48,39 @@ struct Binder<'a, 'd> {
     /// For each short value, the number of the answers that were searched for it, and their offers with their steps.
     offered: BTreeMap<String, (usize, Vec<(usize, Offer)>)>,
     plan: Plan,
-    /// The recorded cookies before the current step.
-    jar: Jar,
+    /// The recorded cookies of each user before the current step.
+    jars: BTreeMap<usize, Jar>,
     /// The sources of distinctive values.
     tokens: BTreeMap<String, usize>,
     /// Values that a request has sent before any answer had them. A short one has its key beside it.
     constants: BTreeSet<(String, String)>,
 }
 
-pub(crate) fn plan(recording: &Recording, documents: &[Document], guess: Guess) -> Plan {
+pub(crate) fn plan(recording: &Recording, documents: &[Document], reading: &Reading) -> Plan {
     let exchanges = &recording.exchanges;
-    let typed = typed_values(recording, documents, guess.freshness, guess.doubts_account);
+    let (mut typed, mut mends) = (typed_values(recording, documents, false), Vec::new());
+    for mend in &reading.0 {
+        let (Mend::Fresh(spot) | Mend::Keep(spot) | Mend::Take { spot, .. }) = mend else {
+            continue;
+        };
+        let Some(word) = spot.word(&recording.steps) else { continue };
+        typed.retain(|it| letters(&it.value) != letters(word.text()));
+        match mend {
+            Mend::Fresh(_) => typed.push(Typed { value: word.text().to_owned(), step: spot.step }),
+            _ => mends.push((spot.step, word, mend)),
+        }
+    }
+    typed.sort_by_key(|it| it.step);
     let mut binder = Binder {
         recording,
         documents,
         typed_at: typed.iter().map(|it| (letters(&it.value), it.step)).collect(),
         variable: RefCell::default(),
         offered: BTreeMap::new(),
-        guess,
-        codes: if guess.takes_words { codes(recording, documents) } else { Vec::new() },
+        mends,
         plan: Plan { typed: typed.iter().map(|t| t.value.clone()).collect(), ..Plan::default() },
         typed,
-        jar: Jar::default(),
+        jars: BTreeMap::new(),
         tokens: BTreeMap::new(),
         constants: BTreeSet::new(),
     };
@@ -102,51 +88,29 @@ pub(crate) fn plan(recording: &Recording, documents: &[Document], guess: Guess) 
         for slot in step.slots_mut().filter(|slot| !slot.value.is_empty()) {
             slot.pieces = binder.pieces(slot, index);
         }
-        binder.jar.update(&exchanges[index].target, &exchanges[index].answer_headers);
+        binder
+            .jars
+            .entry(step.user)
+            .or_default()
+            .update(&exchanges[index].target, &exchanges[index].answer_headers);
         binder.plan.steps.push(step);
     }
-    if guess.is_bold {
+    if !reading.0.contains(&Mend::NoAuthorization) {
         binder.restore_authorization();
     }
     binder.plan
 }
 
-/// The segments of paths that first appear in the answer to a write, or in the page after its redirect. A login also
-/// brings up routes, so its answers do not count, nor do plain words in lower case beside segments of mixed case.
-fn codes(recording: &Recording, documents: &[Document]) -> Vec<String> {
-    let exchanges = &recording.exchanges;
-    let creates = |step: usize| {
-        let is_login = recording.steps[step]
-            .body
-            .slots()
-            .any(|it| is_password_key(it.name()) && !it.value.is_empty());
-        !exchanges[step].is_read() && !is_login
-    };
-    let is_code = |word: &String| {
-        let is_in = |text: &str| occurrences(text, word).next().is_some();
-        let sent = recording.steps.iter().position(|step| step.slots().any(|it| is_in(&it.value)));
-        let shown = documents[..sent.unwrap_or(0)].iter().position(|it| {
-            it.occurrences(word).next().is_some()
-                || header(it.headers, "location").is_some_and(is_in)
-        });
-        shown.is_some_and(|it| {
-            creates(it) || it > 0 && exchanges[it - 1].status / 100 == 3 && creates(it - 1)
-        })
-    };
-    let words = BTreeSet::from_iter(exchanges.iter().flat_map(|it| url::segments(&it.target)));
-    let codes = words.into_iter().filter(|it| it.len() >= 4 && !is_id(it)).filter(is_code);
-    let (plain, mixed): (Vec<_>, _) =
-        codes.partition(|it| it.bytes().all(|b| b.is_ascii_lowercase()));
-    if mixed.is_empty() { plain } else { mixed }
-}
-
 impl Binder<'_, '_> {
     fn pieces(&mut self, slot: &Slot, step: usize) -> Vec<Piece> {
-        let value = slot.value.as_str();
+        let (value, mended) = (slot.value.as_str(), self.mended(slot, step));
+        if !mended.is_empty() {
+            return self.inner_pieces(value, step, mended);
+        }
         if is_password_key(slot.name()) && slot.place != Place::Path {
             return Vec::new();
         }
-        if let Some(piece) = self.cookie(slot) {
+        if let Some(piece) = self.cookie(slot, step) {
             return vec![piece];
         }
         // A segment that precedes the typing of an equal word is a route. A query may ask whether a name is free.
@@ -177,16 +141,41 @@ impl Binder<'_, '_> {
         if is_segment && !is_distinctive(value) {
             Vec::new()
         } else {
-            self.inner_pieces(value, step)
+            self.inner_pieces(value, step, Vec::new())
         }
     }
 
+    /// The beginning, the end and the piece of each mended word of a slot.
+    fn mended(&mut self, slot: &Slot, needed_by: usize) -> Vec<(usize, usize, Piece)> {
+        let mut places = Vec::new();
+        for word in if self.mends.is_empty() { Vec::new() } else { Word::all(slot) } {
+            let earlier =
+                self.mends.iter().filter(|it| it.0 <= needed_by && it.1.text() == word.text());
+            let latest =
+                earlier.filter(|it| it.1.identity() == word.identity()).max_by_key(|it| it.0);
+            let piece = match latest.map(|it| it.2) {
+                None => continue,
+                Some(&Mend::Take { channel, step, ref locator, .. }) if step <= needed_by => {
+                    Piece::Taken(self.source_in(
+                        channel,
+                        (step, needed_by),
+                        locator.clone(),
+                        word.text(),
+                    ))
+                }
+                Some(_) => Piece::Text(word.text().to_owned()),
+            };
+            places.push((word.range.start, word.range.end, piece));
+        }
+        places
+    }
+
     /// A script has copied a cookie into the request.
-    fn cookie(&self, slot: &Slot) -> Option<Piece> {
+    fn cookie(&self, slot: &Slot, step: usize) -> Option<Piece> {
         if slot.place == Place::Cookie || !is_distinctive(&slot.value) {
             return None;
         }
-        self.jar.all().find_map(|(name, value)| {
+        self.jars.get(&self.recording.steps[step].user)?.all().find_map(|(name, value)| {
             let is_decoded = value != slot.value;
             (!is_decoded || url::decode(value) == slot.value)
                 .then(|| Piece::Cookie { name: name.to_owned(), is_decoded })
@@ -194,7 +183,12 @@ impl Binder<'_, '_> {
     }
 
     /// Replaces the known values inside a longer text, such as a URL or a query of GraphQL.
-    fn inner_pieces(&mut self, text: &str, step: usize) -> Vec<Piece> {
+    fn inner_pieces(
+        &mut self,
+        text: &str,
+        step: usize,
+        mut places: Vec<(usize, usize, Piece)>,
+    ) -> Vec<Piece> {
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"-_".contains(c);
         for word in text.split(is_separator).filter(|word| word.len() >= 16).take(64) {
             let is_constant = self.constants.contains(&(String::new(), word.to_owned()));
@@ -209,7 +203,6 @@ impl Binder<'_, '_> {
         let known = (typed.map(|typed| (&typed.value, Piece::Fresh(typed.value.clone()))))
             .chain(self.tokens.iter().map(|(value, &source)| (value, Piece::Taken(source))))
             .chain([(&self.recording.exchanges[step].origin, Piece::Origin)]);
-        let mut places = Vec::new();
         for (value, piece) in known.filter(|(value, _)| value.len() <= text.len()) {
             places.extend(occurrences(text, value).map(|at| (at, at + value.len(), piece.clone())));
         }
@@ -222,23 +215,26 @@ impl Binder<'_, '_> {
             }
         }
         pieces.extend((done > 0).then(|| Piece::Text(text[done..].to_owned())));
+        pieces.retain(|it| *it != Piece::Text(String::new()));
         pieces
     }
 
     /// Whether a segment of a path may differ between replays.
     fn varies(&self, segment: &str) -> bool {
-        let is_known =
-            || shows(segment, &self.plan.typed) || self.codes.iter().any(|it| it == segment);
+        let is_known = || {
+            shows(segment, &self.plan.typed)
+                || self
+                    .mends
+                    .iter()
+                    .any(|it| matches!(it.2, Mend::Take { .. }) && it.1.text() == segment)
+        };
         is_id(segment)
             || *self.variable.borrow_mut().entry(segment.to_owned()).or_insert_with(is_known)
     }
 
     fn offers(&self, step: usize, value: &str) -> Vec<Offer> {
         let varies = |segment: &str| self.varies(segment);
-        let subject = || {
-            let segments = url::segments(&self.recording.exchanges[step].target);
-            segments.iter().rfind(|s| !varies(s)).and_then(|segment| noun(segment))
-        };
+        let subject = || self.recording.exchanges[step].subject(&varies);
         locator::offers(&self.documents[step], value, &subject, &varies)
     }
 
@@ -249,8 +245,10 @@ impl Binder<'_, '_> {
         }
         let (step, locator) = (0..needed_by).find_map(|step| {
             let offered = self.offers(step, value).into_iter().next().map(|offer| offer.locator);
-            let in_text =
-                || (value.len() >= 12).then(|| locator::in_text(&self.documents[step], value))?;
+            let in_text = || {
+                (value.len() >= 12)
+                    .then(|| locator::in_text(&self.documents[step], value).next())?
+            };
             Some((step, offered.or_else(in_text)?))
         })?;
         let source = self.add_source(step, needed_by, locator, value);
@@ -260,7 +258,7 @@ impl Binder<'_, '_> {
 
     fn source(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
         let value = slot.value.as_str();
-        if is_distinctive(value) || self.codes.iter().any(|it| it == value) {
+        if is_distinctive(value) {
             return self.token_source(value, needed_by);
         }
         // A short value such as 7 is the same id only where the names agree.
@@ -295,19 +293,10 @@ impl Binder<'_, '_> {
             true => offers.iter().find(|(_, offer)| agrees(offer)),
             false => offers.iter().rfind(|(_, offer)| agrees(offer)),
         };
-        let is_weak =
-            self.guess.is_bold && is_reference && is_variable && slot.place != Place::Referer;
+        let is_weak = is_reference && is_variable && slot.place != Place::Referer;
         let weak = || offers.iter().rfind(|(step, offer)| is_weak && is_new_id(*step, offer));
-        let follows = self.guess.follows_links && slot.place == Place::Path;
-        let linked =
-            offers.iter().rfind(|(_, it)| follows && agrees(it) && self.leads_to(it, needed_by));
-        let (step, offer) = linked.or(agreeing).or_else(weak)?;
+        let (step, offer) = agreeing.or_else(weak)?;
         Some(self.add_source(*step, needed_by, offer.locator.clone(), value))
-    }
-
-    /// Whether an offer is part of a link with the route of a step.
-    fn leads_to(&self, offer: &Offer, step: usize) -> bool {
-        matches!(&offer.locator, Locator::Segment { route, .. } if *route == self.route(step))
     }
 
     /// The path of a step, with `None` for each segment that may differ between replays.
@@ -335,28 +324,34 @@ impl Binder<'_, '_> {
         locator: Locator,
         value: &str,
     ) -> usize {
+        self.source_in(Channel::Answer, (step, needed_by), locator, value)
+    }
+
+    fn source_in(
+        &mut self,
+        channel: Channel,
+        steps @ (step, _): (usize, usize),
+        locator: Locator,
+        value: &str,
+    ) -> usize {
         let is_same = |s: &Source| s.step == step && s.locator == locator && s.recorded == value;
         if let Some(index) = self.plan.sources.iter().position(is_same) {
             return index;
         }
-        let exchanges = &self.recording.exchanges;
         let typed = self.typed.iter().rev().filter(|typed| typed.step <= step);
         let typed: Vec<&str> = typed.map(|typed| typed.value.as_str()).collect();
-        let earlier = (0..step).rfind(|&earlier| {
-            exchanges[earlier].target == exchanges[step].target
-                && exchanges[earlier].is_read()
-                && exchanges[earlier].status == exchanges[step].status
-                && exchanges[earlier..step].iter().any(|between| !between.is_read())
-                && locator.find(&self.documents[earlier], value).iter().all(|f| f.value != value)
+        self.plan.sources.push(match channel {
+            Channel::Answer => {
+                Source::learn((self.recording, self.documents), steps, locator, value, &typed)
+            }
+            _ => Source::first(channel, steps, locator, value),
         });
-        let choice = Choice::learn(&self.documents[step], &locator, value, &typed, earlier);
-        self.plan.sources.push(Source { step, needed_by, locator, recorded: value.into(), choice });
         self.plan.sources.len() - 1
     }
 
     /// A browser drops the content of pages that the user has left. An id in a path probably came from such a page.
     fn unrecorded_link(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
-        if !self.guess.is_bold || slot.place != Place::Path || !is_id(&slot.value) {
+        if slot.place != Place::Path || !is_id(&slot.value) {
             return None;
         }
         let exchanges = &self.recording.exchanges;
@@ -381,7 +376,14 @@ impl Binder<'_, '_> {
         if is_distinctive(&recorded) {
             self.tokens.insert(recorded.clone(), self.plan.sources.len());
         }
-        self.plan.sources.push(Source { step, needed_by, locator, recorded, choice });
+        self.plan.sources.push(Source {
+            channel: Channel::Answer,
+            step,
+            needed_by,
+            locator,
+            recorded,
+            choice,
+        });
         Some(self.plan.sources.len() - 1)
     }
 

@@ -45,14 +45,36 @@ pub(crate) struct Places {
 }
 
 impl<'a> Document<'a> {
-    pub(crate) fn of(headers: &'a Headers, text: &'a str) -> Self {
+    /// A text whose structure does not matter.
+    pub(crate) fn plain(headers: &'a Headers, text: &'a str) -> Self {
         let (leaves, fields, links, places, words) = Default::default();
-        let mut document = Self { headers, text, leaves, fields, links, places, words };
+        Self { headers, text, leaves, fields, links, places, words }
+    }
+
+    pub(crate) fn of(headers: &'a Headers, text: &'a str) -> Self {
+        let mut document = Self::plain(headers, text);
+        let is_stream =
+            header(headers, "content-type").is_some_and(stormglass_http::body::has_lines);
         match json::leaves(text) {
             Some(leaves) => document.read_json(leaves),
+            None if is_stream => document.read_json(json::leaves_of_lines(text)),
             None => document.read_page(),
         }
         document
+    }
+
+    /// A message in plain text or HTML.
+    pub(crate) fn of_mail(text: &'a str) -> Self {
+        let link = |(at, _): (usize, &str)| {
+            let url =
+                text[at..].split(|it: char| it.is_whitespace() || "\"'<>)]".contains(it)).next()?;
+            let url = url.trim_end_matches(['.', ',']).replace("&amp;", "&").replace("&#x3D;", "=");
+            is_link(&url).then_some(Link { url, at, element: None })
+        };
+        Self {
+            links: text.match_indices("http").filter_map(link).collect(),
+            ..Self::plain(&[], text)
+        }
     }
 
     pub(crate) fn places_of(&self, value: &str) -> Option<&Places> {

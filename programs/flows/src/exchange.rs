@@ -4,6 +4,7 @@ use stormglass_http::body::text;
 use stormglass_http::har::{Entries, Entry, Pair};
 
 use crate::template::{Encoding, Place, Template};
+use crate::words::noun;
 use crate::{header, multipart, url};
 
 /// The parsed entries of a recording. A damaged one has its problem.
@@ -22,6 +23,8 @@ impl Exchanges {
 pub(crate) struct Exchange {
     /// The position in the file, from 1.
     pub entry: usize,
+    /// The first of the equal reads that have ended with it.
+    pub first_entry: usize,
     pub method: String,
     /// Empty if the URL is not one of HTTP.
     pub origin: String,
@@ -45,6 +48,7 @@ impl Exchange {
         let destination = header(&entry.headers, "sec-fetch-dest").map(Into::into);
         Exchange {
             entry: entry.number,
+            first_entry: entry.number,
             method: entry.method,
             origin: origin.to_owned(),
             target: format!("/{}", target.strip_prefix('/').unwrap_or(target)),
@@ -66,6 +70,21 @@ impl Exchange {
         format!("{} {}", self.method, url::route(&self.target))
     }
 
+    /// The noun of its path. `varies` tells the segments that differ between replays.
+    pub(crate) fn subject(&self, varies: &dyn Fn(&str) -> bool) -> Option<String> {
+        noun(url::segments(&self.target).iter().rfind(|it| !varies(it))?)
+    }
+
+    /// True if the browser has only expected the user to need its answer.
+    pub(crate) fn is_prefetch(&self) -> bool {
+        let says_so = |(name, value): &(String, String)| {
+            let name = name.to_ascii_lowercase();
+            name.ends_with("-prefetch")
+                || (name.ends_with("purpose") || name == "x-moz") && value.contains("prefetch")
+        };
+        self.is_read() && (self.resource == "prefetch" || self.headers.iter().any(says_so))
+    }
+
     pub(crate) fn is_read(&self) -> bool {
         ["GET", "HEAD"].contains(&self.method.as_str())
     }
@@ -81,9 +100,8 @@ fn joined_fields(fields: &[Pair], boundary: Option<&str>) -> String {
         return fields.iter().map(pair).collect::<Vec<_>>().join("&");
     };
     let part = |field: &Pair| {
-        let mut head = format!("Content-Disposition: form-data; name=\"{}\"", field.name);
-        head.extend(field.file_name.iter().map(|file| format!("; filename=\"{file}\"")));
-        head.extend(field.content_type.iter().map(|kind| format!("\r\nContent-Type: {kind}")));
+        let head =
+            multipart::head(&field.name, field.file_name.as_deref(), field.content_type.as_deref());
         format!("--{boundary}\r\n{head}\r\n\r\n{}\r\n", value(field))
     };
     format!("{}--{boundary}--\r\n", fields.iter().map(part).collect::<String>())

@@ -4,6 +4,7 @@ use std::fmt;
 
 use crate::document::Document;
 use crate::exchange::Exchange;
+use crate::operation::Protocol;
 use crate::words::{ends_with_any, is_id, letters};
 use crate::{header, json, url};
 
@@ -23,6 +24,10 @@ pub enum Difference {
     /// A polled value has not become the recorded one.
     #[allow(missing_docs)]
     Pending { path: String, given: Option<String>, expected: String },
+    /// An operation has reported this error under a status of success.
+    Error(String),
+    /// The request cannot be made, since it needs this value.
+    Unknown(String),
 }
 
 impl fmt::Display for Difference {
@@ -40,6 +45,8 @@ impl fmt::Display for Difference {
             Self::Missing { value, needed_by } => {
                 write!(f, "the answer lacks {value}, which step {needed_by} needs")
             }
+            Self::Error(message) => write!(f, "the operation reports an error: {message}"),
+            Self::Unknown(value) => write!(f, "the request needs {value}, which has not come"),
             Self::Pending { path, given, expected } => {
                 write!(
                     f,
@@ -56,6 +63,8 @@ pub(crate) struct Expected {
     /// `None` accepts any status below 400.
     pub status: Option<u16>,
     pub redirect: Option<String>,
+    /// The protocol in which the answer must report no error.
+    pub protocol: Option<Protocol>,
     /// Whether the recording repeats the request until the answer changes.
     pub is_polled: bool,
     /// The JSON paths and values that mark the end of the work that the step waits for.
@@ -96,18 +105,22 @@ impl Expected {
                 .map(Into::into),
             is_polled: first.is_some(),
             states,
+            protocol: None,
         }
     }
 
-    /// `typed` has the recorded values that are fresh in a replay.
+    /// `varies` tells the recorded values that a replay replaces.
     pub(crate) fn compare(
         &self,
         status: u16,
         document: &Document,
-        typed: &[String],
+        varies: &dyn Fn(&str) -> bool,
     ) -> Result<(), Difference> {
         if self.status.map_or(status >= 400, |expected| status != expected) {
             return Err(Difference::Status { given: status, expected: self.status });
+        }
+        if let Some(message) = self.protocol.and_then(|it| it.error_in(document.text)) {
+            return Err(Difference::Error(message));
         }
         if let Some(expected) = &self.redirect {
             let given = document.location().unwrap_or_default();
@@ -116,7 +129,8 @@ impl Expected {
                 // A random id may lack digits.
                 old == new
                     || is_id(old) && (is_id(new) || old.len() == new.len())
-                    || shows(old, typed)
+                    || old.starts_with(url::ID)
+                    || varies(old)
             };
             if old.len() != new.len() || !old.iter().zip(&new).all(fits) {
                 let (given, expected) = (url::route(given), url::route(expected));

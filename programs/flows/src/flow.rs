@@ -3,15 +3,18 @@ use std::sync::Arc;
 use stormglass_http::har;
 
 use crate::Error;
-use crate::bind::{self, Guess, Plan};
+use crate::bind::{self, Plan};
 use crate::exchange::Exchanges;
 use crate::expected::Expected;
-use crate::recording::{Dropped, Recording};
+use crate::mend::Reading;
+use crate::recording::{Dropped, MAX_STEPS, Recording};
 use crate::secrets::{self, Secret};
-use crate::template::{Slot, Template};
+use crate::sign::Signature;
+use crate::source::Channel;
+use crate::template::{Piece, Slot, Template};
 use crate::written::{self, WrittenStep};
 
-/// The requests of one user, in their order.
+/// The requests of one or several users, in their order.
 #[derive(Clone, Debug)]
 pub struct Flow {
     name: String,
@@ -19,11 +22,11 @@ pub struct Flow {
     /// `None` for a written flow.
     pub(crate) recording: Option<Arc<Recording>>,
     secrets: Vec<Secret>,
-    pub(crate) needs_digits: bool,
+    pub(crate) reading: Reading,
 }
 
 /// One request of a flow.
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, Default, PartialEq)]
 pub struct Step {
     pub(crate) label: String,
     pub(crate) method: String,
@@ -33,6 +36,12 @@ pub struct Step {
     pub(crate) cookies: Vec<(String, Template)>,
     pub(crate) body: Template,
     pub(crate) expected: Expected,
+    pub(crate) operation: Option<String>,
+    /// Each user has cookies and CSRF tokens of their own.
+    pub(crate) user: usize,
+    pub(crate) signature: Option<Signature>,
+    /// Overrules the guess whether it must take effect once.
+    pub(crate) is_event: Option<bool>,
 }
 
 impl Flow {
@@ -43,16 +52,24 @@ impl Flow {
 
     /// Makes a flow of a recording. Static files and preflights are left out, and so are the [dropped](Self::dropped) requests.
     pub fn recorded(name: &str, exchanges: Exchanges) -> Result<Self, Error> {
+        Self::with_at_most(MAX_STEPS, name, exchanges)
+    }
+
+    pub(crate) fn with_at_most(
+        steps: usize,
+        name: &str,
+        exchanges: Exchanges,
+    ) -> Result<Self, Error> {
         let exchanges = exchanges.0.into_iter().collect::<Result<Vec<_>, _>>().map_err(Error)?;
         let secrets = secrets::find(&exchanges);
-        let recording = Recording::of(exchanges)?;
-        let plan = bind::plan(&recording, &recording.documents(), Guess::ALL[0]);
+        let recording = Recording::of(exchanges, steps)?;
+        let plan = bind::plan(&recording, &recording.documents(), &Reading::default());
         Ok(Self {
             name: name.to_owned(),
             plan,
             recording: Some(Arc::new(recording)),
             secrets,
-            needs_digits: false,
+            reading: Reading::default(),
         })
     }
 
@@ -64,7 +81,7 @@ impl Flow {
             plan,
             recording: None,
             secrets: Vec::new(),
-            needs_digits: false,
+            reading: Reading::default(),
         })
     }
 
@@ -73,7 +90,7 @@ impl Flow {
         &self.name
     }
 
-    /// At least one step. All variants of a flow have the same number of steps, with the same labels.
+    /// At least one step. All readings of a flow have the same number of steps, with the same labels.
     pub fn steps(&self) -> &[Step] {
         &self.plan.steps
     }
@@ -93,27 +110,24 @@ impl Flow {
         self.recording.as_ref().map_or(&[], |recording| &recording.dropped)
     }
 
-    /// The distinct readings of the recording, the most probable first. That one is the flow as it was read.
-    ///
-    /// A recording does not show whether an e-mail address must exist or must be new, so the caller tries them in order.
-    pub fn variants(&self) -> Vec<Self> {
-        let Some(recording) = &self.recording else { return vec![self.clone()] };
-        let (documents, mut variants) = (recording.documents(), Vec::<Self>::new());
-        for guess in Guess::ALL {
-            let plan = bind::plan(recording, &documents, guess);
-            if variants.iter().all(|variant| variant.plan != plan) {
-                variants.push(Self { plan, ..self.clone() });
-            }
+    /// The same flow in another reading.
+    pub fn read_as(&self, reading: &Reading) -> Self {
+        let plan = self.recording.as_ref().map(|it| bind::plan(it, &it.documents(), reading));
+        Self {
+            plan: plan.unwrap_or_else(|| self.plan.clone()),
+            reading: reading.clone(),
+            ..self.clone()
         }
-        variants
     }
 
-    /// The flow in which each fresh word has a digit, if that differs. An application may refuse such a name.
-    ///
-    /// The simulator takes a word with a digit for an id, and so sees that two replays send the same kinds of messages.
-    pub fn with_digits(&self) -> Option<Self> {
-        let lacks_digit = |typed: &String| !typed.contains(|it: char| it.is_ascii_digit());
-        self.plan.typed.iter().any(lacks_digit).then(|| Self { needs_digits: true, ..self.clone() })
+    /// Its differences from the first guess.
+    pub fn reading(&self) -> &Reading {
+        &self.reading
+    }
+
+    /// True if a step needs a link or a code from a mail.
+    pub fn reads_mail(&self) -> bool {
+        self.plan.sources.iter().any(|it| it.channel == Channel::Mail)
     }
 }
 
@@ -123,22 +137,23 @@ impl Step {
         &self.label
     }
 
-    /// The name of its operation of GraphQL or JSON-RPC, whose requests all have one route.
+    /// The name of its operation, if the requests of its protocol share their route.
     pub fn operation(&self) -> Option<&str> {
-        let field = |key| {
-            let slot = self.body.slots().find(|it| it.key == key)?;
-            Some(&*slot.value).filter(|it| *it != "null")
-        };
-        let is_in_name = |it: char| it.is_alphanumeric() || "_./-".contains(it);
-        let of_query = || {
-            let (head, fields) = field("query")?.split_once('{')?;
-            let mut words = head.split(['(', '@']).next()?.split_whitespace();
-            words.next().is_none_or(|it| ["query", "mutation"].contains(&it)).then_some(())?;
-            words.next().or(fields.trim_start().split(|it| !is_in_name(it)).next())
-        };
-        let name =
-            field("operationName").or_else(of_query).or(field("jsonrpc").and(field("method")));
-        name.filter(|it| (1..=80).contains(&it.len()) && it.chars().all(is_in_name))
+        self.operation.as_deref()
+    }
+
+    /// Its user. They count from 0.
+    pub fn user(&self) -> usize {
+        self.user
+    }
+
+    /// Whether it is a read, or a query of GraphQL.
+    pub fn is_query(&self) -> bool {
+        self.is_read() || crate::operation::is_query(self)
+    }
+
+    pub(crate) fn pieces(&self) -> impl Iterator<Item = &Piece> {
+        self.slots().flat_map(|it| &it.pieces)
     }
 
     /// Whether the method is `GET` or `HEAD`.

@@ -8,7 +8,7 @@ use crate::words::{is_email, is_uuid};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Draw {
     pub number: u64,
-    /// See [`Flow::with_digits`](crate::Flow::with_digits).
+    /// See [`Mend::NoDigits`](crate::mend::Mend::NoDigits).
     pub needs_digit: bool,
 }
 

@@ -36,6 +36,23 @@ pub(crate) fn leaves(text: &str) -> Option<Vec<Leaf>> {
     })
 }
 
+/// The leaves of all lines and events of a stream.
+pub(crate) fn leaves_of_lines(text: &str) -> Vec<Leaf> {
+    let (mut all, mut end) = (Vec::new(), 0);
+    for line in text.split_inclusive('\n') {
+        end += line.len();
+        let json = line.strip_prefix("data:").unwrap_or(line).trim_start_matches('\u{1e}');
+        let moved = |it: Range<usize>| it.start + end - json.len()..it.end + end - json.len();
+        let own = leaves(json).into_iter().flatten();
+        all.extend(own.map(|it| Leaf {
+            span: moved(it.span),
+            element: it.element.map(moved),
+            ..it
+        }));
+    }
+    all
+}
+
 /// Walks through valid JSON.
 struct Scanner<'a> {
     text: &'a str,

@@ -3,12 +3,14 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use serde::{Deserialize, Serialize};
+
 use crate::document::{Document, Places, header_links};
 use crate::json::ANY;
 use crate::words::{is_id, is_number, is_uuid, noun};
-use crate::{header, url};
+use crate::{header, scripts, url};
 
-#[derive(Clone, Debug, PartialEq)]
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Locator {
     /// The values at a path of JSON, in which lists have no index.
     Json(Vec<String>),
@@ -32,6 +34,12 @@ pub(crate) enum Locator {
         before: String,
         end: Option<char>,
     },
+    /// The whole links that contain this text.
+    Link(String),
+    /// The numbers with so many digits that stand by themselves.
+    Code(usize),
+    /// The id that a script has for this name.
+    Named(String),
 }
 
 /// A value that a locator has found.
@@ -59,6 +67,16 @@ pub(crate) struct Offer {
     pub nouns: Vec<String>,
 }
 
+impl Offer {
+    /// Names a place in a text by the word before it, such as `data-task-id`.
+    pub(crate) fn of_text(locator: Locator) -> Option<Self> {
+        let Locator::Text { before, .. } = &locator else { return None };
+        let mut words = before.rsplit(|it: char| !it.is_alphabetic() && !"-_".contains(it));
+        let key = words.find(|it| !it.is_empty()).or(before.is_empty().then_some("id"))?.to_owned();
+        Some(Offer { nouns: Vec::from_iter(noun(&key)), key, locator })
+    }
+}
+
 fn links<'a>(document: &'a Document, in_location: bool) -> Vec<(&'a str, Found)> {
     if in_location {
         let place = document.location();
@@ -74,7 +92,7 @@ impl Locator {
     pub(crate) fn find(&self, document: &Document, recorded: &str) -> Vec<Found> {
         let mut found = self.find_any(document);
         found.retain(|found| !(found.value.is_empty() || found.is_bare && found.value == "null"));
-        if matches!(self, Self::Segment { .. } | Self::Text { .. }) {
+        if matches!(self, Self::Segment { .. } | Self::Text { .. }) && !recorded.is_empty() {
             // `/items/new` is no counterpart of `/items/7`.
             let look = |text| (is_number(text), is_uuid(text));
             let mut alike = found.clone();
@@ -111,33 +129,43 @@ impl Locator {
             Self::Field(name) => (document.fields.iter().filter(|field| field.name == *name))
                 .map(|field| Found::text(&field.value, field.at))
                 .collect(),
-            Self::Segment { in_location, route, index } => (links(document, *in_location)
-                .into_iter())
-            .filter_map(|(link, place)| {
-                let mut segments = url::segments(link);
-                let fits = segments.len() == route.len()
-                    && (route.iter().zip(&segments))
-                        .all(|(wanted, given)| wanted.as_ref().is_none_or(|w| w == given));
-                fits.then(|| Found { value: segments.swap_remove(*index), ..place })
-            })
-            .collect(),
+            Self::Segment { in_location, index, .. } => (links(document, *in_location).into_iter())
+                .filter(|(link, _)| self.fits_route(link))
+                .filter_map(|(link, place)| {
+                    Some(Found { value: url::segments(link).into_iter().nth(*index)?, ..place })
+                })
+                .collect(),
             Self::Parameter { in_location, name } => (links(document, *in_location).into_iter())
                 .filter_map(|(link, place)| {
                     let (_, value) = url::parameters(link).find(|(key, _)| key == name)?;
                     Some(Found { value, ..place })
                 })
                 .collect(),
-            Self::Text { before, end } => {
-                let text = document.text;
-                let starts: Vec<usize> = match before.as_str() {
-                    "" => vec![0],
-                    _ => text.match_indices(before).map(|(at, _)| at + before.len()).collect(),
-                };
-                let ends = |c: char| Some(c) == *end || c.is_whitespace() || "\"'<>".contains(c);
-                let token = |at: usize| text[at..].split(ends).next().unwrap_or_default();
-                starts.into_iter().map(|at| Found::text(token(at), at)).collect()
+            Self::Text { before, end } => tokens_after(document.text, before, *end),
+            Self::Link(part) => {
+                (links(document, false).into_iter().filter(|it| it.0.contains(part)))
+                    .map(|(link, place)| Found { value: link.to_owned(), ..place })
+                    .collect()
             }
+            Self::Code(length) => {
+                (document.text.split(|it: char| it.is_whitespace() || "<>".contains(it)))
+                    .map(|it| it.trim_matches(['.', ',', '!', '*', '"', '(', ')']))
+                    .filter(|it| it.len() == *length && is_number(it))
+                    .map(|it| Found::text(it, 0))
+                    .collect()
+            }
+            Self::Named(name) => (scripts::named_ids(document.text).filter(|it| it.1 == name))
+                .map(|it| Found::text(it.0, 0))
+                .collect(),
         }
+    }
+
+    /// True if it is a segment of the links that have the route of this one.
+    pub(crate) fn fits_route(&self, link: &str) -> bool {
+        let Self::Segment { route, .. } = self else { return false };
+        let segments = url::segments(link);
+        segments.len() == route.len()
+            && route.iter().zip(&segments).all(|(own, it)| own.as_ref().is_none_or(|own| own == it))
     }
 
     /// Names the value for a message.
@@ -153,8 +181,26 @@ impl Locator {
             }
             Self::Parameter { name, .. } => format!("a link with the parameter `{name}`"),
             Self::Text { before, .. } => format!("the value after `{}`", before.trim()),
+            Self::Link(part) => format!("a link with `{part}`"),
+            Self::Code(length) => format!("a code of {length} digits"),
+            Self::Named(name) => format!("the id of `{name}`"),
         }
     }
+}
+
+fn tokens_after(text: &str, before: &str, end: Option<char>) -> Vec<Found> {
+    let starts: Vec<usize> = match before {
+        "" => vec![0],
+        _ => text.match_indices(before).map(|(at, _)| at + before.len()).collect(),
+    };
+    let ends = |c: char| Some(c) == end || c.is_whitespace() || "\"'<>".contains(c);
+    let token = |at: usize| {
+        let raw = text[at..].split(ends).next().unwrap_or_default();
+        let unescaped =
+            raw.contains('\\').then(|| serde_json::from_str::<String>(&format!("\"{raw}\"")).ok());
+        Found::text(unescaped.flatten().as_deref().unwrap_or(raw), at)
+    };
+    starts.into_iter().map(token).collect()
 }
 
 fn at_path(text: &str, path: &str) -> Option<Found> {
@@ -250,9 +296,13 @@ fn link_offers<'l>(
 }
 
 /// Locates a token by the text before it, as in a script or a plain answer.
-pub(crate) fn in_text(document: &Document, value: &str) -> Option<Locator> {
-    let text = document.text;
-    document.occurrences(value).take(8).find_map(|at| {
+pub(crate) fn in_text(document: &Document, value: &str) -> impl Iterator<Item = Locator> {
+    // PHP escapes each slash in a script.
+    let (text, mut spellings) = (document.text, vec![value.to_owned(), value.replace('/', "\\/")]);
+    spellings.dedup();
+    let places =
+        spellings.iter().flat_map(|it| document.occurrences(it).map(|at| (at, at + it.len())));
+    Vec::from_iter(places.take(8)).into_iter().filter_map(move |(at, end)| {
         // Digits belong to other ids or to times, which differ between replays.
         let stable = text[..at].chars().rev().take(24).take_while(|c| !c.is_ascii_digit());
         let before = &text[at - stable.map(char::len_utf8).sum::<usize>()..at];
@@ -261,7 +311,7 @@ pub(crate) fn in_text(document: &Document, value: &str) -> Option<Locator> {
             false => before,
         };
         let before = before.rfind('<').map_or(before, |tag| &before[tag..]).to_owned();
-        let locator = Locator::Text { before, end: text[at + value.len()..].chars().next() };
+        let locator = Locator::Text { before, end: text[end..].chars().next() };
         locator.find(document, value).iter().any(|found| found.value == value).then_some(locator)
     })
 }

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use stormglass_machine::internal::{Numbers, without_numbers};
 
 use crate::document::header_links;
-use crate::{Headers, html, url};
+use crate::{Headers, header, html, operation, url};
 
 /// The CSS classes of a page, the parameters of a redirect, and the top-level keys and flags of JSON or of the result
 /// of a server action.
@@ -25,18 +25,9 @@ fn keys(object: &Map<String, Value>) -> impl Iterator<Item = String> {
     })
 }
 
-/// The object that a server action of React has returned. Each line of its answer is `ID:JSON`, and line 0 refers to the result.
 fn result_of_action(headers: &Headers, body: &[u8]) -> Option<Map<String, Value>> {
-    stormglass_http::header(headers, "content-type")
-        .filter(|it| it.starts_with("text/x-component"))?;
-    let text = String::from_utf8_lossy(body);
-    let row = |id: &str| -> Option<Value> {
-        text.lines()
-            .find_map(|it| serde_json::from_str(it.strip_prefix(id)?.strip_prefix(':')?).ok())
-    };
-    let root = row("0")?;
-    let reference = root.get("a").or(root.get(0))?.as_str()?.strip_prefix("$@")?;
-    row(reference)?.as_object().cloned()
+    header(headers, "content-type").filter(|it| it.starts_with("text/x-component"))?;
+    operation::result_of_action(&String::from_utf8_lossy(body))?.as_object().cloned()
 }
 
 impl Marks {
@@ -71,6 +62,14 @@ impl Marks {
     /// Whether it has a mark that the usual ones lack.
     pub fn exceed(&self, usual: &Self) -> bool {
         !self.0.is_subset(&usual.0)
+    }
+
+    /// The first key of JSON or parameter of a redirect that the usual ones lack.
+    pub(crate) fn new_key<'m>(&'m self, usual: &'m Self) -> Option<&'m str> {
+        self.0
+            .difference(&usual.0)
+            .map(String::as_str)
+            .find(|it| !it.starts_with('.') && it.contains(['?', ':']))
     }
 
     /// Whether the answer is a page, which may show a message about an earlier request.

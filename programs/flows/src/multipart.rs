@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
 use crate::template::{Encoding, Place, Template};
+use crate::written::Part;
 
 /// Pictures of one pixel.
 const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
@@ -37,16 +38,57 @@ fn quoted<'a>(head: &'a str, start: &str) -> Option<&'a str> {
     head.split_once(start)?.1.split('"').next()
 }
 
-/// Makes a slot of each field that is no file. `is_exact` is false if the recording stores the body as text.
-pub(crate) fn template(body: &[u8], boundary: &str, is_exact: bool) -> Option<Template> {
-    let (start, end) = (format!("--{boundary}"), format!("\r\n--{boundary}"));
-    let mut template = Template::default();
-    let (_, mut rest) = split_once(body, start.as_bytes())?;
-    template.push(start);
+/// The headers of a part.
+pub(crate) fn head(name: &str, file: Option<&str>, kind: Option<&str>) -> String {
+    let mut head = format!("Content-Disposition: form-data; name=\"{name}\"");
+    head.extend(file.map(|file| format!("; filename=\"{file}\"")));
+    head.extend(kind.map(|kind| format!("\r\nContent-Type: {kind}")));
+    head
+}
+
+/// The head and the content of a part.
+type Split<'b> = (&'b [u8], &'b [u8]);
+
+/// The parts of a body, and the bytes after its last boundary.
+fn split<'b>(body: &'b [u8], boundary: &str) -> Option<(Vec<Split<'b>>, &'b [u8])> {
+    let (end, mut parts) = (format!("\r\n--{boundary}"), Vec::new());
+    let (_, mut rest) = split_once(body, &end.as_bytes()[2..])?;
     while !rest.starts_with(b"--") {
         let (head, after) = split_once(rest, b"\r\n\r\n")?;
         let content;
         (content, rest) = split_once(after, end.as_bytes())?;
+        parts.push((head, content));
+    }
+    Some((parts, rest))
+}
+
+/// The parts of a body in their written form.
+pub(crate) fn written(body: &[u8], boundary: &str) -> Option<Vec<Part>> {
+    let part = |(head, content): Split| {
+        let head = String::from_utf8_lossy(head);
+        let kind = head
+            .lines()
+            .filter_map(|it| it.split_once(':'))
+            .find(|it| it.0.eq_ignore_ascii_case("content-type"));
+        let file = quoted(&head, "filename=\"").map(str::to_owned);
+        let value =
+            str::from_utf8(content).ok().filter(|it| file.is_none() || !it.contains(['{', '\0']));
+        Part {
+            name: quoted(&head, " name=\"").unwrap_or_default().to_owned(),
+            file,
+            kind: kind.map(|it| it.1.trim().to_owned()),
+            value: value.map(str::to_owned),
+            base64: value.is_none().then(|| BASE64_STANDARD.encode(content)),
+        }
+    };
+    Some(split(body, boundary)?.0.into_iter().map(part).collect())
+}
+
+/// Makes a slot of each field that is no file. `is_exact` is false if the recording stores the body as text.
+pub(crate) fn template(body: &[u8], boundary: &str, is_exact: bool) -> Option<Template> {
+    let ((parts, rest), mut template) = (split(body, boundary)?, Template::default());
+    template.push(format!("--{boundary}"));
+    for (head, content) in parts {
         template.push(head);
         template.push("\r\n\r\n");
         let head = String::from_utf8_lossy(head);
@@ -64,7 +106,7 @@ pub(crate) fn template(body: &[u8], boundary: &str, is_exact: bool) -> Option<Te
             }
             _ => template.push(content),
         }
-        template.push(&end);
+        template.push(format!("\r\n--{boundary}"));
     }
     template.push(rest);
     Some(template)

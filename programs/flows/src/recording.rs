@@ -9,11 +9,12 @@ use crate::document::Document;
 use crate::exchange::Exchange;
 use crate::expected::Expected;
 use crate::flow::Step;
+use crate::operation::Protocol;
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::words::{is_password_key, mentions};
-use crate::{Error, cookies, header, url};
+use crate::{Error, cookies, header, scripts, suite, url, users};
 
-const MAX_STEPS: usize = 1000;
+pub(crate) const MAX_STEPS: usize = 1000;
 
 /// The requests to the application.
 #[derive(Debug)]
@@ -22,6 +23,15 @@ pub(crate) struct Recording {
     /// For each exchange, the request without any replacement.
     pub steps: Vec<Step>,
     pub dropped: Vec<Dropped>,
+    /// The ids in its scripts.
+    pub built: BTreeMap<String, Built>,
+}
+
+/// The name of an id, and the entry of its script.
+#[derive(Debug)]
+pub(crate) struct Built {
+    pub name: String,
+    pub entry: usize,
 }
 
 /// A recorded request that is no step.
@@ -44,6 +54,8 @@ pub enum Obstacle {
     NoAnswer,
     /// It has not gone to the application.
     OtherOrigin,
+    /// The user has not asked for it.
+    Prefetch,
 }
 
 impl fmt::Display for Obstacle {
@@ -52,61 +64,99 @@ impl fmt::Display for Obstacle {
             Obstacle::Stream => "flows have no WebSockets and event streams",
             Obstacle::NoAnswer => "the recording has no answer",
             Obstacle::OtherOrigin => "a flow goes to one host and port",
+            Obstacle::Prefetch => "it is a prefetch",
         })
     }
 }
 
-impl Recording {
-    pub(crate) fn of(mut all: Vec<Exchange>) -> Result<Self, Error> {
-        all.retain(|it| !is_incidental(it));
-        let usable = Vec::from_iter(all.iter().filter(|it| obstacle(it).is_none()));
-        let Some(origin) = application(&usable) else {
-            return Err(Error(match all.iter().any(|it| obstacle(it) == Some(Obstacle::Stream)) {
+/// The exchanges that are steps, and the requests that are dropped.
+fn select(mut all: Vec<Exchange>) -> Result<(Vec<Exchange>, Vec<Dropped>), Error> {
+    all.retain(|it| !is_incidental(it));
+    // A prefetch stays if it is the only request for a page that the user has then opened.
+    let path = |link: &str| url::path(link).to_owned();
+    let mut opened =
+        BTreeSet::from_iter(all.iter().filter_map(|it| header(&it.headers, "referer")).map(path));
+    all.iter()
+        .filter(|it| it.is_read() && !it.is_prefetch())
+        .for_each(|it| _ = opened.remove(&path(&it.target)));
+    let obstacle = |it: &Exchange| {
+        (it.is_prefetch() && !opened.contains(&path(&it.target)))
+            .then_some(Obstacle::Prefetch)
+            .or(obstacle(it))
+    };
+    let usable = Vec::from_iter(all.iter().filter(|it| obstacle(it).is_none()));
+    let Some(origin) = application(&usable) else {
+        return Err(Error(match all.iter().any(|it| obstacle(it) == Some(Obstacle::Stream)) {
                 true => "the recording has only WebSockets and event streams, which flows leave out. \
                          Test them with a client program",
                 false => "the recording has no answered request other than for static files. \
                           Start to record before you open the application, and keep the log across pages",
             }.into()));
-        };
-        let (own, others): (Vec<_>, Vec<_>) =
-            all.into_iter().partition(|it| it.origin == origin && obstacle(it).is_none());
-        let dropped = BTreeSet::from_iter(others.iter().map(|it| match obstacle(it) {
-            Some(obstacle) if it.origin == origin => {
-                Dropped { label: it.label(), obstacle, is_write: !it.is_read() }
+    };
+    let (own, others): (Vec<_>, Vec<_>) =
+        all.into_iter().partition(|it| it.origin == origin && obstacle(it).is_none());
+    let dropped = BTreeSet::from_iter(others.iter().map(|it| match obstacle(it) {
+        Some(obstacle) if it.origin == origin => {
+            Dropped { label: it.label(), obstacle, is_write: !it.is_read() }
+        }
+        _ => {
+            let host = it.origin.rsplit(['/', '@']).next().unwrap_or_default();
+            Dropped {
+                label: format!("{} {host}", it.method),
+                obstacle: Obstacle::OtherOrigin,
+                is_write: false,
             }
-            _ => {
-                let host = it.origin.rsplit(['/', '@']).next().unwrap_or_default();
-                Dropped {
-                    label: format!("{} {host}", it.method),
-                    obstacle: Obstacle::OtherOrigin,
-                    is_write: false,
-                }
-            }
-        }));
+        }
+    }));
+    Ok((own, Vec::from_iter(dropped)))
+}
+
+impl Recording {
+    /// It may have at most `limit` steps.
+    pub(crate) fn of(all: Vec<Exchange>, limit: usize) -> Result<Self, Error> {
+        let built = all.iter().filter(|it| it.answer_type.contains("javascript")).flat_map(|it| {
+            scripts::named_ids(&it.answer)
+                .map(|(id, name)| (id.to_owned(), Built { name: name.to_owned(), entry: it.entry }))
+        });
+        let (built, (own, dropped)) = (BTreeMap::from_iter(built), select(all)?);
         let (mut exchanges, mut steps) = (Vec::new(), Vec::new());
-        let mut own = own.into_iter().peekable();
+        let mut own = users::of(&own).into_iter().zip(own).peekable();
         let mut set_cookies = BTreeSet::new();
-        while let Some(mut exchange) = own.next() {
+        while let Some((user, mut exchange)) = own.next() {
             // Repetitions of a read are one step, which waits for the last answer.
             let mut first = None;
-            while let Some(next) = own.next_if(|next| repeats(&exchange, next)) {
+            while let Some((_, next)) =
+                own.next_if(|next| next.0 == user && repeats(&exchange, &next.1))
+            {
                 if next.status != 304 {
-                    first.get_or_insert(std::mem::replace(&mut exchange, next));
+                    exchange.first_entry =
+                        first.get_or_insert(std::mem::replace(&mut exchange, next)).entry;
                 }
             }
             set_cookies.extend(first.iter().flat_map(cookies_set));
-            steps.push(step(&exchange, Expected::of(&exchange, first.as_ref()), &set_cookies)?);
+            let mut step = Step {
+                user,
+                ..step(&exchange, Expected::of(&exchange, first.as_ref()), &set_cookies)?
+            };
+            if let Some((protocol, name)) = Protocol::of(&step, &exchange.target) {
+                step.operation = name.or_else(|| {
+                    step.slots().find_map(|it| Some(built.get(&it.value)?.name.clone()))
+                });
+                step.expected.protocol =
+                    protocol.error_in(&exchange.answer).is_none().then_some(protocol);
+            }
+            steps.push(step);
             set_cookies.extend(cookies_set(&exchange));
             exchanges.push(exchange);
         }
-        if steps.len() > MAX_STEPS {
+        if steps.len() > limit {
             return Err(Error(format!(
-                "the recording has {} steps, and a flow may have {MAX_STEPS}. Record shorter flows",
+                "the recording has {} steps, and a flow may have {limit}. Record shorter flows",
                 steps.len()
             )));
         }
         tell_apart(&mut steps);
-        Ok(Self { exchanges, steps, dropped: dropped.into_iter().collect() })
+        Ok(Self { exchanges, steps, dropped, built })
     }
 
     /// The answer of each step.
@@ -132,10 +182,20 @@ fn tell_apart(steps: &mut [Step]) {
         Vec::from_iter(pairs).join("&")
     };
     let all = Vec::from_iter(steps.iter().map(|step| (step.label.clone(), words(step))));
+    let mut queries = BTreeMap::<_, BTreeSet<_>>::new();
+    all.iter().for_each(|(label, query)| _ = queries.entry(label).or_default().insert(query));
     for (step, (label, query)) in steps.iter_mut().zip(&all) {
-        if !query.is_empty() && all.iter().any(|other| other.0 == *label && other.1 != *query) {
+        if !query.is_empty() && queries[label].len() > 1 {
             step.label = format!("{label}?{query}");
         }
+        // A front controller has the route in its first parameter. Released labels stay, since manifests name them.
+        let first = step.target.slots().find(|it| it.place == Place::Query);
+        let route = first.filter(|it| {
+            it.value.starts_with('/')
+                && mentions(&it.key, &["route"])
+                && !step.label.contains(&it.value)
+        });
+        step.operation = step.operation.take().or(route.map(|it| url::route(&it.value)));
     }
 }
 
@@ -161,6 +221,7 @@ fn obstacle(exchange: &Exchange) -> Option<Obstacle> {
     let is_stream = exchange.status == 101
         || exchange.resource == "websocket"
         || exchange.answer_type.contains("event-stream")
+            && (exchange.is_read() || exchange.answer.is_empty())
         || url::parameters(&exchange.target).any(|(name, _)| name == "EIO");
     is_stream.then_some(Obstacle::Stream).or((exchange.status < 200).then_some(Obstacle::NoAnswer))
 }
@@ -223,7 +284,10 @@ fn is_dropped(name: &str) -> bool {
         "http2-settings",
         "upgrade-insecure-requests",
     ];
-    DROPPED.contains(&name) || name.starts_with("sec-") || name.starts_with("proxy-")
+    DROPPED.contains(&name)
+        || name == suite::TEST
+        || name.starts_with("sec-")
+        || name.starts_with("proxy-")
 }
 
 pub(crate) fn origin_template() -> Template {
@@ -280,5 +344,14 @@ fn step(
             (name.into(), Template::single(Place::Cookie, name, raw, Encoding::Percent))
         });
     let (headers, cookies) = (headers.collect(), cookies.collect());
-    Ok(Step { label, method: exchange.method.clone(), target, headers, cookies, body, expected })
+    Ok(Step {
+        label,
+        method: exchange.method.clone(),
+        target,
+        headers,
+        cookies,
+        body,
+        expected,
+        ..Step::default()
+    })
 }

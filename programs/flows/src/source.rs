@@ -1,14 +1,27 @@
 //! Chooses a replay's own value where an answer has several at one place, as a list of everybody's items has.
 
+use serde::{Deserialize, Serialize};
+
 use crate::document::Document;
 use crate::fresh::{Draw, fresh};
 use crate::locator::{Found, Locator};
+use crate::recording::Recording;
 use crate::words::{is_distinctive, occurrences};
 
-/// A value that a request takes from an earlier answer.
+/// The way in which a value reaches a user.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Channel {
+    Answer,
+    /// A mail, or another message that the application sends through a provider.
+    Mail,
+    Script,
+}
+
+/// A value that a request takes from the application.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Source {
-    /// The step whose answer has the value.
+    pub channel: Channel,
+    /// The step whose answer has the value. With another channel, the value is taken before this step.
     pub step: usize,
     /// The first step that sends the value.
     pub needed_by: usize,
@@ -59,7 +72,7 @@ impl Choice {
     /// Finds the rule that picks `value` in a recorded answer.
     ///
     /// `typed` has the fresh values that were sent so far, the latest first. `earlier` is a step that read the same URL.
-    pub(crate) fn learn(
+    fn learn(
         document: &Document,
         locator: &Locator,
         value: &str,
@@ -101,6 +114,56 @@ impl Choice {
 }
 
 impl Source {
+    /// The first value at a place.
+    pub(crate) fn first(
+        channel: Channel,
+        (step, needed_by): (usize, usize),
+        locator: Locator,
+        recorded: &str,
+    ) -> Self {
+        Source {
+            channel,
+            step,
+            needed_by,
+            locator,
+            recorded: recorded.to_owned(),
+            choice: Choice::Position(0),
+        }
+    }
+
+    /// The source of a value in a recorded answer. `typed` has the fresh values, the latest first.
+    pub(crate) fn learn(
+        (Recording { exchanges, .. }, documents): (&Recording, &[Document]),
+        steps @ (step, _): (usize, usize),
+        locator: Locator,
+        value: &str,
+        typed: &[&str],
+    ) -> Self {
+        let earlier = (0..step).rfind(|&earlier| {
+            exchanges[earlier].target == exchanges[step].target
+                && exchanges[earlier].is_read()
+                && exchanges[earlier].status == exchanges[step].status
+                && exchanges[earlier..step].iter().any(|between| !between.is_read())
+                && locator.find(&documents[earlier], value).iter().all(|f| f.value != value)
+        });
+        let choice = Choice::learn(&documents[step], &locator, value, typed, earlier);
+        Source { choice, ..Source::first(Channel::Answer, steps, locator, value) }
+    }
+
+    pub(crate) fn describe(&self) -> String {
+        let place = self.locator.describe();
+        match self.channel {
+            Channel::Answer => format!("{place} in answer {}", self.step + 1),
+            Channel::Mail => format!("{place} in a mail"),
+            Channel::Script => format!("{place} in a script"),
+        }
+    }
+
+    /// All values at its place.
+    pub(crate) fn all(&self, document: &Document) -> Vec<String> {
+        self.locator.find(document, &self.recorded).into_iter().map(|it| it.value).collect()
+    }
+
     /// Takes the value from a replay's answer. `old` has the values that [`Choice::NewSince`] excludes.
     pub(crate) fn take(&self, document: &Document, draw: Draw, old: &[String]) -> Option<Found> {
         let found = self.locator.find(document, &self.recorded);

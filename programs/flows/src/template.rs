@@ -27,6 +27,8 @@ pub(crate) enum Encoding {
     JsonString,
     /// JSON of the type that the value had in its answer.
     JsonValue,
+    /// A number of JSON, even if its answer had it as text.
+    JsonNumber,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -44,6 +46,8 @@ pub(crate) enum Piece {
     Csrf,
     /// The scheme and authority of the application.
     Origin,
+    /// The seconds since 1970.
+    Time,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -84,7 +88,9 @@ impl Template {
             Encoding::Base64 => {
                 String::from_utf8_lossy(&BASE64_STANDARD.decode(raw).unwrap_or_default()).into()
             }
-            Encoding::Plain | Encoding::Target | Encoding::JsonValue => raw.to_owned(),
+            Encoding::Plain | Encoding::Target | Encoding::JsonValue | Encoding::JsonNumber => {
+                raw.to_owned()
+            }
         };
         let (key, recorded) = (key.to_owned(), raw.into());
         self.0.push(Part::Slot(Slot { place, key, value, encoding, pieces: Vec::new(), recorded }));
@@ -157,11 +163,16 @@ impl Template {
     }
 
     pub(crate) fn render(&self, fill: &dyn Fn(&Slot, &Piece) -> Found) -> Vec<u8> {
+        self.spell(&mut |slot| slot.render(fill))
+    }
+
+    /// Joins its constant bytes with any spelling of its slots.
+    pub(crate) fn spell(&self, spell: &mut dyn FnMut(&Slot) -> Vec<u8>) -> Vec<u8> {
         let mut bytes = Vec::new();
         for part in &self.0 {
             match part {
                 Part::Bytes(constant) => bytes.extend(constant),
-                Part::Slot(slot) => bytes.extend(slot.render(fill)),
+                Part::Slot(slot) => bytes.extend(spell(slot)),
             }
         }
         bytes
@@ -169,6 +180,14 @@ impl Template {
 }
 
 impl Slot {
+    pub(crate) fn is_fresh(&self) -> bool {
+        self.pieces.iter().any(|it| matches!(it, Piece::Fresh(_)))
+    }
+
+    pub(crate) fn is_constant(&self) -> bool {
+        self.pieces.iter().all(|it| matches!(it, Piece::Text(_)))
+    }
+
     /// The key without its parent in JSON.
     pub(crate) fn name(&self) -> &str {
         self.key.rsplit('.').next().unwrap_or_default()
@@ -189,7 +208,10 @@ impl Slot {
             Encoding::JsonValue if was_number || matches!(&filled[..], [one] if one.is_bare) => {
                 text
             }
-            Encoding::JsonString | Encoding::JsonValue => serde_json::Value::from(text).to_string(),
+            Encoding::JsonNumber if text.parse::<serde_json::Number>().is_ok() => text,
+            Encoding::JsonString | Encoding::JsonValue | Encoding::JsonNumber => {
+                serde_json::Value::from(text).to_string()
+            }
         }
         .into_bytes()
     }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use crate::document::Document;
+use crate::events::is_event_id;
 use crate::flow::Step;
 use crate::fresh::can_vary;
 use crate::recording::Recording;
@@ -16,19 +17,15 @@ use crate::{csrf, url};
 /// The least length of a typed value that is also replaced inside of longer texts.
 pub(crate) const SHORTEST_INNER: usize = 5;
 
-/// Which typed values are fresh. Each level includes those before it.
-#[derive(Clone, Copy, Debug, PartialEq, PartialOrd)]
-pub(crate) enum Freshness {
-    /// Idempotency keys, with which a second replay would only get the answer of the first.
-    Keys,
-    /// Also new accounts.
-    Accounts,
-    /// Also names, titles, slugs, e-mail addresses, and ids that the client has made.
-    Names,
-    /// Also any other text.
-    Texts,
-    /// Also the last word of each URL, as that of a bookmark.
-    Urls,
+/// The reason to make a value fresh.
+#[derive(Clone, Copy, Debug, PartialEq)]
+enum Freshness {
+    /// It names a new account.
+    Account,
+    /// It is a name, a title, a slug, an e-mail address, or a key or id that the client has made.
+    Name,
+    /// It is any other text, or the last word of a URL. Only a replay can show that it must be unique.
+    Possible,
 }
 
 /// A recorded value that is fresh in each replay.
@@ -38,19 +35,18 @@ pub(crate) struct Typed {
     pub step: usize,
 }
 
-/// `doubts_account` reverses the guess whether the first account is a seeded one or a new one.
+/// The values that probably must be fresh, or with `wants_all` each one that may have to be.
 pub(crate) fn typed_values(
     recording: &Recording,
     documents: &[Document],
-    freshness: Freshness,
-    mut doubts_account: bool,
+    wants_all: bool,
 ) -> Vec<Typed> {
     let mut typed = Vec::new();
     let mut decided = BTreeSet::new();
     for (index, (step, exchange)) in recording.steps.iter().zip(&recording.exchanges).enumerate() {
         let last_segment = step.target.slots().filter(|slot| is_segment(slot)).last();
         for slot in step.slots() {
-            let of_url = last_word_of_url(&slot.value).filter(|_| freshness == Freshness::Urls);
+            let of_url = last_word_of_url(&slot.value).filter(|_| wants_all);
             let value = of_url.unwrap_or(&slot.value);
             let is_name = last_segment.is_some_and(|last| std::ptr::eq(last, slot));
             if slot.encoding == Encoding::JsonValue
@@ -60,22 +56,25 @@ pub(crate) fn typed_values(
                 continue;
             }
             let needs = match slot.place {
+                _ if is_event_id(slot, step) => Some(Freshness::Name),
                 Place::Header if mentions(&slot.key, &["idempotency", "requestid"]) => {
-                    Some(Freshness::Keys)
+                    Some(Freshness::Name)
                 }
                 // The client chooses the name of what it creates.
                 Place::Path if is_name && exchange.method != "POST" && !slot.key.is_empty() => {
                     match (exchange.status, exchange.method.as_str()) {
-                        (201, _) => Some(Freshness::Names),
-                        (_, "PUT") => Some(Freshness::Texts),
+                        (201, _) => Some(Freshness::Name),
+                        (_, "PUT") => Some(Freshness::Possible),
                         _ => continue,
                     }
                 }
                 Place::Body | Place::Query if !exchange.is_read() || exchange.status == 201 => {
                     match account(slot, step, &exchange.target, exchange.status) {
-                        Some(is_new) => (is_new != std::mem::take(&mut doubts_account))
-                            .then_some(Freshness::Accounts),
-                        None => match needs(slot).or(of_url.map(|_| Freshness::Urls)) {
+                        Some(is_new) => (is_new || wants_all).then_some(Freshness::Account),
+                        None => match needs(slot)
+                            .or((of_url.is_some() || is_serial(slot))
+                                .then_some(Freshness::Possible))
+                        {
                             None => continue,
                             needs => needs,
                         },
@@ -88,9 +87,9 @@ pub(crate) fn typed_values(
                 |it: &Step| of_url.is_some() && it.slots().any(|it| it.value == slot.value);
             let first_use = recording.steps.iter().position(has_url).unwrap_or(index);
             // A sign-up page may show an example, but any other offered value is a choice or an id.
-            let is_offered = needs != Some(Freshness::Accounts)
+            let is_offered = needs != Some(Freshness::Account)
                 && documents[..first_use].iter().any(|document| offers(document, value));
-            if needs.is_some_and(|needs| needs <= freshness) && !is_offered {
+            if needs.is_some_and(|needs| wants_all || needs != Freshness::Possible) && !is_offered {
                 typed.push(Typed { value: value.to_owned(), step: index });
                 decided.insert(letters(value));
             } else if needs.is_none() {
@@ -105,6 +104,13 @@ fn last_word_of_url(text: &str) -> Option<&str> {
     let (_, rest) = text.split_once("://").filter(|_| text.starts_with("http"))?;
     let words = rest.split(['?', '#', ' ']).next()?.split(|c: char| !c.is_ascii_alphanumeric());
     { words }.rfind(|word| word.len() >= SHORTEST_INNER && !is_number(word))
+}
+
+/// True for a text such as a phone number.
+fn is_serial(slot: &Slot) -> bool {
+    slot.value.len() >= SHORTEST_INNER
+        && is_number(slot.value.trim_start_matches('+'))
+        && !is_password_key(slot.name())
 }
 
 fn is_segment(slot: &Slot) -> bool {
@@ -134,7 +140,6 @@ fn account(slot: &Slot, step: &Step, target: &str, status: u16) -> Option<bool> 
         .then_some(is_sign_up || passwords > 1 || !is_login && (status == 201 || says(&["user"])))
 }
 
-/// The level from which a field is fresh.
 fn needs(slot: &Slot) -> Option<Freshness> {
     const NAMES: [&str; 12] = [
         "name",
@@ -152,7 +157,7 @@ fn needs(slot: &Slot) -> Option<Freshness> {
     ];
     let (name, value) = (slot.name(), slot.value.as_str());
     if mentions(name, &["idempotency"]) {
-        return Some(Freshness::Keys);
+        return Some(Freshness::Name);
     }
     // Fields such as `operationName` and `__typename` belong to a protocol.
     if is_password_key(name) || csrf::is_key(name) || mentions(name, &["operation", "typename"]) {
@@ -161,7 +166,7 @@ fn needs(slot: &Slot) -> Option<Freshness> {
     let is_own_id =
         is_id_key(name) && words(name).len() == 1 || mentions(name, &["client", "request"]);
     if is_uuid(value) {
-        return Some(if is_own_id { Freshness::Names } else { Freshness::Texts });
+        return Some(if is_own_id { Freshness::Name } else { Freshness::Possible });
     }
     // Numbers, dates, URLs and code have a syntax that a shift would break.
     let is_text = value.matches(char::is_alphabetic).count() * 2 > letters(value).chars().count()
@@ -171,7 +176,7 @@ fn needs(slot: &Slot) -> Option<Freshness> {
         || ends_with_any(name, &NAMES)
             && (is_text || value.starts_with(char::is_alphabetic) && !value.contains('/'))
     {
-        return Some(Freshness::Names);
+        return Some(Freshness::Name);
     }
     let is_choice =
         ends_with_any(name, &["type", "kind", "status", "state", "action", "method", "role"])
@@ -179,5 +184,5 @@ fn needs(slot: &Slot) -> Option<Freshness> {
                 name,
                 &["token", "secret", "currency", "locale", "lang", "country", "scope"],
             );
-    (is_text && !is_choice && !name.is_empty()).then_some(Freshness::Texts)
+    (is_text && !is_choice && !name.is_empty()).then_some(Freshness::Possible)
 }

@@ -4,6 +4,9 @@ pub(crate) use stormglass_http::url::*;
 
 use crate::words::is_id;
 
+/// Stands for any id in a route.
+pub(crate) const ID: &str = "{id}";
+
 /// Splits a segment such as `7.json` into the id and the rest. Other segments stay whole.
 pub(crate) fn split_extension(segment: &str) -> (&str, &str) {
     match segment.rsplit_once('.') {
@@ -25,7 +28,7 @@ pub(crate) fn segments(url: &str) -> Vec<String> {
 /// The path of a URL with `{id}` in place of its ids.
 pub(crate) fn route(url: &str) -> String {
     let masked = |segment| match split_extension(segment) {
-        (stem, extension) if is_id(stem) => format!("{{id}}{extension}"),
+        (stem, extension) if is_id(stem) => format!("{ID}{extension}"),
         _ => segment.to_owned(),
     };
     match path(url) {

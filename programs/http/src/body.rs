@@ -137,3 +137,10 @@ pub fn text(body: &[u8]) -> String {
     }
     text
 }
+
+/// True for the types of content that arrive as a stream of lines or events.
+pub fn has_lines(content_type: &str) -> bool {
+    ["event-stream", "ndjson", "jsonl", "json-seq", "stream+json"]
+        .iter()
+        .any(|it| content_type.contains(it))
+}

@@ -71,8 +71,8 @@ impl Hash for Command {
 
 impl Hash for Flows {
     fn hash<H: Hasher>(&self, into: &mut H) {
-        let Flows { site, variants, files, secrets } = self;
-        (site, Vec::from_iter(variants.iter().map(|it| it[0].name())), files, secrets).hash(into);
+        let Flows { site, listed, latest: _, files, secrets } = self;
+        (site, Vec::from_iter(listed.iter().map(|it| it.name())), files, secrets).hash(into);
     }
 }
 

@@ -72,6 +72,7 @@ pub mod internal {
     pub use crate::confirm::{Confirmation, RealSystem};
     pub use crate::draft::{Draft, draft, try_out};
     pub use crate::findings::Explained;
+    pub use crate::flows::view::{FlowView, StepView};
     pub use crate::images::{Pinned, configure_images, image_store};
     pub use crate::read::tables_of;
 }

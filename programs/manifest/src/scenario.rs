@@ -94,7 +94,11 @@ impl Manifest {
     pub(crate) fn prepared(&self, programs: Simulated) -> Result<Simulated, Error> {
         match programs.unprepared() {
             Some(error) => Err(self.located(error)),
-            None => Ok(programs),
+            None => match programs.studied().and_then(|it| flows::study::Studied::read(it).failure)
+            {
+                Some(failure) => Err(Error::new(&self.file, None, failure)),
+                None => Ok(programs),
+            },
         }
     }
 

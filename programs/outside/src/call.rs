@@ -39,7 +39,7 @@ pub enum Repetition {
 #[derive(Debug)]
 pub(crate) enum Call {
     Http(Request),
-    Mail { recipients: Vec<String>, subject: String },
+    Mail { recipients: Vec<String>, subject: String, source: String },
 }
 
 #[derive(Debug)]
@@ -76,7 +76,7 @@ impl Call {
                 };
                 format!("{method} {host}{target} {body}")
             }
-            Call::Mail { recipients, subject } => {
+            Call::Mail { recipients, subject, .. } => {
                 format!("mail to {}: {subject}", recipients.join(", "))
             }
         };

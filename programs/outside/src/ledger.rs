@@ -9,6 +9,7 @@
 //! - A heartbeat goes on after a lost answer. So the repetition must come sooner than the equal calls around it.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::time::Duration;
 
 use crate::call::{Call, Repetition};
@@ -22,6 +23,8 @@ pub struct Effect {
     pub pattern: String,
     /// The call with the beginning of its body.
     pub text: String,
+    /// Its whole text, as the recipient of a mail reads it.
+    pub message: Arc<str>,
     /// The harm if it occurs twice.
     pub repetition: Repetition,
     /// The node and the connection from which it came.
@@ -127,6 +130,7 @@ impl Ledger {
         self.effects.push(Effect {
             pattern: call.pattern(),
             text: call.text(),
+            message: call.message().into(),
             repetition,
             caller,
             content,

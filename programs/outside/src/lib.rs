@@ -24,6 +24,7 @@ mod har;
 mod http;
 mod keys;
 mod ledger;
+mod message;
 mod providers;
 mod session;
 mod smtp;

@@ -63,6 +63,11 @@ impl Providers {
         self.repetitions.iter().map(String::as_str)
     }
 
+    /// The keys of all objects in S3.
+    pub fn objects(&self) -> impl Iterator<Item = &str> {
+        self.buckets.keys()
+    }
+
     /// Carries out the next call of a session, if one has arrived. `fault` gets its pattern.
     pub fn serve(
         &mut self,

@@ -1,11 +1,10 @@
 //! The server's side of SMTP, with STARTTLS and AUTH. It takes each login and each recipient.
 
-use base64::Engine as _;
-use base64::prelude::BASE64_STANDARD;
-
+use mailparse::MailHeaderMap as _;
 use stormglass_http::body::take_line;
 
 use crate::call::Call;
+use crate::message::LARGEST;
 use crate::session::Next;
 
 pub(crate) const GREETING: &[u8] = b"220 outside ESMTP\r\n";
@@ -18,8 +17,8 @@ const OK: &str = "250 OK";
 pub(crate) struct Smtp {
     state: State,
     recipients: Vec<String>,
-    /// The header of the message, with each field on one line.
-    fields: Vec<String>,
+    /// The lines of the message so far.
+    source: String,
 }
 
 /// The meaning of the next line.
@@ -29,8 +28,7 @@ enum State {
     Command,
     User,
     Password,
-    Header,
-    Body,
+    Data,
 }
 
 impl Smtp {
@@ -57,16 +55,16 @@ impl Smtp {
             State::Command => return self.command(line, has_tls, reply),
             State::User => self.ask(State::Password, "334 UGFzc3dvcmQ6", reply),
             State::Password => self.ask(State::Command, AUTHENTICATED, reply),
-            State::Header | State::Body if line == "." => {
-                let Smtp { recipients, fields, .. } = std::mem::take(self);
-                return Next::Call(Call::Mail { recipients, subject: subject(&fields) });
+            State::Data if line == "." => {
+                let Smtp { recipients, source, .. } = std::mem::take(self);
+                return Next::Call(Call::Mail {
+                    recipients,
+                    subject: subject(&source).unwrap_or_default(),
+                    source,
+                });
             }
-            State::Header if line.is_empty() => self.state = State::Body,
-            State::Header => match self.fields.last_mut() {
-                Some(field) if line.starts_with([' ', '\t']) => *field += line,
-                _ => self.fields.push(line.to_owned()),
-            },
-            State::Body => {}
+            State::Data if self.source.len() > LARGEST => {}
+            State::Data => self.source.extend([line.strip_prefix('.').unwrap_or(line), "\r\n"]),
         }
         Next::Wait
     }
@@ -103,7 +101,7 @@ impl Smtp {
                 reply(OK);
             }
             ["DATA"] if self.recipients.is_empty() => reply("503 5.5.1 No recipients"),
-            ["DATA"] => self.ask(State::Header, "354 End data with <CR><LF>.<CR><LF>", reply),
+            ["DATA"] => self.ask(State::Data, "354 End data with <CR><LF>.<CR><LF>", reply),
             ["QUIT"] => {
                 reply("221 2.0.0 Bye");
                 return Next::End;
@@ -114,37 +112,6 @@ impl Smtp {
     }
 }
 
-/// The subject among the fields of a header.
-fn subject(fields: &[String]) -> String {
-    let mut fields = fields.iter().filter_map(|field| field.split_once(':'));
-    let (_, subject) = fields.find(|it| it.0.eq_ignore_ascii_case("subject")).unwrap_or_default();
-    let (mut text, mut was_encoded) = (Vec::new(), false);
-    for word in subject.split_whitespace() {
-        let decoded = decoded(word);
-        // The space between two encoded words does not count.
-        if !(text.is_empty() || was_encoded && decoded.is_some()) {
-            text.push(b' ');
-        }
-        was_encoded = decoded.is_some();
-        text.extend(decoded.unwrap_or_else(|| word.into()));
-    }
-    String::from_utf8_lossy(&text).into_owned()
-}
-
-/// The bytes of an encoded word of RFC 2047.
-fn decoded(word: &str) -> Option<Vec<u8>> {
-    let (_charset, rest) = word.strip_prefix("=?")?.strip_suffix("?=")?.split_once('?')?;
-    let (encoding, text) = rest.split_once('?')?;
-    if encoding.eq_ignore_ascii_case("b") {
-        return BASE64_STANDARD.decode(text).ok();
-    }
-    let text = text.replace('_', " ");
-    let mut parts = text.split('=');
-    let mut bytes = Vec::from(parts.next()?);
-    for part in parts {
-        let (digits, rest) = part.split_at_checked(2)?;
-        bytes.push(u8::from_str_radix(digits, 16).ok()?);
-        bytes.extend(rest.bytes());
-    }
-    Some(bytes)
+fn subject(source: &str) -> Option<String> {
+    mailparse::parse_headers(source.as_bytes()).ok()?.0.get_first_value("subject")
 }

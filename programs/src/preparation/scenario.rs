@@ -22,6 +22,15 @@ where
         self.inherited().is_none().then(|| self.preparation().as_ref().err())?
     }
 
+    /// The result of its [study](crate::internal::Study), if it has one and is prepared.
+    #[doc(hidden)]
+    pub fn studied(&self) -> Option<&str> {
+        match self.inherited() {
+            Some(measurements) => measurements.studied.as_deref(),
+            None => self.preparation().as_ref().ok()?.studied.as_deref(),
+        }
+    }
+
     /// The measurements of the parent, if this process is a worker.
     pub(crate) fn inherited(&self) -> Option<&Measurements> {
         self.servers.inherited.get_or_init(|| Measurements::inherited(self.setup.name)).as_ref()

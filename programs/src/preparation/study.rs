@@ -135,6 +135,11 @@ impl Laboratory<'_> {
         })
     }
 
+    /// The latest output of a server.
+    pub fn output_of(&mut self, node: NodeId) -> String {
+        super::without_colours(self.rehearsal.actor(node).output.latest()).to_string()
+    }
+
     /// The last output of a server and the state of its threads, on further lines of an error.
     pub fn state_of(&mut self, node: NodeId) -> String {
         state_of(self.rehearsal.actor(node))

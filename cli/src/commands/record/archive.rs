@@ -106,11 +106,19 @@ pub(super) fn entry(
             }
         };
     }
-    // Scripts and styles are most of the bytes, and no replay reads them.
+    // Scripts and styles are most of the bytes, and a replay reads only the ids that their build has made.
     let is_static = request.method == "GET"
         && ["javascript", "text/css", "image/"].iter().any(|it| received.has("content-type", it));
     let content = &mut entry["response"]["content"];
     match received.text() {
+        Some(script) if is_static && received.has("content-type", "javascript") => {
+            if let Some(ids) =
+                Some(stormglass_flows::excerpt_of_script(script)).filter(|it| !it.is_empty())
+            {
+                (content["text"], content["comment"]) =
+                    (ids.into(), "only the ids of the script".into());
+            }
+        }
         _ if is_static || !received.is_text() => {}
         Some(text) => content["text"] = text.into(),
         None => {

@@ -8,7 +8,7 @@ use std::thread;
 use std::time::{Duration, SystemTime};
 
 use serde_json::Value;
-use stormglass_http::body::Framing;
+use stormglass_http::body::{self, Framing};
 use stormglass_http::url::{self, Absolute};
 
 use super::archive::{self, Archive};
@@ -227,16 +227,16 @@ impl Proxy {
         let record =
             |answer: &Answer| self.record(&archive::entry(started, &origin, &request, answer));
         let received = &answer.message;
-        if answer.status == 101 || received.has("content-type", "event-stream") {
+        if answer.status == 101
+            || request.method == "GET" && received.has("content-type", "event-stream")
+        {
             // With its head in the recording, each report can name the request as dropped.
             record(&answer);
             return Ok(Forwarded::Stream(answer, server));
         }
         let framing =
             Framing::of_response(request.method == "HEAD", answer.status, &received.headers);
-        let has_lines = ["ndjson", "jsonl", "json-seq", "stream+json"]
-            .iter()
-            .any(|it| received.has("content-type", it));
+        let has_lines = received.get("content-type").is_some_and(body::has_lines);
         if has_lines {
             answer.message.set("Connection", "close");
             free_cookies(&mut answer.message);
@@ -304,8 +304,11 @@ impl Proxy {
                 &self.application.authority[self.application.host.len()..]
             );
             move_links(answer, &origin, own);
-            // PHP escapes each slash in JSON.
-            move_links(answer, &origin.replace('/', "\\/"), &own.replace('/', "\\/"));
+            // PHP escapes each slash in JSON, and also each colon in a pattern.
+            let both = [&*origin, own].map(|it| it.replace('/', "\\/"));
+            for [origin, own] in [both.clone().map(|it| it.replace(':', "\\:")), both] {
+                move_links(answer, &origin, &own);
+            }
         }
         free_cookies(answer);
     }

@@ -75,11 +75,9 @@ fn step_of(flows: &Flows, studied: &Studied, recipe: &Recipe) -> Option<StepId> 
         .all()
         .position(|it| it.name() == recipe.flow && it.steps().len() >= recipe.steps.len())?;
     let step = StepId { flow, step: recipe.steps.len().checked_sub(1)? };
-    let has_variants = studied.variants.len() == flows.variants.len()
-        && studied.variants.iter().zip(&flows.variants).all(|(nth, all)| *nth < all.len());
     let exists =
         |it: StepId| flows.all().nth(it.flow).is_some_and(|flow| it.step < flow.steps().len());
-    (has_variants
+    (studied.readings.len() == flows.listed.len()
         && studied.footprints.steps().all(exists)
         && flows.operation(step) == recipe.steps[step.step])
         .then_some(step)
@@ -103,6 +101,10 @@ impl Manifest {
             (recipe_of(explained)?, Flows::clone(self.flows.as_ref().ok_or(CHANGED)?));
         let studied: Studied = serde_json::from_str(&explained.studied).map_err(|_| CHANGED)?;
         let step = step_of(&flows, &studied, recipe).ok_or(CHANGED)?;
+        if flows.read_as(step.flow, &studied.readings[step.flow]).reads_mail() {
+            return Err("the flow needs a link or a code from a mail, which this command cannot read; follow the steps \
+                        in the Markdown file beside the log".to_owned());
+        }
         flows.site.url = Url::parse(&system.url).map_err(|problem| format!("--url: {problem}"))?;
         flows.site.hosts = vec![flows.site.url.host.clone()];
         let database = Address::parse(&system.database)

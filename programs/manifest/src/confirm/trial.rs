@@ -3,7 +3,7 @@
 use std::hash::{BuildHasher as _, RandomState};
 use std::sync::{Arc, OnceLock};
 use std::thread;
-use std::time::{Duration, Instant};
+use std::time::{Duration, Instant, UNIX_EPOCH};
 
 use stormglass_decoders::secrets::masked;
 use stormglass_findings::account::Residue;
@@ -73,8 +73,10 @@ impl Bench<'_> {
             (Client::new(self.manifest, self.flows.clone(), 0), Vec::new(), Duration::ZERO);
         client.learn(&self.explained.studied);
         let number = RandomState::new().hash_one(()) % REPLAYS;
-        let (is_complete, ledger) =
-            client.replay_with((flow, number), &mut |pause, step, request| {
+        let (is_complete, ledger) = client.replay_with(
+            (flow, number),
+            &mut || UNIX_EPOCH.elapsed().unwrap_or_default().as_secs(),
+            &mut |pause, step, request| {
                 thread::sleep(pause);
                 waited += pause;
                 before(step, &request);
@@ -85,7 +87,8 @@ impl Bench<'_> {
                 };
                 answers.push((step, answer.clone()));
                 answer
-            });
+            },
+        );
         Visit { is_complete, ledger, answers }
     }
 

@@ -236,7 +236,7 @@ impl<'m> Witness<'m> {
         self.lines.entry(connection).or_default().request = Some(position);
         let is_open = |it: &Request| (it.user, it.step) == (user, id.step) && it.answer.is_none();
         self.account.requests.push(Request {
-            flow: self.flows.variants[id.flow][0].name().to_owned(),
+            flow: self.flows.listed[id.flow].name().to_owned(),
             step: id.step,
             label: self.flows.operation(id),
             user,

@@ -6,7 +6,7 @@ use std::any::Any;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_flows::{Form, Marks, Progress, Replay};
+use stormglass_flows::{Difference, Flow, Form, Marks, Progress, Replay};
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
@@ -14,7 +14,7 @@ use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Peers}
 
 use super::double::DoubleClick;
 use super::study::Studied;
-use super::{Attempt, Flows, Ledger, Mishap, StepId};
+use super::{Attempt, Flows, Ledger, Mishap, StepId, unix_time};
 use crate::Manifest;
 use crate::http::Meaning;
 use crate::manifest::Role;
@@ -32,6 +32,11 @@ pub(crate) struct Client {
     index: usize,
     patience: Duration,
     studied: Studied,
+    /// Each flow in the reading that works.
+    read: Vec<Arc<Flow>>,
+    /// The outside world, if a flow reads mail.
+    outside: Option<NodeId>,
+    mail: Vec<Arc<str>>,
     ledger: Ledger,
     open: Vec<Open>,
     /// The time of the run at the current step, for the ledger.
@@ -77,7 +82,7 @@ enum Sequel {
 
 impl Client {
     pub(crate) fn new(manifest: &Manifest, flows: Arc<Flows>, index: usize) -> Client {
-        let (studied, ledger, open, double_clicks) = Default::default();
+        let (studied, read, mail, ledger, open, double_clicks) = Default::default();
         let (patience, mut others) = (manifest.phases.patience, manifest.nodes_of(Role::Client));
         others.remove(index);
         Client {
@@ -85,6 +90,9 @@ impl Client {
             index,
             patience,
             studied,
+            read,
+            mail,
+            outside: manifest.nodes_of(Role::Outside).pop(),
             ledger,
             open,
             time: Time::ZERO,
@@ -100,6 +108,16 @@ impl Client {
             let (ended, sent) = match &mut open.state {
                 State::WaitsUntil(time) if now < *time => return None,
                 State::WaitsUntil(_) => {
+                    match open.replay.prepare(&mut || unix_time(kernel), &self.mail) {
+                        Progress::Next => {}
+                        Progress::Again(pause) => {
+                            open.state = State::WaitsUntil(now + pause);
+                            return (now + pause >= open.deadline).then_some(None);
+                        }
+                        Progress::Differs(it) => {
+                            return Some(Some(Answer::Unknown(self.at(step, &it))));
+                        }
+                    }
                     let mut request = self.begin_attempt(open, step);
                     self.flows.site.balance(&mut request, kernel);
                     open.state =
@@ -126,6 +144,7 @@ impl Client {
     pub(crate) fn replay_with(
         mut self,
         (flow, number): (usize, u64),
+        clock: &mut dyn FnMut() -> u64,
         send: &mut dyn FnMut(Duration, StepId, HttpRequest) -> Result<Response, Failure>,
     ) -> (bool, Ledger) {
         let (mut open, mut pause) =
@@ -133,6 +152,9 @@ impl Client {
         while let (Some(step), &Ok(time)) =
             (open.replay.step().map(|step| StepId { flow, step }), &pause)
         {
+            if open.replay.prepare(clock, &[]) != Progress::Next {
+                return (false, self.ledger);
+            }
             let ended = send(time, step, self.begin_attempt(&mut open, step));
             pause = self.end_attempt(&mut open, step, ended, Time::ZERO);
         }
@@ -140,8 +162,7 @@ impl Client {
     }
 
     fn begin(&self, id: RequestId, (flow, number): (usize, u64), now: Time) -> Open {
-        let replay =
-            Replay::new(self.flows.variants[flow][self.studied.variants[flow]].clone(), number);
+        let replay = Replay::new(self.read[flow].clone(), number);
         let (began, deadline, state) = (self.time, now + self.patience, State::WaitsUntil(now));
         let (sent, errors, first_error, unseen) = Default::default();
         Open { id, flow, number, replay, began, deadline, state, sent, errors, first_error, unseen }
@@ -242,7 +263,9 @@ impl Client {
             false => open.replay.answer(*status, headers, body),
         };
         // A retry may rightly get another answer, and a crash may cut one that has no length.
-        let is_comparable = !is_retry && !may_be_cut && !matches!(progress, Progress::Again(_));
+        let is_comparable = !is_retry
+            && !may_be_cut
+            && !matches!(progress, Progress::Again(_) | Progress::Differs(Difference::Error(_)));
         if let Some(usual) = self.studied.form_of(step, *status).filter(|_| is_comparable) {
             let lack = Form::of(*status, headers, body).lacks(usual);
             self.ledger
@@ -261,6 +284,7 @@ impl Client {
         match (progress, meaning) {
             (Progress::Next, _) => Sequel::NextStep,
             (Progress::Again(pause), _) => Sequel::Poll(pause),
+            (Progress::Differs(Difference::Error(_)), _) => Sequel::Error(shown().to_string()),
             (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => {
                 Sequel::Error(shown().to_string())
             }
@@ -277,6 +301,8 @@ impl Client {
 impl Agent<Request, Answer> for Client {
     fn learn(&mut self, studied: &str) {
         self.studied = Studied::read(studied);
+        self.read = self.studied.read_flows(&self.flows);
+        self.outside.take_if(|_| !self.read.iter().any(|it| it.reads_mail()));
     }
 
     fn notes(&self) -> Option<&dyn Any> {
@@ -285,6 +311,7 @@ impl Agent<Request, Answer> for Client {
 
     fn look_around(&mut self, peers: &dyn Peers) {
         self.time = peers.time();
+        self.mail = crate::outside::messages(peers, self.outside);
         self.double_clicks.iter_mut().for_each(|it| it.look_around(peers, &self.others));
     }
 

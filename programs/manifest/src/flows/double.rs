@@ -71,7 +71,7 @@ impl DoubleClick {
         kernel: &mut Kernel,
     ) -> Option<Answer> {
         let now = Some(kernel.now()).filter(|now| *now >= self.begins)?;
-        let name = flows.variants[self.flow][0].name();
+        let name = flows.listed[self.flow].name();
         let original = self.original.as_ref().filter(|(it, _)| it.flow().name() == name);
         let Some((original, sent, step)) =
             original.and_then(|(it, at)| Some((it, *at, it.step()?)))

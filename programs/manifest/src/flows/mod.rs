@@ -4,15 +4,17 @@ pub(crate) mod client;
 mod double;
 mod ledger;
 pub(crate) mod study;
+pub(crate) mod view;
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use stormglass_decoders::secrets::SHORTEST as SHORTEST_SECRET;
-use stormglass_flows::{Dropped, Flow, Replay};
+use stormglass_flows::{Dropped, Flow, Reading, Replay, Step};
 use stormglass_http::Response;
-use stormglass_machine::NodeId;
+use stormglass_kernel::Kernel;
+use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::HttpRequest;
 use stormglass_simulator::Counters;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
@@ -30,9 +32,11 @@ pub(crate) const CHECKER: &str = "stormglass-data";
 pub(crate) struct Flows {
     /// The `url` and the `headers` of `[clients]`.
     pub(crate) site: Endpoint,
-    /// The readings of each flow, the most probable first.
-    pub(crate) variants: Vec<Vec<Arc<Flow>>>,
-    /// The recordings, each with its checksum.
+    /// Each flow in its first reading.
+    pub(crate) listed: Vec<Arc<Flow>>,
+    /// Each flow in its latest reading, which takes long to make.
+    pub(crate) latest: Arc<Mutex<Vec<Arc<Flow>>>>,
+    /// The files of the first flows, each with its checksum.
     pub(crate) files: Vec<(PathBuf, u32)>,
     /// Their passwords and tokens.
     pub(crate) secrets: Vec<String>,
@@ -40,31 +44,43 @@ pub(crate) struct Flows {
 
 impl Flows {
     pub(crate) fn all(&self) -> impl Iterator<Item = &Flow> {
-        self.variants.iter().map(|variants| &*variants[0])
+        self.listed.iter().map(|it| &**it)
+    }
+
+    pub(crate) fn read_as(&self, flow: usize, reading: &Reading) -> Arc<Flow> {
+        let latest = &mut self.latest.lock().unwrap_or_else(PoisonError::into_inner)[flow];
+        if latest.reading() != reading {
+            *latest = latest.read_as(reading).into();
+        }
+        latest.clone()
+    }
+
+    pub(crate) fn step(&self, StepId { flow, step }: StepId) -> &Step {
+        &self.listed[flow].steps()[step]
     }
 
     /// The method and the route of a step.
-    pub(crate) fn label(&self, StepId { flow, step }: StepId) -> &str {
-        self.variants[flow][0].steps()[step].label()
+    pub(crate) fn label(&self, id: StepId) -> &str {
+        self.step(id).label()
     }
 
     pub(crate) fn describe(&self, id: StepId) -> String {
-        let name = self.variants[id.flow][0].name();
-        format!("step {} of `{name}` ({})", id.step + 1, self.operation(id))
-    }
-
-    fn operation_name(&self, StepId { flow, step }: StepId) -> Option<&str> {
-        self.variants[flow][0].steps()[step].operation()
+        format!(
+            "step {} of `{}` ({})",
+            id.step + 1,
+            self.listed[id.flow].name(),
+            self.operation(id)
+        )
     }
 
     /// Its label, with the name of its operation if many share its route.
     pub(crate) fn operation(&self, id: StepId) -> String {
-        Vec::from_iter([self.label(id)].into_iter().chain(self.operation_name(id))).join(" ")
+        Vec::from_iter([self.label(id)].into_iter().chain(self.step(id).operation())).join(" ")
     }
 
     /// The name of a finding at a step, with the particulars and the operation that it has.
     pub(crate) fn finding(&self, name: String, particulars: &str, step: StepId) -> String {
-        match (particulars, self.operation_name(step)) {
+        match (particulars, self.step(step).operation()) {
             ("", None) => name,
             ("", Some(operation)) => format!("{name}{NAMELY}in {operation}"),
             (_, None) => format!("{name}{NAMELY}{particulars}"),
@@ -92,11 +108,16 @@ impl Flows {
         Response { body, ..response.clone() }
     }
 
+    /// The host and the port by which the application knows itself.
+    fn authority(&self) -> String {
+        let host = self.site.headers.iter().find(|(name, _)| name.eq_ignore_ascii_case("host"));
+        host.map_or_else(|| self.site.url.authority(), |it| it.1.clone())
+    }
+
     /// The request of a client for the current step of a replay.
-    fn request(&self, client: usize, replay: &Replay) -> HttpRequest {
+    pub(crate) fn request(&self, client: usize, replay: &Replay) -> HttpRequest {
         let Endpoint { url, hosts, headers: shared, .. } = &self.site;
-        let host = shared.iter().find(|(name, _)| name.eq_ignore_ascii_case("host"));
-        let request = replay.request(&host.map_or_else(|| url.authority(), |it| it.1.clone()));
+        let request = replay.request(&self.authority());
         let (mut url, mut headers) = (url.clone(), request.headers);
         (url.host, url.target) = (hosts[client % hosts.len()].clone(), request.target);
         // The exchange adds the length.
@@ -105,6 +126,11 @@ impl Flows {
             .extend(shared.iter().map(|(name, it)| (name.clone(), it.replace(['\r', '\n'], " "))));
         HttpRequest { method: request.method, url, headers, body: request.body }
     }
+}
+
+/// The seconds since 1970.
+fn unix_time(kernel: &mut Kernel) -> u64 {
+    kernel.wall().since(Time::ZERO).as_secs()
 }
 
 impl Manifest {

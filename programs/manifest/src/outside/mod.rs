@@ -157,6 +157,13 @@ pub(crate) fn effects(peers: &dyn Peers, outside: NodeId) -> Vec<Effect> {
     })
 }
 
+/// The texts of all calls so far, among which are the mails.
+pub(crate) fn messages(peers: &dyn Peers, outside: Option<NodeId>) -> Vec<Arc<str>> {
+    let all =
+        |server: &Server| server.ledger().effects().iter().map(|it| it.message.clone()).collect();
+    outside.map(|it| ask(peers, it, all)).unwrap_or_default()
+}
+
 /// The call that the latest input of the outside world has completed, with true if that has had an effect.
 pub(crate) fn latest_call(cluster: &Cluster<Node>) -> Option<(String, bool)> {
     server(cluster)?.latest.clone()

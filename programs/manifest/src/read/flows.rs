@@ -1,20 +1,16 @@
 //! The keys `flows` and `flow` of `[clients]`, and `stores` of `[checks]`.
 
 use std::path::Path;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
-use stormglass_flows::{Flow, WrittenBody, WrittenStep};
 use stormglass_stores::Address;
 
-use super::http;
 use super::recording::{self, Recording};
 use super::values::{Table, Value};
+use super::{http, steps};
 use crate::Error;
 use crate::error::excerpt;
 use crate::flows::Flows;
-use crate::http::Body;
-
-const STEP_KEYS: &[&str] = &["request", "headers", "json", "form", "body", "status"];
 
 /// The keys of other workloads. The checkers could not tell their changes of the data from those of the flows.
 const OTHER_WORKLOADS: [&str; 5] = ["run", "http", "requests", "checker", "load"];
@@ -59,8 +55,7 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
     if site.url.target != "/" {
         return Err(url.error("flows have whole paths; write only the host and the port"));
     }
-    let (mut variants, mut files, recorded) =
-        (Vec::new(), Vec::new(), clients.items("flows").len());
+    let (mut listed, mut files, recorded) = (Vec::new(), Vec::new(), clients.items("flows").len());
     let mut secrets = Vec::new();
     for (position, (name, value)) in named(clients)?.into_iter().enumerate() {
         let flow = if position < recorded {
@@ -70,44 +65,24 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
                 return Err(value
                     .error(format!("there is no file `{path}`; `stormglass record` writes one")));
             }
-            let Recording { flow, checksum, secrets: own } = recording::flow(&name, &file)?;
+            let Recording { flow, checksum, secrets: own } =
+                match file.extension().is_some_and(|it| it.eq_ignore_ascii_case("toml")) {
+                    true => steps::file(&name, &file)?,
+                    false => recording::flow(&name, &file)?,
+                };
             secrets.extend(own);
             files.push((file, checksum));
             flow
         } else {
-            let steps = value.items().iter().map(step).collect::<Result<_, _>>()?;
-            Flow::written(&name, steps).map_err(|error| value.error(error.to_string()))?
+            let (flow, own) = steps::flow(&name, &value, &[], &folder.join(format!("{name}.env")))?;
+            secrets.extend(own);
+            flow
         };
-        let readings = flow.variants().into_iter().flat_map(|it| [it.with_digits(), Some(it)]);
-        variants.push(readings.flatten().map(Arc::new).collect());
+        listed.push(Arc::new(flow));
     }
-    Ok(Some(Flows { site, variants, files, secrets }.into()))
-}
-
-/// Reads `"METHOD /path"`, or a table.
-fn step(value: &Value) -> Result<WrittenStep, Error> {
-    let line = |value: &Value| {
-        let (method, path) = value.string()?.trim().split_once(' ').unwrap_or_default();
-        Ok(WrittenStep {
-            method: method.into(),
-            path: path.trim().into(),
-            ..WrittenStep::default()
-        })
-    };
-    if !value.is_table() {
-        return line(value);
-    }
-    let table = value.table(STEP_KEYS)?;
-    Ok(WrittenStep {
-        headers: http::headers(&table)?,
-        body: http::body(&table)?.map(|body| match body {
-            Body::Json(json) => WrittenBody::Json(json),
-            Body::Form(pairs) => WrittenBody::Form(pairs),
-            Body::Text(text) => WrittenBody::Text(text),
-        }),
-        status: table.read("status", |it| it.number(200..=599))?.map(|it| it as u16),
-        ..line(table.require("request", "request = \"POST /orders\"")?)?
-    })
+    Ok(Some(
+        Flows { site, latest: Mutex::new(listed.clone()).into(), listed, files, secrets }.into(),
+    ))
 }
 
 pub(super) fn stores(checks: &Table) -> Result<Option<Vec<Address>>, Error> {

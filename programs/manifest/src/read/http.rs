@@ -155,7 +155,7 @@ pub(super) fn path(value: &Value) -> Result<String, Error> {
     Ok(Vec::from_iter(parts).join("."))
 }
 
-fn pairs(table: &Value) -> Result<Vec<(String, String)>, Error> {
+pub(super) fn pairs(table: &Value) -> Result<Vec<(String, String)>, Error> {
     table
         .entries()?
         .into_iter()

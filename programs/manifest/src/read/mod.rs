@@ -26,6 +26,7 @@ mod placeholders;
 pub(crate) mod recording;
 mod rules;
 mod settings;
+mod steps;
 mod values;
 mod volumes;
 mod words;

@@ -71,6 +71,10 @@ impl Object {
 }
 
 impl Buckets {
+    pub(crate) fn keys(&self) -> impl Iterator<Item = &str> {
+        self.objects.keys().map(|(_, key)| &**key)
+    }
+
     /// Carries out a request. `id` is fresh.
     pub(crate) fn answer(&mut self, request: &Request, id: &str) -> Answer {
         let pairs = url::split_query(&request.target).1.split('&');

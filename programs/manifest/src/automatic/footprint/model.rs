@@ -107,6 +107,22 @@ impl Footprints {
         self.works.iter().map(|it| it.0)
     }
 
+    /// The footprint of a step in words, without the states of its new rows.
+    pub(crate) fn changes_of(&self, step: StepId) -> impl Iterator<Item = String> {
+        self.measures.iter().filter_map(move |it @ Measure { quantity, rule, .. }| {
+            let change =
+                Some(it.effect(step).first).filter(|it| *it != 0).map(|it| quantity.change(it))?;
+            match quantity {
+                Quantity::Word(..) if *rule == Rule::AtLeast => None,
+                Quantity::Word(_, word) => {
+                    Some(format!("{} = {word:?} {change}", quantity.place()))
+                }
+                Quantity::Filled(_) => Some(format!("{} set {change}", quantity.place())),
+                _ => Some(format!("{} {change}", quantity.place())),
+            }
+        })
+    }
+
     /// The signs of faults that have appeared in each table since then.
     pub(super) fn signs(&self, snapshot: &Snapshot) -> BTreeMap<String, Signs> {
         let mut all = self.states.signs(snapshot);

@@ -1,8 +1,10 @@
 //! Sends the requests of the study, and measures the changes of the data. Each call waits for its result.
 
+use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_flows::{Progress, Replay};
+use stormglass_decoders::secrets::masked;
+use stormglass_flows::{Difference, Progress, Replay};
 use stormglass_http::Response;
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::{Commits, Exchange, HttpRequest, Laboratory};
@@ -14,7 +16,7 @@ use crate::Manifest;
 use crate::automatic::footprint::conduct::{Conduct, Course};
 use crate::automatic::footprint::snapshot::{Change, Snapshot};
 use crate::error::excerpt;
-use crate::flows::Flows;
+use crate::flows::{Flows, unix_time};
 use crate::manifest::Role;
 
 /// Time within which a server must answer.
@@ -27,12 +29,28 @@ pub(super) const QUIET: Duration = Duration::from_secs(6);
 const MOST_PAUSES: usize = 5;
 /// Most commits of one step after which the data are read.
 const MOST_COMMITS: usize = 100;
+/// Number of the lines of output that are shown for a refusal, and for an error of the server.
+const LAST_LINES: [usize; 2] = [4, 20];
 
 /// A step that has not succeeded.
 pub(super) struct Stuck {
     pub(super) problem: String,
     /// The server has probably printed the cause.
     pub(super) is_error_of_server: bool,
+    pub(super) difference: Option<Difference>,
+    pub(super) answer: Option<Response>,
+}
+
+impl Stuck {
+    fn of(difference: Difference, answer: Option<Response>) -> Stuck {
+        let is_error_of_server = answer.as_ref().is_some_and(|it| it.status >= 500);
+        Stuck {
+            problem: difference.to_string(),
+            is_error_of_server,
+            difference: Some(difference),
+            answer,
+        }
+    }
 }
 
 pub(super) struct Bench<'s, 'l> {
@@ -86,17 +104,48 @@ impl<'s, 'l> Bench<'s, 'l> {
         loop {
             let now = self.now();
             if let Some(ended) = exchange.advance(self.laboratory.kernel(), now) {
-                let stuck =
-                    |failure| Stuck { problem: format!("{failure}"), is_error_of_server: true };
+                let stuck = |failure| Stuck {
+                    problem: format!("{failure}"),
+                    is_error_of_server: true,
+                    difference: None,
+                    answer: None,
+                };
                 return Ok(ended.map_err(stuck));
             }
             self.wait(exchange.deadline())?;
         }
     }
 
+    pub(super) fn mail(&self) -> Vec<Arc<str>> {
+        crate::outside::messages(
+            self.laboratory.peers(),
+            self.manifest.nodes_of(Role::Outside).pop(),
+        )
+    }
+
+    /// Waits for the mail that the current step needs. Returns the reason if it cannot be sent.
+    fn prepare(&mut self, replay: &mut Replay) -> Result<Option<Difference>, String> {
+        loop {
+            let mail = self.mail();
+            match replay.prepare(&mut || unix_time(self.laboratory.kernel()), &mail) {
+                Progress::Next => return Ok(None),
+                Progress::Again(pause) => self.sleep(pause)?,
+                Progress::Differs(difference) => return Ok(Some(difference)),
+            }
+        }
+    }
+
+    /// The request that the current step of a replay will send.
+    pub(super) fn request(&mut self, replay: &mut Replay) -> Result<HttpRequest, String> {
+        self.prepare(replay).map(|_| self.flows.request(0, replay))
+    }
+
     /// Makes the current step of a replay, and returns its answer.
     pub(super) fn step(&mut self, replay: &mut Replay) -> Result<Result<Response, Stuck>, String> {
         loop {
+            if let Some(difference) = self.prepare(replay)? {
+                return Ok(Err(Stuck::of(difference, None)));
+            }
             let response = match self.ask(self.flows.request(0, replay))? {
                 Ok(response) => response,
                 stuck => return Ok(stuck),
@@ -105,14 +154,7 @@ impl<'s, 'l> Bench<'s, 'l> {
                 Progress::Next => return Ok(Ok(response)),
                 Progress::Again(pause) => self.sleep(pause)?,
                 Progress::Differs(difference) => {
-                    let response = self.flows.without_secrets(&response);
-                    let page = String::from_utf8_lossy(&response.body);
-                    let news = replay.unrecorded_texts(&page).join(" | ");
-                    let problem = match page.trim_start().starts_with('<') && !news.is_empty() {
-                        true => format!("{difference}. The page says: {}", excerpt(&news, 300)),
-                        false => format!("{difference}. The answer is {response}"),
-                    };
-                    return Ok(Err(Stuck { problem, is_error_of_server: response.status >= 500 }));
+                    return Ok(Err(Stuck::of(difference, Some(response))));
                 }
             }
         }
@@ -124,13 +166,29 @@ impl<'s, 'l> Bench<'s, 'l> {
         let is_asked = |it: &NodeId| {
             [&self.manifest.host(*it), &self.manifest.group_of(*it).name].contains(&host)
         };
-        let server = servers.into_iter().find(is_asked).filter(|_| stuck.is_error_of_server);
+        let server = servers.into_iter().find(is_asked);
         let outside = self.manifest.nodes_of(Role::Outside).pop();
         let problems = outside
             .into_iter()
             .flat_map(|it| crate::outside::problems(self.laboratory.peers(), it));
         let problems = String::from_iter(problems.map(|it| format!("\nNote that {it}.")));
-        problems + &server.map(|node| self.laboratory.state_of(node)).unwrap_or_default()
+        let Some(node) = server else { return problems };
+        if stuck.difference.is_none() {
+            return problems + &self.laboratory.state_of(node);
+        }
+        let output = self.laboratory.output_of(node);
+        let count = LAST_LINES[usize::from(stuck.is_error_of_server)];
+        let lines = Vec::from_iter(
+            output
+                .lines()
+                .rev()
+                .take(count)
+                .map(|it| format!("\n    {}", excerpt(&masked(it), 200))),
+        );
+        match String::from_iter(lines.into_iter().rev()) {
+            lines if lines.is_empty() => problems,
+            lines => format!("{problems}\nThe last output of {}:{lines}", self.manifest.host(node)),
+        }
     }
 
     /// The patterns of the outside calls that have had a known idempotency key.

@@ -80,7 +80,7 @@ impl Student<'_, '_> {
     pub(super) fn with_refusals(&mut self, flow: usize) -> Result<(), String> {
         let mut replay = self.replay(flow);
         for step in self.steps(flow) {
-            let request = self.flows.request(0, &replay);
+            let request = self.bench.request(&mut replay)?;
             if self.bench.step(&mut replay)?.is_err() {
                 break;
             }

@@ -38,7 +38,7 @@ impl Student<'_, '_> {
             return Ok(true);
         }
         let mut paused = Vec::new();
-        for flow in 0..self.flows.variants.len() {
+        for flow in 0..self.flows.listed.len() {
             for step in self.changes_of(flow).into_iter().rev().skip(1).take(MOST_INTERRUPTIONS) {
                 paused.extend(self.after(flow, step.step + 1)?.map(|it| (flow, it)));
             }
@@ -74,7 +74,7 @@ impl Student<'_, '_> {
             return Ok(None);
         }
         let (mut trials, all) =
-            (std::mem::take(&mut self.prompt_trials), 0..self.flows.variants.len());
+            (std::mem::take(&mut self.prompt_trials), 0..self.flows.listed.len());
         self.bench.awaits_late_work = true;
         self.bench.settle(true)?;
         for flow in all.clone() {
@@ -104,7 +104,7 @@ impl Student<'_, '_> {
             trials.add_step(step, Change { amounts, ..change });
 
             let Some(mut replay) = self.after(flow, step.step)? else { return Ok(false) };
-            let request = self.flows.request(0, &replay);
+            let request = self.bench.request(&mut replay)?;
             if self.bench.step(&mut replay)?.is_err() {
                 return Ok(false);
             }

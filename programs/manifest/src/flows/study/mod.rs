@@ -2,7 +2,7 @@
 //!
 //! | trial | shows |
 //! |---|---|
-//! | twice, without pauses | the reading of a recording that replays, with fresh values where they must be unique |
+//! | twice, without pauses | the [reading] of a recording that replays, with fresh values where they must be unique |
 //! | step by step | the commits and the footprint of each step, with the background work that follows it |
 //! | each step twice | the footprint of a client's retry |
 //! | two replays in turns | the data that users share, whose footprints do not add up |
@@ -13,25 +13,28 @@
 
 mod bench;
 mod bookkeeping;
+mod diagnosis;
 mod extent;
 mod late;
+mod reading;
 mod student;
 mod survey;
 mod waiting;
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_decoders::secrets::masked;
-use stormglass_flows::{Form, Marks};
+use stormglass_flows::{Flow, Form, Marks, Reading};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::{Key, Laboratory, Study};
 
 use self::bench::{Bench, Stuck};
 pub(crate) use self::extent::Extent;
 use self::student::Student;
-use super::{Attempt, Refusal, StepId};
+use super::{Attempt, Flows, Refusal, StepId};
 use crate::Manifest;
 use crate::automatic::footprint::model::Footprints;
 use crate::automatic::footprint::stores::Stores;
@@ -67,8 +70,10 @@ impl InTurns {
 /// The result of the study.
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Studied {
-    /// The position of the reading of each flow.
-    pub(crate) variants: Vec<usize>,
+    /// The reading with which each flow has got furthest.
+    pub(crate) readings: Vec<Reading>,
+    /// The account of a flow that does not replay. The study has ended there.
+    pub(crate) failure: Option<String>,
     /// The status and the form of each step's success, if all trials have agreed on them.
     forms: Vec<(StepId, u16, Form)>,
     /// The marks of all successes of each step, unless each replay has new ones.
@@ -86,6 +91,11 @@ pub(crate) struct Studied {
 impl Studied {
     pub(crate) fn read(text: &str) -> Studied {
         serde_json::from_str(text).expect("this program has written it")
+    }
+
+    pub(crate) fn read_flows(&self, flows: &Flows) -> Vec<Arc<Flow>> {
+        let read = |nth| flows.read_as(nth, &self.readings.get(nth).cloned().unwrap_or_default());
+        (0..flows.listed.len()).map(read).collect()
     }
 
     /// True if an answer has a mark that the step never has without faults.

@@ -1,15 +1,15 @@
 //! Makes the trials of a study in their order.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_flows::{Form, Marks, Progress, Replay};
+use stormglass_flows::{Flow, Form, Marks, Progress, Replay};
 use stormglass_http::Response;
 
 use super::bench::{Bench, Stuck};
 use super::bookkeeping::Visit;
 use super::survey::has_large_table;
-use super::waiting::Waiting as _;
 use super::{Extent, INTERNAL_ERROR, InTurns, Studied};
 use crate::automatic::footprint::learning::Trials;
 use crate::flows::{Flows, Ledger, StepId};
@@ -32,7 +32,8 @@ pub(super) struct Student<'s, 'l> {
     forms: BTreeMap<StepId, Option<(u16, Form)>>,
     /// The marks of each step's answers, and whether its latest answer has added any.
     marks: BTreeMap<StepId, (Marks, bool)>,
-    variants: Vec<usize>,
+    /// The flows so far, in the readings that work.
+    pub(super) read: Vec<Arc<Flow>>,
     pub(super) in_turns: InTurns,
     replays: u64,
 }
@@ -40,7 +41,7 @@ pub(super) struct Student<'s, 'l> {
 impl<'s, 'l> Student<'s, 'l> {
     pub(super) fn new(flows: &'s Flows, bench: Bench<'s, 'l>) -> Self {
         let (trials, prompt_trials, changes, refused_repetitions, visits) = Default::default();
-        let (forms, marks, variants, in_turns, replays) = Default::default();
+        let (forms, marks, read, in_turns, replays) = Default::default();
         Student {
             flows,
             bench,
@@ -51,21 +52,24 @@ impl<'s, 'l> Student<'s, 'l> {
             visits,
             forms,
             marks,
-            variants,
+            read,
             in_turns,
             replays,
         }
     }
 
     pub(super) fn run(mut self, compares: bool, patience: Duration) -> Result<Studied, String> {
-        let all = || 0..self.flows.variants.len();
+        let all = || 0..self.flows.listed.len();
         let idle = self.bench.idle()?;
         self.bench.conduct.restless.extend(idle.quantities());
         self.bench.conduct.restless_tables = idle.tables;
-        all().try_for_each(|flow| self.choose_variant(flow, patience))?;
-        if !compares {
+        let failure =
+            all().find_map(|flow| self.choose_reading(flow, patience).transpose()).transpose()?;
+        let readings = self.read.iter().map(|it| it.reading().clone()).collect();
+        if !compares || failure.is_some() {
             return Ok(Studied {
-                variants: self.variants,
+                readings,
+                failure,
                 extent: Extent::with_old_side(),
                 ..Studied::default()
             });
@@ -100,34 +104,39 @@ impl<'s, 'l> Student<'s, 'l> {
             .into_iter()
             .filter_map(|(step, (all, grows))| (!grows).then_some((step, all)));
         let (forms, marks) = (forms.collect(), marks.collect());
-        let (variants, in_turns) = (self.variants, Some(self.in_turns));
-        Ok(Studied { variants, forms, marks, in_turns, stores, footprints, has_late_work, extent })
+        let in_turns = Some(self.in_turns);
+        Ok(Studied {
+            readings,
+            failure,
+            forms,
+            marks,
+            in_turns,
+            stores,
+            footprints,
+            has_late_work,
+            extent,
+        })
     }
 
     /// Begins a replay of the reading that works.
     pub(super) fn replay(&mut self, flow: usize) -> Replay {
-        self.begin(flow, self.variants[flow])
+        self.begin(self.read[flow].clone())
     }
 
-    fn begin(&mut self, flow: usize, variant: usize) -> Replay {
+    pub(super) fn begin(&mut self, flow: Arc<Flow>) -> Replay {
         self.replays += 1;
-        Replay::new(self.flows.variants[flow][variant].clone(), self.replays)
+        Replay::new(flow, self.replays)
     }
 
     pub(super) fn steps(&self, flow: usize) -> impl Iterator<Item = StepId> + Clone + use<> {
-        (0..self.flows.variants[flow][0].steps().len()).map(move |step| StepId { flow, step })
+        (0..self.flows.listed[flow].steps().len()).map(move |step| StepId { flow, step })
     }
 
     pub(super) fn is_read(&self, StepId { flow, step }: StepId) -> bool {
-        self.flows.variants[flow][0].steps()[step].is_read()
+        self.flows.listed[flow].steps()[step].is_read()
     }
 
-    /// Makes the current step of a replay, and notes the form of its answer.
-    fn step(&mut self, step: StepId, replay: &mut Replay) -> Result<Result<(), Stuck>, String> {
-        Ok(self.bench.step(replay)?.map(|response| self.note_answer(step, &response)))
-    }
-
-    fn note_answer(
+    pub(super) fn note_answer(
         &mut self,
         step: StepId,
         &Response { status, ref headers, ref body, .. }: &Response,
@@ -143,72 +152,13 @@ impl<'s, 'l> Student<'s, 'l> {
         usual.take_if(|(_, usual)| status >= 300 || form.lacks(usual).is_some());
     }
 
-    /// Takes the first reading of a flow that replays twice.
-    fn choose_variant(&mut self, flow: usize, patience: Duration) -> Result<(), String> {
-        let mut furthest = None::<(usize, StepId, Stuck)>;
-        for variant in 0..self.flows.variants[flow].len() {
-            let began = self.bench.now();
-            let failure = self.replay_twice(flow, variant)?;
-            let (took, change) = ((self.bench.now().since(began)) / 2, self.bench.settle(true)?);
-            let Some(failure) = failure else {
-                self.variants.push(variant);
-                self.trials
-                    .add(Ledger::of_answered(self.steps(flow).chain(self.steps(flow))), change);
-                let name = self.flows.variants[flow][0].name();
-                return (took <= patience * 3 / 4).then_some(()).ok_or_else(|| {
-                    format!(
-                        "the flow `{name}` takes {took:.1?} without faults, and its client waits for {patience:?}; \
-                         set `clients.patience` and `faults.lasts` to twice its time"
-                    )
-                });
-            };
-            self.forms.retain(|step, _| step.flow != flow);
-            self.marks.retain(|step, _| step.flow != flow);
-            if furthest.as_ref().is_none_or(|it| (it.0, it.1) < (failure.0, failure.1)) {
-                furthest = Some(failure);
-            }
-        }
-        let (successes, step, stuck) = furthest.expect("a flow has a reading");
-        let remedy = match successes {
-            0 => {
-                "Check that the application starts with the data that the flow needs, such as its user. A node with `once = true` can add them"
-            }
-            _ => {
-                "The first replay has passed. Let the flow create the data that it uses up, as a new user would"
-            }
-        };
-        Err(format!(
-            "{} fails without any fault: {}\n{remedy}.{}",
-            self.flows.describe(step),
-            stuck.problem,
-            self.bench.state_of_server(&stuck)
-        ))
-    }
-
-    /// Returns the number of whole replays before a step that fails.
-    fn replay_twice(
-        &mut self,
-        flow: usize,
-        variant: usize,
-    ) -> Result<Option<(usize, StepId, Stuck)>, String> {
-        for successes in 0..2 {
-            let mut replay = self.begin(flow, variant);
-            for step in self.steps(flow) {
-                if let Err(stuck) = self.step(step, &mut replay)? {
-                    return Ok(Some((successes, step, stuck)));
-                }
-            }
-        }
-        Ok(None)
-    }
-
     /// Finds the large tables that no step changes, so that they are only counted.
     fn count_large_tables(&mut self) -> Result<(), String> {
         if !has_large_table(&self.bench.latest) {
             return Ok(());
         }
         let mut changed = BTreeSet::new();
-        for flow in 0..self.flows.variants.len() {
+        for flow in 0..self.flows.listed.len() {
             let mut replay = self.replay(flow);
             for step in self.steps(flow) {
                 if self.bench.step(&mut replay)?.is_err() {
@@ -227,24 +177,19 @@ impl<'s, 'l> Student<'s, 'l> {
     fn step_by_step(&mut self, flow: usize) -> Result<(), String> {
         let mut replay = self.replay(flow);
         for step in self.steps(flow) {
-            let (mut request, is_write) = (self.flows.request(0, &replay), !self.is_read(step));
+            let (mut request, is_write) = (self.bench.request(&mut replay)?, !self.is_read(step));
             let mut watched = self.bench.watched_step(&mut replay, is_write)?;
             // A hold or a token may have expired during the pauses.
             if watched.is_err()
-                && let Some(quick) = self.after(flow, step.step)?
+                && let Some(mut quick) = self.after(flow, step.step)?
             {
-                (request, replay) = (self.flows.request(0, &quick), quick);
+                (request, replay) = (self.bench.request(&mut quick)?, quick);
                 self.bench.has_seen_late_work = true;
                 self.bench.measure()?;
                 watched = self.bench.watched_step(&mut replay, is_write)?;
             }
-            let (response, course, change) = watched.map_err(|Stuck { problem, .. }| {
-                format!(
-                    "{} fails without any fault, after two replays have passed: {problem}\n\
-                     If the application limits the rate of its users, raise that limit for the test.",
-                    self.flows.describe(step)
-                )
-            })?;
+            let (response, course, change) =
+                watched.map_err(|stuck| self.account_of_later(step, &replay, stuck))?;
             self.note_answer(step, &response);
             self.bench.conduct.add(step, &course);
             self.changes
@@ -269,14 +214,13 @@ impl<'s, 'l> Student<'s, 'l> {
     fn with_retries(&mut self, flow: usize) -> Result<(), String> {
         let mut replay = self.replay(flow);
         for step in self.steps(flow) {
-            let mut retry = replay.clone();
+            let (request, mut retry) = (self.bench.request(&mut replay)?, replay.clone());
             if self.bench.step(&mut replay)?.is_err() {
                 return self.bench.settle(true).map(drop);
             }
             let change = self.bench.settle(!self.is_read(step))?;
             let has_changed = self.bench.conduct.is_significant(&change);
             self.trials.add_step(step, change);
-            let request = self.flows.request(0, &retry);
             let (is_deletion, answer) = (request.method == "DELETE", self.bench.ask(request)?.ok());
             self.refused_repetitions
                 .extend(answer.iter().filter(|it| it.status / 100 == 4).map(|_| step));
@@ -332,7 +276,7 @@ impl<'s, 'l> Student<'s, 'l> {
 
     /// Advances one replay of each flow from write to write, and replays all flows between these writes.
     fn with_interruptions(&mut self) -> Result<(), String> {
-        let all = 0..self.flows.variants.len();
+        let all = 0..self.flows.listed.len();
         let mut slow = Vec::from_iter(all.clone().map(|it| (it, self.replay(it))));
         for round in 0..=MOST_INTERRUPTIONS {
             for flow in all.clone().filter(|_| round > 0) {

@@ -1,0 +1,107 @@
+//! `flow`: lists the steps of flows, or turns recordings into their written form.
+
+use std::fs::File;
+use std::io::Write as _;
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::{Path, PathBuf};
+
+use serde_json::json;
+use stormglass_campaign::counted;
+use stormglass_campaign::internal::phase;
+use stormglass_flows::Converted;
+use stormglass_manifest::internal::{FlowView, StepView};
+
+use crate::arguments::Flow;
+use crate::exit::Exit;
+use crate::problem::Problem;
+use crate::screen::lines;
+use crate::session::Session;
+
+pub(crate) fn flow(
+    session: &mut Session,
+    Flow { manifest: file, only, write }: &Flow,
+) -> Result<Exit, Problem> {
+    let (manifest, problem) =
+        (super::open(file)?, |text: &str| Problem::new(format!("{}: {text}", file.display())));
+    if !manifest.has_flows() {
+        return Err(problem(&format!("has no flows; `{} record` writes one", session.program)));
+    } else if let Some(name) = only.as_ref().filter(|it| manifest.requests_of(it).is_none()) {
+        return Err(problem(&format!("has no flow `{name}`; leave out --only to list all")));
+    }
+    let (mut flows, failure) = manifest.view_flows();
+    phase::end();
+    flows.retain(|it| only.as_ref().is_none_or(|name| it.name == *name));
+    let (mut text, mut written) = (Vec::new(), Vec::new());
+    for flow in &flows {
+        match &flow.recording {
+            Some((recording, converted)) if *write => {
+                let files = save(recording, converted)?;
+                text.push(format!(
+                    "{}: written; name it in `flows` in place of the recording",
+                    files[0].display()
+                ));
+                text.extend(files.get(1).map(|it| {
+                    format!(
+                        "{}: has its secrets; commit it only if they are for tests",
+                        it.display()
+                    )
+                }));
+                written.extend(files.iter().map(|it| it.display().to_string()));
+            }
+            None if *write => text.push(format!("{}: is written already", flow.name)),
+            _ => text.extend(listing(flow)),
+        }
+    }
+    let failure = failure.map(|it| it.to_string());
+    text.extend(
+        failure.iter().flat_map(|it| [""].into_iter().chain(it.lines())).map(str::to_owned),
+    );
+    session
+        .print(&json!({ "flows": flows, "failure": failure, "written": written }), || lines(&text));
+    Ok(Exit::of(failure.is_none()))
+}
+
+fn listing(FlowView { name, steps, dropped, .. }: &FlowView) -> Vec<String> {
+    let mut all = vec![format!("{name}: {}", counted(steps.len() as u64, "step"))];
+    let has_users = steps.iter().any(|it| it.user > 1);
+    for (StepView { request, user, once, values, changes }, number) in steps.iter().zip(1..) {
+        let user = if has_users { format!(", by user {user}") } else { String::new() };
+        all.push(format!(
+            "{number:4}  {request}{user}{}",
+            if *once { ", must take effect once" } else { "" }
+        ));
+        all.extend(values.iter().map(|it| format!("        {} ← {}", it.value, it.from)));
+        all.extend(
+            (!changes.is_empty()).then(|| format!("        changes {}", changes.join(", "))),
+        );
+    }
+    all.extend(dropped.iter().map(|it| format!("  dropped: {it}")));
+    all
+}
+
+/// Writes a flow beside its recording, and its secrets into a private file if it has any. Returns the paths.
+fn save(recording: &Path, converted: &Converted) -> Result<Vec<PathBuf>, Problem> {
+    let variable = |(name, value): &(String, String)| {
+        format!("{name}={}\n", json!(value).to_string().replace('$', "\\$"))
+    };
+    let here = std::env::current_dir().unwrap_or_default();
+    let path =
+        |extension| recording.strip_prefix(&here).unwrap_or(recording).with_extension(extension);
+    let mut files = vec![
+        (path("toml"), converted.to_string(), 0o666),
+        (path("env"), converted.secrets.iter().map(variable).collect(), 0o600),
+    ];
+    files.retain(|it| !it.1.is_empty());
+    if let Some((path, ..)) = files.iter().find(|it| it.0.exists()) {
+        return Err(Problem::new(format!(
+            "{}: this file exists; move it away, or rename the recording",
+            path.display()
+        )));
+    }
+    for (path, text, mode) in &files {
+        let file = File::options().write(true).create_new(true).mode(*mode).open(path);
+        file.and_then(|mut it| it.write_all(text.as_bytes()))
+            .map_err(|it| Problem::file(path, &it, "make its folder writable"))?;
+    }
+    Ok(files.into_iter().map(|it| it.0).collect())
+}

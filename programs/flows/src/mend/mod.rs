@@ -1,0 +1,226 @@
+//! Mends the reading of a recording, one difference at a time.
+//!
+//! A recording does not show which of its values the application has made, or which must be unique. A replay does: a
+//! value that has changed at its place in an answer must change in the later requests, too. The caller tries each
+//! [proposed](Flow::mended) reading, and keeps the one that gets further.
+
+mod evidence;
+mod in_mail;
+
+use std::collections::BTreeSet;
+use std::ops::Range;
+
+use serde::{Deserialize, Serialize};
+
+use self::evidence::Comparison;
+pub use self::evidence::Evidence;
+use crate::expected::Difference;
+use crate::flow::{Flow, Step};
+use crate::locator::Locator;
+use crate::source::Channel;
+use crate::template::{Piece, Place, Slot};
+use crate::typed::{Typed, typed_values};
+use crate::words::{is_distinctive, is_id, letters, noun};
+
+/// A value with so many characters is not equal to another by chance.
+pub(crate) const LONG: usize = 6;
+/// Most words of one slot, and most proposals of one kind.
+const MOST_WORDS: usize = 64;
+const MOST_OF_KIND: usize = 5;
+
+/// The differences from the first guess about a flow. It holds no recorded value.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Reading(pub(crate) Vec<Mend>);
+
+/// A later mend of a value overrules an earlier one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) enum Mend {
+    /// Fresh words get no digit. The simulator takes a word with a digit for an id, and so sees that two replays send the
+    /// same kinds of messages. But an application may refuse such a name.
+    NoDigits,
+    /// The token of the login is no bearer token.
+    NoAuthorization,
+    Fresh(Spot),
+    Keep(Spot),
+    /// The value comes from this place. An answer is that of `step`.
+    Take {
+        spot: Spot,
+        channel: Channel,
+        step: usize,
+        locator: Locator,
+    },
+    /// The scripts of the tested build have this value at that place.
+    Built(Locator, String),
+}
+
+/// The place of a value in the requests of a recording.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Spot {
+    pub step: usize,
+    slot: usize,
+    range: Range<usize>,
+}
+
+/// The value of a slot, or an id inside it.
+#[derive(Clone)]
+pub(crate) struct Word<'s> {
+    pub slot: &'s Slot,
+    pub range: Range<usize>,
+    /// The key of the slot, or the word before the id.
+    pub key: &'s str,
+}
+
+impl Spot {
+    pub(crate) fn word<'s>(&self, steps: &'s [Step]) -> Option<Word<'s>> {
+        let slot = steps.get(self.step)?.slots().nth(self.slot)?;
+        slot.value.get(self.range.clone())?;
+        let known = Word::all(slot).into_iter().find(|it| it.range == self.range);
+        known.or(Some(Word { slot, range: self.range.clone(), key: &slot.key }))
+    }
+
+    fn of_typed(steps: &[Step], Typed { value, step }: &Typed) -> Option<Spot> {
+        steps[*step].slots().enumerate().find_map(|(slot, it)| {
+            it.value.find(value).map(|at| Spot { step: *step, slot, range: at..at + value.len() })
+        })
+    }
+}
+
+impl<'s> Word<'s> {
+    pub(crate) fn all(slot: &'s Slot) -> Vec<Self> {
+        let (text, mut key, mut at) = (&*slot.value, &*slot.key, 0);
+        let mut all = vec![Word { slot, range: 0..text.len(), key }];
+        let is_separator = |it: char| !it.is_alphanumeric() && !"-_".contains(it);
+        for part in text.split_inclusive(is_separator) {
+            let escape = 2 * usize::from(text[..at].ends_with('%'));
+            let word = part.trim_end_matches(is_separator).get(escape..).unwrap_or_default();
+            if is_id(word) && word.len() < text.len() && all.len() < MOST_WORDS {
+                all.push(Word { slot, range: at + escape..at + escape + word.len(), key });
+            } else if !word.is_empty() {
+                key = word;
+            }
+            at += part.len();
+        }
+        all
+    }
+
+    pub(crate) fn text(&self) -> &'s str {
+        &self.slot.value[self.range.clone()]
+    }
+
+    fn is_whole(&self) -> bool {
+        self.range.len() == self.slot.value.len()
+    }
+
+    /// Equal for all uses of one value. A short value is the same only under the same name.
+    pub(crate) fn identity(&self) -> (&'s str, Option<String>) {
+        (self.text(), noun(self.key).filter(|_| self.range.len() < LONG))
+    }
+
+    /// True if a replay sends it as it was recorded.
+    pub(crate) fn is_literal(&self) -> bool {
+        let holds = |it: &Piece| matches!(it, Piece::Text(text) if text.contains(self.text()));
+        self.slot.pieces.is_empty() || self.slot.pieces.iter().any(holds)
+    }
+}
+
+/// The words of a step. Its `Referer` only repeats those of another step.
+pub(crate) fn words_of(steps: &[Step], step: usize) -> impl Iterator<Item = (Spot, Word<'_>)> {
+    let slots = steps[step]
+        .slots()
+        .enumerate()
+        .filter(|it| it.1.place != Place::Referer && !it.1.value.is_empty());
+    slots.flat_map(move |(slot, it)| {
+        Word::all(it).into_iter().map(move |it| (Spot { step, slot, range: it.range.clone() }, it))
+    })
+}
+
+impl Flow {
+    /// The readings that may do better than this one, the most probable first.
+    ///
+    /// Without a failure, there is at most one: it replaces the outdated values that the application has tolerated.
+    pub fn mended(&self, evidence: &Evidence) -> Vec<Reading> {
+        let texts = evidence.texts();
+        let comparison =
+            self.recording.as_deref().map(|it| Comparison::new(self, it, evidence, &texts));
+        let of_scripts = self.plan.sources.iter().filter(|it| it.channel == Channel::Script);
+        let built = of_scripts.filter_map(|it| evidence.built(&it.locator));
+        let mut all =
+            vec![Vec::from_iter(built.chain(comparison.iter().flat_map(Comparison::certain)))];
+        if let Some((step, difference)) = &evidence.failure {
+            let needy = if let Some(Difference::Missing { needed_by, .. }) = difference {
+                needed_by - 1
+            } else {
+                *step
+            };
+            let suspects = [needy].into_iter().chain(self.first_deviation(evidence).map(|it| it.0));
+            let taken =
+                suspects.flat_map(|step| comparison.iter().flat_map(move |it| it.possible(step)));
+            let taken = Vec::from_iter(taken.take(2 * MOST_OF_KIND).map(|it| vec![it]));
+            let [fresh, kept] = self.other_freshness(*step);
+            let lacks_digit = |it: &Piece| matches!(it, Piece::Fresh(it) if !it.contains(|it: char| it.is_ascii_digit()));
+            let has_new_digit =
+                self.steps()[..=*step].iter().flat_map(Step::pieces).any(lacks_digit);
+            let digits = Vec::from_iter(has_new_digit.then(|| vec![Mend::NoDigits]));
+            let unbound = self.without_guesses(*step, needy);
+            all.extend(match evidence.has_passed {
+                true => [taken, fresh, unbound, digits, kept].concat(),
+                false => [taken, digits, kept, unbound, fresh].concat(),
+            });
+        }
+        let mut readings = Vec::new();
+        for mut mends in all {
+            mends.retain(|it| !self.reading.0.contains(it));
+            let reading = Reading([&self.reading.0[..], &mends].concat());
+            if !mends.is_empty() && !readings.contains(&reading) {
+                readings.push(reading);
+            }
+        }
+        readings
+    }
+
+    /// The mends that make further values fresh, and those that keep fresh ones: each by itself, and then those of one step together.
+    fn other_freshness(&self, last: usize) -> [Vec<Vec<Mend>>; 2] {
+        let Some(recording) = &self.recording else { return Default::default() };
+        let fresh = BTreeSet::from_iter(self.plan.typed.iter().map(|it| letters(it)));
+        let mut all = typed_values(recording, &recording.documents(), true);
+        all.retain(|it| it.step <= last);
+        all.sort_by_key(|it| last - it.step);
+        [(false, Mend::Fresh as fn(_) -> _), (true, Mend::Keep)].map(|(is_fresh, mend)| {
+            let own = all.iter().filter(|it| fresh.contains(&letters(&it.value)) == is_fresh);
+            let spots = Vec::from_iter(own.filter_map(|it| Spot::of_typed(self.steps(), it)));
+            let together =
+                spots.iter().filter(|it| it.step == spots[0].step).cloned().map(mend).collect();
+            spots
+                .into_iter()
+                .take(MOST_OF_KIND)
+                .map(|it| vec![mend(it)])
+                .chain([together])
+                .collect()
+        })
+    }
+
+    /// The mends that undo a guess about the values of the step `needy`.
+    fn without_guesses(&self, failed: usize, needy: usize) -> Vec<Vec<Mend>> {
+        // A write whose answer lacks its id has failed.
+        if self.recording.is_none() || failed != needy && !self.steps()[failed].is_read() {
+            return Vec::new();
+        }
+        let is_guess = |word: &Word| match word.slot.pieces[..] {
+            [Piece::Taken(source)] if word.is_whole() => match failed == needy {
+                true => !is_distinctive(word.text()) && word.slot.place != Place::Header,
+                false => self.plan.sources[source].step == failed,
+            },
+            _ => false,
+        };
+        let kept =
+            words_of(self.steps(), needy).filter(|it| is_guess(&it.1)).map(|it| Mend::Keep(it.0));
+        let has_bearer = self
+            .recording
+            .iter()
+            .any(|it| it.steps[needy].headers.len() < self.steps()[needy].headers.len());
+        kept.take(MOST_OF_KIND)
+            .chain(has_bearer.then_some(Mend::NoAuthorization))
+            .map(|it| vec![it])
+            .collect()
+    }
+}

@@ -1,0 +1,183 @@
+//! Shows a user where the values of a step come from, and how a replay has differed from its recording.
+
+use std::collections::BTreeSet;
+
+use serde::Serialize;
+use stormglass_http::Response;
+
+use crate::flow::Flow;
+use crate::marks::Marks;
+use crate::mend::{Evidence, words_of};
+use crate::operation::ACTION;
+use crate::replay::Request;
+use crate::scripts::is_built;
+use crate::source::Channel;
+use crate::template::{Piece, Place, Slot};
+use crate::words::{is_distinctive, is_email, is_password_key, mentions};
+use crate::{header, url};
+
+/// A value of a request that differs between replays, or that looks as if it should.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Origin {
+    /// The name of its field or header.
+    pub value: String,
+    /// Its origin in words.
+    pub from: String,
+}
+
+/// A probable cause of a failure without faults. Some have the name of a value.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Suspicion {
+    /// A build has made the value, and the scripts of this build lack it.
+    OtherBuild(String),
+    /// The value is the signature of the recorded body.
+    Signed(String),
+    /// The value looks random, and has no known origin.
+    Unexplained(String),
+    /// The step logs in to an account that the flow has not made.
+    NoAccount,
+    /// The step asks for an item that the flow has not made.
+    NoItem,
+    /// The step has succeeded only at first.
+    UsedUp,
+    /// The application has answered with status 429.
+    RateLimit,
+}
+
+fn name_of(slot: &Slot) -> String {
+    match (slot.place, &*slot.key) {
+        (Place::Path, "") => "the path".to_owned(),
+        (Place::Path, key) => format!("the path after /{key}"),
+        (_, "") => "the body".to_owned(),
+        (_, key) => key.to_owned(),
+    }
+}
+
+fn is_unexplained(Slot { value, pieces, key, place, .. }: &Slot) -> bool {
+    let looks_random =
+        is_distinctive(value) && value.contains(|it: char| it.is_ascii_digit()) && !is_email(value);
+    let has_syntax = value.contains(['{', '[', '%', ':', ',']) || value.starts_with('/');
+    pieces.is_empty()
+        && looks_random
+        && !has_syntax
+        && !is_password_key(key)
+        && *place != Place::Referer
+}
+
+impl Flow {
+    /// The origins of the values of a step.
+    pub fn origins(&self, step: usize) -> Vec<Origin> {
+        let words = |piece: &Piece| match piece {
+            Piece::Text(_) | Piece::Origin => None,
+            Piece::Fresh(_) => Some("fresh".to_owned()),
+            Piece::Time => Some("the time".to_owned()),
+            Piece::Csrf => Some("the latest CSRF token".to_owned()),
+            Piece::Cookie { name, .. } => Some(format!("the cookie `{name}`")),
+            Piece::Taken(source) => Some(self.plan.sources[*source].describe()),
+        };
+        let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
+        for slot in self.steps()[step].slots().filter(|it| it.place != Place::Referer) {
+            let own = slot
+                .pieces
+                .iter()
+                .filter_map(words)
+                .chain(is_unexplained(slot).then(|| "as recorded".to_owned()));
+            all.extend(
+                own.map(|from| Origin { value: name_of(slot), from })
+                    .filter(|it| seen.insert(it.clone())),
+            );
+        }
+        all
+    }
+
+    /// The recorded request of a step with its answer.
+    pub fn recorded_exchange(&self, step: usize) -> Option<(Request, Response)> {
+        let it = &self.recording.as_ref()?.exchanges[step];
+        let (method, target, headers) = (it.method.clone(), it.target.clone(), it.headers.clone());
+        let body = it.body.as_ref()?.spell(&mut |slot| slot.recorded.clone());
+        let request = Request { method, target, headers, body };
+        let (headers, body) = (it.answer_headers.clone(), it.answer.clone().into());
+        Some((
+            request,
+            Response { status: it.status, headers, body, codings: Vec::new(), may_be_cut: false },
+        ))
+    }
+
+    /// True if it sends an id that a script may have.
+    pub fn needs_scripts(&self) -> bool {
+        let is_known = |id: &str| self.recording.iter().any(|it| it.built.contains_key(id));
+        let mut words = (0..self.steps().len()).flat_map(|it| words_of(self.steps(), it));
+        self.plan.sources.iter().any(|it| it.channel == Channel::Script)
+            || words.any(|(_, it)| {
+                it.is_literal()
+                    && is_built(it.text())
+                    && (it.slot.place == Place::Header || is_known(it.text()))
+            })
+    }
+
+    /// The first step before the failure whose answer was accepted although it differs from the recorded one.
+    pub fn first_deviation(&self, evidence: &Evidence) -> Option<(usize, String)> {
+        let (answers, failed) = (&evidence.replays.last()?.1, evidence.failure.as_ref()?.0);
+        let both = self.recording.as_ref()?.exchanges.iter().zip(answers).take(failed);
+        both.enumerate().find_map(|(step, (old, new))| {
+            let body = if old.answer.is_empty() { &[] } else { &new.body[..] };
+            let (marks, usual) = (
+                Marks::of(&new.headers, body),
+                Marks::of(&old.answer_headers, old.answer.as_bytes()),
+            );
+            let lacks_cookie = !old.is_read()
+                && header(&old.answer_headers, "set-cookie").is_some()
+                && header(&new.headers, "set-cookie").is_none();
+            let words = match marks.new_key(&usual) {
+                Some(key) if key.starts_with('?') => format!("its redirect has `{key}=`"),
+                Some(key) if !old.is_read() => {
+                    format!("its answer has `{}`", key.trim_end_matches(':'))
+                }
+                _ => lacks_cookie.then(|| "it sets no cookie".to_owned())?,
+            };
+            Some((step, words))
+        })
+    }
+
+    /// The cause for which the evidence speaks, with the step that has it. The failed step has got `status`.
+    pub fn suspicion(&self, evidence: &Evidence, status: u16) -> Option<(usize, Suspicion)> {
+        let failed = evidence.failure.as_ref()?.0;
+        let of_step = |nth: usize| {
+            let step = &self.steps()[nth];
+            let kept = || step.slots().filter(|it| it.is_constant());
+            let is_new = |slot: &&Slot| {
+                self.steps()[..nth]
+                    .iter()
+                    .flat_map(|it| it.slots())
+                    .all(|it| it.value != slot.value)
+            };
+            let named = |fits: &dyn Fn(&Slot) -> bool| {
+                kept().filter(|it| fits(it)).find(is_new).map(name_of)
+            };
+            let has_typed =
+                self.steps()[..=nth].iter().flat_map(|it| it.slots()).any(Slot::is_fresh);
+            let has_fixed_id = url::route(&step.label).contains(url::ID)
+                && step.target.slots().all(Slot::is_constant);
+            let is_signature =
+                |it: &Slot| it.place == Place::Header && mentions(&it.key, &["signature", "hmac"]);
+            (named(&|it| it.key.eq_ignore_ascii_case(ACTION)).map(Suspicion::OtherBuild))
+                .or(named(&is_signature)
+                    .filter(|_| step.signature.is_none())
+                    .map(Suspicion::Signed))
+                .or((status == 404 && has_fixed_id).then_some(Suspicion::NoItem))
+                .or(named(&is_unexplained).map(Suspicion::Unexplained))
+                .or((!has_typed && kept().any(|it| is_password_key(it.name())))
+                    .then_some(Suspicion::NoAccount))
+                .map(|it| (nth, it))
+        };
+        match status {
+            429 => Some((failed, Suspicion::RateLimit)),
+            _ if evidence.has_passed => Some((failed, Suspicion::UsedUp)),
+            500.. => None,
+            _ => self
+                .first_deviation(evidence)
+                .and_then(|it| of_step(it.0))
+                .or_else(|| of_step(failed)),
+        }
+    }
+}

@@ -1,0 +1,113 @@
+//! Lets a replay leave the order of its flow, and shows the values that are its own.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde_json::Value;
+
+use super::Replay;
+use crate::locator::Locator;
+use crate::mend::LONG;
+use crate::source::Channel;
+use crate::template::{Piece, Place, Slot};
+use crate::{Once, csrf, url};
+
+/// A shorter value is an id, and no token.
+const SHORTEST_TOKEN: usize = 16;
+
+fn reverse_lists(value: &mut Value) {
+    match value {
+        Value::Array(items) => items.reverse(),
+        Value::Object(fields) => fields.values_mut().for_each(reverse_lists),
+        _ => {}
+    }
+}
+
+impl Replay {
+    /// The same users at another step, if they have its values.
+    pub fn at(&self, step: usize) -> Option<Replay> {
+        let is_ready = step < self.flow.steps().len() && self.lacking(step).is_none();
+        is_ready.then(|| Replay { step, waited: Duration::ZERO, corrected: None, ..self.clone() })
+    }
+
+    /// Lets it reverse the lists in its JSON, and exchange its first two writes to each route.
+    #[must_use]
+    pub fn reversed(self) -> Replay {
+        Replay { is_reversed: true, ..self }
+    }
+
+    /// True if a [reversed](Self::reversed) replay sends another request at this step.
+    pub fn is_reversible(&self) -> bool {
+        self.clone().reversed().request("") != self.request("")
+    }
+
+    /// The step whose request it sends at the current one.
+    pub(super) fn sent_step(&self) -> usize {
+        let (steps, own) = (self.flow.steps(), &self.flow.steps()[self.step]);
+        if !self.is_reversed || own.is_query() || own.once() == Some(Once::Event) {
+            return self.step;
+        }
+        let kind =
+            |nth: usize| (url::route(&steps[nth].label), &steps[nth].operation, steps[nth].user);
+        let [first, second, ..] =
+            Vec::from_iter((0..steps.len()).filter(|it| kind(*it) == kind(self.step)))[..]
+        else {
+            return self.step;
+        };
+        let other = [first, second].contains(&self.step).then(|| first + second - self.step);
+        other.filter(|it| self.lacking(*it).is_none()).unwrap_or(self.step)
+    }
+
+    pub(super) fn ordered(&self, body: Vec<u8>) -> Vec<u8> {
+        let Some(Ok(old)) = self.is_reversed.then(|| serde_json::from_slice::<Value>(&body)) else {
+            return body;
+        };
+        let mut new = old.clone();
+        reverse_lists(&mut new);
+        if new == old { body } else { new.to_string().into() }
+    }
+
+    /// The fields that only this replay writes, each with its first step. All replays have them in the same order.
+    pub fn texts(&self) -> Vec<(usize, String)> {
+        let is_typed = |it: &&Slot| {
+            it.is_fresh()
+                && it.pieces.iter().all(|it| matches!(it, Piece::Text(_) | Piece::Fresh(_)))
+        };
+        let (steps, mut seen) = (self.flow.steps().iter().enumerate(), BTreeSet::new());
+        let all = steps.flat_map(|(nth, it)| {
+            it.body.slots().filter(is_typed).map(move |it| (nth, self.text_of(it)))
+        });
+        all.filter(|(_, text)| text.len() >= LONG && seen.insert(text.clone())).collect()
+    }
+
+    /// The idempotency key or the id of the event that the current step sends.
+    pub fn unique_key(&self) -> Option<String> {
+        Some(self.text_of(self.flow.steps().get(self.step)?.unique_key()?.1))
+    }
+
+    /// True if the current step hands in a token that the application has issued, as a link from a mail does.
+    pub fn spends_token(&self) -> bool {
+        let sources = &self.flow.plan.sources;
+        let is_token = |slot: &Slot| match slot.pieces[..] {
+            [Piece::Taken(it)] if sources[it].channel == Channel::Mail => {
+                slot.place != Place::Referer
+            }
+            [Piece::Taken(it)]
+                if slot.place == Place::Body
+                    && !matches!(sources[it].locator, Locator::Field(_)) =>
+            {
+                !csrf::is_key(slot.name()) && self.text_of(slot).len() >= SHORTEST_TOKEN
+            }
+            _ => false,
+        };
+        self.flow.steps().get(self.step).is_some_and(|it| it.slots().any(is_token))
+    }
+
+    /// Its cookies and the values that it has taken, as far as they are long enough for tokens.
+    pub fn credentials(&self) -> BTreeSet<&str> {
+        let cookies =
+            self.browsers.iter().flat_map(|it| it.jar.all()).filter(|it| !csrf::is_key(it.0));
+        let all = cookies.map(|it| it.1).chain(self.taken.values().map(|it| &*it.value));
+        all.filter(|it| it.len() >= SHORTEST_TOKEN).collect()
+    }
+}

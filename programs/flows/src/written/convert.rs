@@ -1,0 +1,240 @@
+//! Turns a recording into written steps that send the same requests.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
+
+use super::bodies::{FORM, JSON};
+use super::placeholders::{OF_SITE, is_built_in, parts};
+use super::{Definition, WrittenBody, WrittenStep};
+use crate::document::Document;
+use crate::flow::{Flow, Step};
+use crate::locator::Locator;
+use crate::mend::LONG;
+use crate::operation::Protocol;
+use crate::source::{Channel, Choice};
+use crate::template::{Encoding, Piece, Place, Slot, Template};
+use crate::words::{is_distinctive, is_number, is_password_key, is_uuid, words};
+use crate::{header, json, multipart, url};
+
+/// The written form of a recording.
+#[derive(Debug)]
+pub struct Converted {
+    /// The steps, without secrets.
+    pub steps: Vec<WrittenStep>,
+    /// The variables that the steps name, with their values.
+    pub secrets: Vec<(String, String)>,
+}
+
+struct Converter<'c> {
+    flow: &'c Flow,
+    secrets: &'c [String],
+    converted: Converted,
+    step: usize,
+    named: Vec<(Piece, String)>,
+    /// The names of those pieces, and the words that the requests have in braces.
+    used: BTreeSet<String>,
+}
+
+impl Flow {
+    /// Its written form, unless it is written already. `secrets` are the values that must not be part of that.
+    pub fn converted(&self, secrets: &[String]) -> Option<Converted> {
+        let recording = self.recording.as_ref()?;
+        let braced = self.steps().iter().flat_map(Step::slots).flat_map(|it| parts(&it.value));
+        let used = braced.map(|it| it.1.1).chain(["fresh"]).map(str::to_owned).collect();
+        let converted = Converted {
+            steps: vec![WrittenStep::default(); self.steps().len()],
+            secrets: Vec::new(),
+        };
+        let mut converter =
+            Converter { flow: self, secrets, converted, step: 0, named: Vec::new(), used };
+        for (nth, (step, exchange)) in self.steps().iter().zip(&recording.exchanges).enumerate() {
+            converter.step = nth;
+            let written = converter.written(step, &exchange.target);
+            let own = &mut converter.converted.steps[nth];
+            *own = WrittenStep { values: std::mem::take(&mut own.values), ..written };
+        }
+        Some(converter.converted)
+    }
+}
+
+impl Converter<'_> {
+    fn written(&mut self, step: &Step, target: &str) -> WrittenStep {
+        let path = self.text(&step.target);
+        let [mut headers, cookies] = [&step.headers, &step.cookies]
+            .map(|all| Vec::from_iter(all.iter().map(|(name, it)| (name.clone(), self.text(it)))));
+        let kind = header(&headers, "content-type").unwrap_or_default().to_owned();
+        let body = self.body(&step.body, &kind);
+        if matches!(
+            (&body, &*kind),
+            (Some(WrittenBody::Multipart(_)), _)
+                | (Some(WrittenBody::JsonText(_)), JSON)
+                | (Some(WrittenBody::Form(_)), FORM)
+        ) {
+            headers.retain(|it| !it.0.eq_ignore_ascii_case("content-type"));
+        }
+        let (expected, protocol) = (&step.expected, Protocol::of(step, target));
+        let route = parts(url::split_query(&path).0).flat_map(|(all, (text, name))| {
+            if name.is_empty() { [all, ""] } else { [text, url::ID] }
+        });
+        let has_own_name = step.label != format!("{} {}", step.method, String::from_iter(route))
+            || step.operation.is_some();
+        let redirect = |place: &String| {
+            let route = url::route(place);
+            let segments = route
+                .split('/')
+                .map(|it| if self.flow.plan.varies(&url::decode(it)) { url::ID } else { it });
+            Vec::from_iter(segments).join("/")
+        };
+        let has_users = self.flow.steps().iter().any(|it| it.user > 0);
+        WrittenStep {
+            method: step.method.clone(),
+            status: expected.status,
+            redirect: expected.redirect.as_ref().map(redirect),
+            until: expected.states.iter().map(|(path, it)| (path.join("."), it.clone())).collect(),
+            poll: (expected.is_polled == expected.states.is_empty()).then_some(expected.is_polled),
+            may_fail: protocol.is_some() && expected.protocol.is_none(),
+            name: has_own_name.then(|| {
+                Vec::from_iter([step.label()].into_iter().chain(step.operation())).join(" ")
+            }),
+            user: if has_users { format!("user {}", step.user + 1) } else { String::new() },
+            path,
+            headers,
+            cookies,
+            body,
+            ..WrittenStep::default()
+        }
+    }
+
+    fn body(&mut self, template: &Template, kind: &str) -> Option<WrittenBody> {
+        let recorded =
+            Some(template.spell(&mut |it| it.recorded.clone())).filter(|it| !it.is_empty())?;
+        if let Some(boundary) = multipart::boundary(kind) {
+            return multipart::written(&template.spell(&mut |it| self.slot(it).into()), boundary)
+                .map(WrittenBody::Multipart);
+        }
+        Some(match str::from_utf8(&recorded) {
+            Err(_) => WrittenBody::Base64(BASE64_STANDARD.encode(&recorded)),
+            Ok(text) if json::leaves(text).is_some() => WrittenBody::JsonText(self.text(template)),
+            Ok(text) if kind.contains(FORM) && text.split('&').all(|it| it.contains('=')) => {
+                WrittenBody::Form(url::fields(&self.text(template)).collect())
+            }
+            Ok(_) => WrittenBody::Text(self.text(template)),
+        })
+    }
+
+    fn text(&mut self, template: &Template) -> String {
+        String::from_utf8_lossy(&template.spell(&mut |it| self.slot(it).into())).into_owned()
+    }
+
+    /// A slot in its encoding, with placeholders.
+    fn slot(&mut self, slot: &Slot) -> String {
+        let whole = [Piece::Text(slot.value.clone())];
+        let (mut text, mut is_literal) = (String::new(), slot.encoding != Encoding::Base64);
+        for piece in if slot.pieces.is_empty() { &whole } else { &slot.pieces[..] } {
+            for (piece, is_named) in self.split(piece, slot) {
+                is_literal &= !is_named;
+                text += &match (&piece, slot.encoding) {
+                    (Piece::Text(it), Encoding::Percent) if !is_named => url::encode(it),
+                    (Piece::Text(it), _) if !is_named => it.clone(),
+                    _ => format!("{{{}}}", self.name(&piece, slot)),
+                };
+            }
+        }
+        match slot.encoding {
+            Encoding::Percent if slot.recorded.contains(&b'{') => text,
+            _ if is_literal => String::from_utf8_lossy(&slot.recorded).into_owned(),
+            Encoding::JsonString => serde_json::Value::from(text).to_string(),
+            _ => text,
+        }
+    }
+
+    /// Splits a text at its secrets, and at the words that would be read as placeholders. Each part that needs a name comes with true.
+    fn split(&self, piece: &Piece, slot: &Slot) -> Vec<(Piece, bool)> {
+        let Piece::Text(text) = piece else { return vec![(piece.clone(), true)] };
+        let is_password = is_password_key(slot.name()) || slot.encoding == Encoding::Base64;
+        let secrets = self
+            .secrets
+            .iter()
+            .filter(|it| it.len() >= LONG || is_password && !it.is_empty() && text.ends_with(*it));
+        let braced =
+            parts(text).filter(|it| is_built_in(it.1.1)).map(|it| format!("{{{}}}", it.1.1));
+        let hidden = BTreeSet::from_iter(secrets.cloned().chain(braced));
+        let places = hidden.iter().flat_map(|it| text.match_indices(it));
+        let (mut all, mut done) = (Vec::new(), 0);
+        for (at, Reverse(it)) in BTreeSet::from_iter(places.map(|(at, it)| (at, Reverse(it)))) {
+            if at >= done {
+                all.extend([(&text[done..at], false), (it, true)]);
+                done = at + it.len();
+            }
+        }
+        all.push((&text[done..], false));
+        all.into_iter().map(|(it, is_named)| (Piece::Text(it.to_owned()), is_named)).collect()
+    }
+
+    /// The name of a piece. Its first use defines it.
+    fn name(&mut self, piece: &Piece, slot: &Slot) -> String {
+        let of_site = OF_SITE.map(|(name, piece)| (piece, name.to_owned()));
+        if let Some((_, name)) = of_site.iter().chain(&self.named).find(|it| it.0 == *piece) {
+            return name.clone();
+        }
+        let mut stem = words(slot.name());
+        stem.retain(|it| it.len() > 1 && it.is_ascii());
+        stem.extend((slot.place == Place::Path).then(|| "id".to_owned()));
+        let stem = Some(stem.join("_")).filter(|it| !it.is_empty()).unwrap_or("value".to_owned());
+        let mut names = [stem.clone()].into_iter().chain((2..).map(|nth| format!("{stem}_{nth}")));
+        let name = names.find(|it| self.used.insert(it.clone())).expect("the names have no end");
+        self.named.push((piece.clone(), name.clone()));
+        let definition = match piece {
+            Piece::Taken(index) => self.taken(*index, slot),
+            Piece::Fresh(it) => Definition::with(|own| own.fresh = Some(self.example(it))),
+            Piece::Cookie { name, is_decoded } => Definition::with(|it| {
+                (it.cookie, it.encoded) = (Some(name.clone()), (!is_decoded).then_some(true))
+            }),
+            Piece::Text(text) if self.secrets.contains(text) => {
+                let variable = format!("FLOW_{}_{name}", self.flow.name())
+                    .replace(|it: char| !it.is_ascii_alphanumeric(), "_")
+                    .to_ascii_uppercase();
+                self.converted.secrets.push((variable.clone(), text.clone()));
+                Definition::with(|it| it.secret = Some(variable))
+            }
+            Piece::Text(text) => Definition::constant(text.clone()),
+            Piece::Origin | Piece::Csrf | Piece::Time => unreachable!("these have names"),
+        };
+        let step =
+            if let Piece::Taken(it) = piece { self.flow.plan.sources[*it].step } else { self.step };
+        self.converted.steps[step].values.push((name.clone(), definition));
+        name
+    }
+
+    fn taken(&mut self, index: usize, slot: &Slot) -> Definition {
+        let source = &self.flow.plan.sources[index];
+        let answers = self.flow.recording.iter().map(|it| &it.exchanges[source.step]);
+        let mut all = answers
+            .flat_map(|it| source.locator.find(&Document::of(&it.answer_headers, &it.answer), ""));
+        let has_rivals = all.any(|it| it.value != source.recorded)
+            || matches!(source.choice, Choice::Unrecorded(_));
+        let is_vague = matches!(source.locator, Locator::Segment { .. } | Locator::Text { .. })
+            && !is_distinctive(&source.recorded);
+        let like = (source.channel == Channel::Answer && (has_rivals || is_vague))
+            .then(|| self.example(&source.recorded));
+        Definition::of(source, like, &mut |typed| self.name(&Piece::Fresh(typed.clone()), slot))
+    }
+
+    /// A recorded value, or another one of its form if it is a secret.
+    fn example(&self, recorded: &str) -> String {
+        if !self.secrets.iter().any(|it| it.len() >= LONG && recorded.contains(it)) {
+            return recorded.to_owned();
+        }
+        let mut digits = format!("{:016}", self.named.len()).into_bytes().into_iter().rev().cycle();
+        let blank = |(at, it): (usize, char)| match it {
+            // These places have the version and the variant of a UUID.
+            _ if !it.is_ascii_alphanumeric() || is_uuid(recorded) && [14, 19].contains(&at) => it,
+            _ if at == 0 && !is_number(recorded) => 'a',
+            _ => digits.next().map_or(it, char::from),
+        };
+        recorded.char_indices().map(blank).collect()
+    }
+}

@@ -1,0 +1,141 @@
+//! Describes a step that fails without any fault, beside its recording.
+
+use stormglass_decoders::secrets::masked;
+use stormglass_flows::{Evidence, Origin, Replay, Request, Suspicion};
+use stormglass_http::{Response, header};
+
+use super::bench::Stuck;
+use super::student::Student;
+use crate::error::excerpt;
+use crate::flows::StepId;
+
+/// Most characters of a line, and most origins of values.
+const WIDTH: usize = 240;
+const MOST_ORIGINS: usize = 8;
+
+/// The request line, the headers that have a variable value, and the body.
+fn request_lines(
+    Request { method, target, headers, body }: &Request,
+    origins: &[Origin],
+) -> Vec<String> {
+    let own = headers.iter().filter(|(name, _)| origins.iter().any(|it| it.value == *name));
+    let head = [format!("{method} {target}")]
+        .into_iter()
+        .chain(own.map(|(name, it)| format!("{name}: {it}")));
+    head.chain((!body.is_empty()).then(|| String::from_utf8_lossy(body).into_owned())).collect()
+}
+
+/// Of a page, it has only the texts that the recording lacks.
+fn answer_line(Response { status, headers, body, .. }: &Response, replay: &Replay) -> String {
+    let text = String::from_utf8_lossy(body);
+    match header(headers, "location") {
+        Some(place) => format!("→ {status} to {place}"),
+        None if !text.trim_start().starts_with('<') => format!("→ {status} {text}"),
+        None => match replay.unrecorded_texts(&text).join(" | ") {
+            news if news.is_empty() => format!("→ {status}, a page"),
+            news => format!("→ {status}, a page that says: {news}"),
+        },
+    }
+}
+
+fn advice(number: usize, suspicion: Suspicion) -> String {
+    match suspicion {
+        Suspicion::OtherBuild(name) => format!(
+            "Step {number} sends `{name}` as recorded, and no script of this build has that id. The recording belongs \
+             to another build; record it again."
+        ),
+        Suspicion::Signed(name) => format!(
+            "Step {number} sends the recorded `{name}`. In the written form, sign it anew, as with: \
+             sign = {{ as = \"stripe\", secret = \"…\" }}"
+        ),
+        Suspicion::Unexplained(name) => format!(
+            "Step {number} sends `{name}` as recorded, although it looks random. If the application makes that value, \
+             give its origin in `values` of the written form."
+        ),
+        Suspicion::NoAccount => format!(
+            "Step {number} logs in to an account that the flow has not made. If it is missing, add it in a node with `once = true`."
+        ),
+        Suspicion::NoItem => format!(
+            "Step {number} names an item that the flow has not made. If it is missing, add it in a node with `once = true`."
+        ),
+        Suspicion::UsedUp => "An earlier replay has passed this step. Let the flow create the data that it uses up. If \
+            only a first visit differs, remove the step's `redirect` or `status` in the written form, or add `skip = true`."
+            .to_owned(),
+        Suspicion::RateLimit => "The application limits the rate of its users; raise that limit for the test.".to_owned(),
+    }
+}
+
+impl Student<'_, '_> {
+    /// The account of a failure after two replays have passed.
+    pub(super) fn account_of_later(
+        &mut self,
+        StepId { flow, step }: StepId,
+        replay: &Replay,
+        stuck: Stuck,
+    ) -> String {
+        let failure = Some((step, stuck.difference.clone()));
+        let evidence = Evidence {
+            replays: vec![(replay.clone(), Vec::new())],
+            failure,
+            has_passed: true,
+            ..Evidence::default()
+        };
+        let output = self.bench.state_of_server(&stuck);
+        self.account(flow, &evidence, &stuck, &output)
+    }
+
+    /// The account of the failure in some evidence. It has no secrets.
+    pub(super) fn account(
+        &self,
+        flow: usize,
+        evidence: &Evidence,
+        stuck: &Stuck,
+        output: &str,
+    ) -> String {
+        let replay = &evidence.replays.last().expect("a replay has failed").0;
+        let (read, step) = (replay.flow(), replay.step().expect("it has not ended"));
+        let (origins, describe) =
+            (read.origins(step), |step| self.flows.describe(StepId { flow, step }));
+        let mut text = format!("{} fails without any fault: {}", describe(step), stuck.problem);
+        let mut add = |mut heading: &str, lines: Vec<String>| {
+            for line in lines {
+                let line = Vec::from_iter(masked(&line).split_whitespace()).join(" ");
+                text +=
+                    &format!("\n  {:10}{}", std::mem::take(&mut heading), excerpt(&line, WIDTH));
+            }
+        };
+        if let Some((request, answer)) = read.recorded_exchange(step) {
+            add("recorded", request_lines(&request, &origins));
+            add("", vec![answer_line(&answer, replay)]);
+        }
+        if stuck.answer.is_some() || stuck.difference.is_none() {
+            add("sent", request_lines(&replay.request(&self.flows.authority()), &origins));
+        }
+        add("", Vec::from_iter(stuck.answer.as_ref().map(|it| answer_line(it, replay))));
+        add(
+            "values",
+            origins
+                .iter()
+                .take(MOST_ORIGINS)
+                .map(|it| format!("{}: {}", it.value, it.from))
+                .collect(),
+        );
+        let earlier = read.first_deviation(evidence);
+        add(
+            "earlier",
+            Vec::from_iter(
+                earlier.map(|(step, words)| format!("{} differs first: {words}", describe(step))),
+            ),
+        );
+        text += output;
+        let suspicion = stuck.answer.as_ref().and_then(|it| read.suspicion(evidence, it.status));
+        text.extend(suspicion.map(|(step, it)| format!("\n{}", advice(step + 1, it))));
+        text += match read.recorded_host() {
+            Some(_) => {
+                "\n`stormglass flow` lists all steps. With --write, it turns the recording into a file that you can edit."
+            }
+            None => "\n`stormglass flow` lists all steps.",
+        };
+        masked(&text)
+    }
+}

@@ -1,0 +1,83 @@
+//! The flows of a manifest as their study has understood them, for `stormglass flow`.
+
+use std::path::PathBuf;
+
+use serde::Serialize;
+use stormglass_decoders::secrets::masked;
+use stormglass_flows::{Converted, Flow, Origin, Step};
+
+use super::study::Studied;
+use super::{Flows, StepId};
+use crate::{Error, Manifest};
+
+/// One flow.
+#[derive(Serialize)]
+pub struct FlowView {
+    /// Its name.
+    pub name: String,
+    /// Its steps.
+    pub steps: Vec<StepView>,
+    /// The recorded requests that are no steps, each with the reason.
+    pub dropped: Vec<String>,
+    /// The file of its recording, and the written form of that.
+    #[serde(skip)]
+    pub recording: Option<(PathBuf, Converted)>,
+}
+
+/// One step.
+#[derive(Serialize)]
+pub struct StepView {
+    /// Its method, its route and its operation.
+    pub request: String,
+    /// The number of its user, from 1.
+    pub user: usize,
+    /// It is an event or has an idempotency key.
+    pub once: bool,
+    /// The origins of its values.
+    pub values: Vec<Origin>,
+    /// Its changes of the data that runs compare.
+    pub changes: Vec<String>,
+}
+
+fn view(flows: &Flows, studied: &Studied, flow: usize, read: &Flow) -> FlowView {
+    let step = |(step, it): (usize, &Step)| StepView {
+        request: masked(&flows.operation(StepId { flow, step })),
+        user: it.user() + 1,
+        once: it.once().is_some(),
+        values: read
+            .origins(step)
+            .iter()
+            .map(|it| Origin { value: masked(&it.value), from: masked(&it.from) })
+            .collect(),
+        changes: studied
+            .footprints
+            .changes_of(StepId { flow, step })
+            .map(|it| masked(&it))
+            .collect(),
+    };
+    FlowView {
+        name: read.name().to_owned(),
+        steps: read.steps().iter().enumerate().map(step).collect(),
+        dropped: read
+            .dropped()
+            .iter()
+            .map(|it| masked(&format!("{}, since {}", it.label, it.obstacle)))
+            .collect(),
+        recording: read.converted(&flows.secrets).map(|it| (flows.files[flow].0.clone(), it)),
+    }
+}
+
+impl Manifest {
+    /// Replays its flows without faults. Returns them also if one fails or a node does not start, with that error.
+    #[doc(hidden)]
+    pub fn view_flows(&self) -> (Vec<FlowView>, Option<Error>) {
+        let Some(flows) = &self.flows else { return Default::default() };
+        let programs = self.programs();
+        let studied = programs.studied().map(Studied::read).unwrap_or_default();
+        let all = studied.read_flows(flows).into_iter().enumerate();
+        (
+            all.map(|(nth, it)| view(flows, &studied, nth, &it)).collect(),
+            self.prepared(programs).err(),
+        )
+    }
+}
