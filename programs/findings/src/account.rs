@@ -161,6 +161,8 @@ pub enum FaultKind {
     Delay,
     /// The answer to a message is late.
     LateAnswer,
+    /// The replica of this group gets a commit late.
+    Lag(String),
     /// Any other fault, in words.
     Other(String),
 }

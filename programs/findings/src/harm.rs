@@ -25,8 +25,89 @@ pub enum Harm {
     Stuck,
     /// Faults leave this resource in use.
     Leak(String),
+    /// A request gets this status while a replica lags behind.
+    Lag(u16),
+    /// A value, a page, a limit or an event is not as it is when requests take turns.
+    Flaw(Flaw),
     /// Any other failure. Its summary explains it.
     Other(Damage),
+}
+
+/// A harm that no count of rows shows.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Flaw {
+    /// An acknowledged value is gone.
+    Lost,
+    /// A page keeps an old value.
+    Stale,
+    /// An answer has a value of another user.
+    Foreign,
+    /// A page keeps failing after its user has given up.
+    Broken,
+    /// A row names a file or an object that does not exist.
+    MissingFile,
+    /// More requests succeed than a stock, a quota or a token allows.
+    OverLimit,
+    /// Two requests at the end of a token's lifetime log their user out.
+    Expiry,
+    /// The second delivery of an event has an effect.
+    Redelivery,
+    /// An older event overwrites a newer one.
+    Disorder,
+}
+
+impl Flaw {
+    /// Each with the beginning of the names of its findings. Logs contain these, so they are final.
+    const NAMES: [(Flaw, &'static str); 9] = [
+        (Flaw::Lost, "lost"),
+        (Flaw::Stale, "stale"),
+        (Flaw::Foreign, "foreign"),
+        (Flaw::Broken, "broken"),
+        (Flaw::MissingFile, "file"),
+        (Flaw::OverLimit, "limit"),
+        (Flaw::Expiry, "expiry"),
+        (Flaw::Redelivery, "redelivery"),
+        (Flaw::Disorder, "order"),
+    ];
+
+    /// The word before the colon in the names of its findings.
+    pub fn name(self) -> &'static str {
+        Flaw::NAMES[self as usize].1
+    }
+
+    /// The flaw of the finding with this name.
+    pub fn of(finding: &str) -> Option<Flaw> {
+        let (name, _) = finding.split_once(": ")?;
+        Some(Flaw::NAMES.iter().find(|it| it.1 == name)?.0)
+    }
+
+    pub(crate) fn cure(self) -> Option<&'static str> {
+        Some(match self {
+            Flaw::Lost => return None,
+            Flaw::Stale => {
+                "Put the version of the row into the key of the cache, or let its entries expire soon."
+            }
+            Flaw::Foreign => {
+                "Keep the state of a request out of shared variables, and put the user into keys of caches."
+            }
+            Flaw::Broken => {
+                "Order the writes so that each state between them can be read, or make them atomic."
+            }
+            Flaw::MissingFile => {
+                "Sync a file before the commit of its row, and delete it only after the commit."
+            }
+            Flaw::OverLimit => {
+                "Check the limit and use it up in one statement, or under a lock on its row."
+            }
+            Flaw::Expiry => "Renew a token under a lock, and accept the old one for a few seconds.",
+            Flaw::Redelivery => {
+                "Store the id under a unique key, in the same transaction as the effect."
+            }
+            Flaw::Disorder => {
+                "Ignore an event that is older than the stored state, or fetch the current state."
+            }
+        })
+    }
 }
 
 impl Harm {
@@ -36,6 +117,9 @@ impl Harm {
             Harm::HalfDone | Harm::WrongAmount | Harm::RepeatedCall(_) => Damage::WrongData,
             Harm::Hang | Harm::Stuck | Harm::Leak(_) => Damage::Stuck,
             Harm::FalseSuccess | Harm::Race(_) | Harm::MissingTimeout(..) => Damage::Error,
+            Harm::Lag(_) | Harm::Flaw(Flaw::Expiry) => Damage::Error,
+            Harm::Flaw(Flaw::Broken) => Damage::Stuck,
+            Harm::Flaw(_) => Damage::WrongData,
             Harm::Other(damage) => *damage,
         }
     }
@@ -52,6 +136,8 @@ impl Harm {
             Harm::Hang => "hang",
             Harm::Stuck => "stuck",
             Harm::Leak(_) => "leak",
+            Harm::Lag(_) => "lag",
+            Harm::Flaw(it) => it.name(),
             Harm::Other(_) => "violation",
         }
     }

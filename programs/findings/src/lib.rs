@@ -23,7 +23,7 @@ pub mod output;
 pub use self::{
     analysis::Analysis,
     finding::{Break, Finding, Label, Lanes, Recipe, by_cause},
-    harm::Harm,
+    harm::{Flaw, Harm},
 };
 #[doc(hidden)]
 pub use stormglass_simulator::internal::strategy::Damage;

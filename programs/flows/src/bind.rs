@@ -14,7 +14,8 @@ use crate::source::{Channel, Choice, Source};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::typed::{SHORTEST_INNER, Typed, typed_values};
 use crate::words::{
-    is_distinctive, is_id, is_id_key, is_password_key, letters, mentions, noun, occurrences,
+    is_distinctive, is_id, is_id_key, is_number, is_password_key, letters, mentions, noun,
+    occurrences,
 };
 use crate::{csrf, header, url};
 
@@ -93,6 +94,9 @@ pub(crate) fn plan(recording: &Recording, documents: &[Document], reading: &Read
             .entry(step.user)
             .or_default()
             .update(&exchanges[index].target, &exchanges[index].answer_headers);
+        if reading.0.contains(&Mend::AnySuccess(index)) {
+            (step.expected.status, step.expected.redirect) = (None, None);
+        }
         binder.plan.steps.push(step);
     }
     if !reading.0.contains(&Mend::NoAuthorization) {
@@ -123,7 +127,11 @@ impl Binder<'_, '_> {
         if slot.encoding != Encoding::JsonValue && is_typed {
             return vec![Piece::Fresh(value.to_owned())];
         }
-        if is_constant && let Some(source) = self.form_field(slot, step) {
+        // A time in a form also occurs in other places by chance.
+        let is_time = is_number(value) && is_distinctive(value);
+        if (is_time || is_constant && is_id_key(slot.name()))
+            && let Some(source) = self.form_field(slot, step)
+        {
             return vec![Piece::Taken(source)];
         }
         if !is_constant && let Some(source) = self.source(slot, step) {
@@ -305,9 +313,9 @@ impl Binder<'_, '_> {
         segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)).collect()
     }
 
-    /// A form offers an id that a script has already sent, from a place that no locator describes.
+    /// The latest form that has a value under its name. A script may have sent the value before, from an unknown place.
     fn form_field(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
-        if slot.place != Place::Body || !is_id_key(slot.name()) || !is_id(&slot.value) {
+        if slot.place != Place::Body || !is_id(&slot.value) {
             return None;
         }
         let step = self.documents[..needed_by].iter().rposition(|page| {

@@ -147,9 +147,14 @@ impl Step {
         self.user
     }
 
+    /// Whether its method changes nothing by RFC 9110.
+    pub fn is_safe(&self) -> bool {
+        self.is_read() || self.method == "OPTIONS"
+    }
+
     /// Whether it is a read, or a query of GraphQL.
     pub fn is_query(&self) -> bool {
-        self.is_read() || crate::operation::is_query(self)
+        self.is_safe() || crate::operation::is_query(self)
     }
 
     pub(crate) fn pieces(&self) -> impl Iterator<Item = &Piece> {

@@ -31,6 +31,7 @@ mod recording;
 mod replay;
 mod scripts;
 mod secrets;
+mod sight;
 mod sign;
 mod source;
 mod suite;
@@ -57,6 +58,7 @@ pub use {
     replay::{Progress, Replay, Request},
     scripts::{excerpt_of_script, scripts_in},
     secrets::{Secret, secret_values},
+    sight::{Sign, shows},
     sign::Signature,
     suite::Test,
     written::{Converted, Definition, Part, WrittenBody, WrittenStep},

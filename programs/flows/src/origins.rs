@@ -6,14 +6,15 @@ use serde::Serialize;
 use stormglass_http::Response;
 
 use crate::flow::Flow;
+use crate::locator::Locator;
 use crate::marks::Marks;
 use crate::mend::{Evidence, words_of};
 use crate::operation::ACTION;
 use crate::replay::Request;
 use crate::scripts::is_built;
-use crate::source::Channel;
+use crate::source::{Channel, Source};
 use crate::template::{Piece, Place, Slot};
-use crate::words::{is_distinctive, is_email, is_password_key, mentions};
+use crate::words::{is_distinctive, is_email, is_id_key, is_password_key, mentions};
 use crate::{header, url};
 
 /// A value of a request that differs between replays, or that looks as if it should.
@@ -77,6 +78,20 @@ impl Flow {
         };
         let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
         for slot in self.steps()[step].slots().filter(|it| it.place != Place::Referer) {
+            if let [Piece::Taken(source)] = slot.pieces[..]
+                && let Source { locator: Locator::Field(name), step, recorded, .. } =
+                    &self.plan.sources[source]
+                && *name == slot.key
+                && recorded.len() == 1
+                && !is_id_key(name)
+            {
+                let origin = Origin {
+                    value: "settings".to_owned(),
+                    from: format!("the form in answer {}", step + 1),
+                };
+                all.extend(seen.insert(origin.clone()).then_some(origin));
+                continue;
+            }
             let own = slot
                 .pieces
                 .iter()

@@ -82,15 +82,14 @@ pub(crate) fn typed_values(
                 }
                 _ => continue,
             };
-            // A script may check a URL before it is saved, and get it back.
-            let has_url =
-                |it: &Step| of_url.is_some() && it.slots().any(|it| it.value == slot.value);
-            let first_use = recording.steps.iter().position(has_url).unwrap_or(index);
+            // A user may search for a value or check it before it is saved, and get it back.
+            let has_value = |it: &Step| wants_all && it.slots().any(|it| it.value == slot.value);
+            let first_use = recording.steps.iter().position(has_value).unwrap_or(index);
             // A sign-up page may show an example, but any other offered value is a choice or an id.
             let is_offered = needs != Some(Freshness::Account)
                 && documents[..first_use].iter().any(|document| offers(document, value));
             if needs.is_some_and(|needs| wants_all || needs != Freshness::Possible) && !is_offered {
-                typed.push(Typed { value: value.to_owned(), step: index });
+                typed.push(Typed { value: value.to_owned(), step: first_use });
                 decided.insert(letters(value));
             } else if needs.is_none() {
                 decided.insert(letters(value));

@@ -20,7 +20,12 @@ pub(crate) fn of(exchanges: &[Exchange]) -> Vec<usize> {
         let owners =
             Vec::from_iter(known.map(|all| BTreeSet::from_iter(all.iter().map(|it| users[*it]))));
         let fits = |user: &usize| match owners.is_empty() {
-            true => jars[*user].sent_to(target).is_empty(),
+            // The answer for a static file may have renewed a cookie.
+            true => {
+                let own = jars[*user].sent_to(target);
+                own.is_empty()
+                    || cookies::sent(headers).any(|(name, _)| own.iter().any(|it| it.0 == name))
+            }
             false => owners.iter().all(|it| it.contains(user)),
         };
         let user = users.iter().copied().rfind(fits).unwrap_or_else(|| {

@@ -28,7 +28,14 @@ pub(crate) fn is_id(text: &str) -> bool {
 
 /// Whether the text is an id that does not occur twice by chance.
 pub(crate) fn is_distinctive(text: &str) -> bool {
-    text.len() >= 8 && is_id(text)
+    // Neither `TaskViewController` nor `/api/v2/posts/7` is one.
+    let is_name = || {
+        text.bytes().all(|it| it.is_ascii_alphabetic())
+            && words(text).iter().all(|it| (3..16).contains(&it.len()))
+            && !text.as_bytes().windows(2).any(|it| it.iter().all(u8::is_ascii_uppercase))
+    };
+    let is_route = || text.starts_with('/') && !text.split('/').any(is_distinctive);
+    text.len() >= 8 && is_id(text) && !is_name() && !is_route()
 }
 
 /// The letters and digits in lower case, which a title shares with its slug.

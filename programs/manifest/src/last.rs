@@ -79,6 +79,10 @@ impl LastWorkload<Request, Answer> for Clients {
         crate::flows::double_click(request)
     }
 
+    fn vary(&self, request: &Request, note: &str) -> Option<Request> {
+        crate::flows::detour::with_note(request, note)
+    }
+
     fn is_self_contained(&self) -> bool {
         self.has_flows
     }

@@ -361,6 +361,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
             NO_LEAK,
             footprint::ONCE,
             footprint::WHOLE,
+            footprint::IN_TURNS,
         ]
     }
 

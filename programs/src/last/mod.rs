@@ -71,6 +71,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         None
     }
 
+    /// For such a workload: a request with a note of one of the driver's variations.
+    fn vary(&self, _request: &Q, _note: &str) -> Option<Q> {
+        None
+    }
+
     /// True if a request changes no data.
     fn is_read(&self, request: &Q) -> bool;
 
@@ -185,10 +190,14 @@ where
     pub(crate) fn typed_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
         let procedures = self.driver.iter().flat_map(|it| it.procedures());
+        let studying = self.driver.as_ref().and_then(|it| it.study());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
         Workload {
             requests: examples.map(|(name, _)| name).collect(),
+            variations: studying
+                .and_then(|it| Some(it.variations(self.studied()?)))
+                .unwrap_or_default(),
             is_drawn: false,
             has_second_client: clients > 1,
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
@@ -262,6 +271,10 @@ where
 
     fn double_click(&self, request: &Q) -> Option<Q> {
         self.last().workload.double_click(request)
+    }
+
+    fn vary(&self, request: &Q, note: &str) -> Option<Q> {
+        self.last().workload.vary(request, note)
     }
 
     fn type_of(&self, request: &Q) -> Option<u32> {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::Files;
 use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_simulator::internal::execution::Variation;
 
 use super::rehearsal::Rehearsal;
 use super::{Unprepared, Versions, state_of};
@@ -27,6 +28,11 @@ pub trait Study {
 
     /// A key that differs if its result may, apart from the nodes and their files.
     fn key(&self) -> Key;
+
+    /// The variations of requests for which a result of the experiments has the right outcomes.
+    fn variations(&self, _studied: &str) -> Vec<Variation> {
+        Vec::new()
+    }
 
     /// Makes the experiments, and returns their result.
     ///

@@ -56,6 +56,8 @@ pub struct Postgres {
     contents: Contents,
     counted: Counted,
     pub budget: Budget,
+    /// The statement that it sends in place of its queries.
+    pub statement: Option<String>,
 }
 
 impl Postgres {
@@ -75,6 +77,7 @@ impl Postgres {
             contents: Contents::default(),
             counted: counted.clone(),
             budget: Budget::default(),
+            statement: None,
         }
     }
 
@@ -174,6 +177,9 @@ impl Postgres {
     /// Sends the next query, or returns the result.
     fn next_query(&mut self, output: &mut Vec<u8>) -> Result<Option<Read>, Error> {
         let (query, stage) = match &mut self.stage {
+            Stage::Login if let Some(statement) = self.statement.take() => {
+                (statement.into(), Stage::Rows)
+            }
             Stage::Login if self.address.database.is_empty() => {
                 (DATABASES.into(), Stage::Databases(Vec::new()))
             }

@@ -58,6 +58,25 @@ impl Reader {
         Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
     }
 
+    /// Lets it set a column to a number in all rows of a table, and read nothing. Only PostgreSQL and MySQL can do that.
+    pub fn setting(mut self, (table, column): (&str, &str), number: i128) -> Option<Self> {
+        let (statement, quote) = match &mut self.protocol {
+            Protocol::Postgres(it) => (&mut it.statement, "\""),
+            Protocol::Mysql(it) => (&mut it.statement, "`"),
+            _ => return None,
+        };
+        let quoted = |name: &str| [quote, &name.replace(quote, &quote.repeat(2)), quote].concat();
+        let table =
+            Vec::from_iter(Some(table).filter(|it| !it.contains('"'))?.split('.').map(quoted))
+                .join(".");
+        *statement = Some(format!(
+            "UPDATE {table} SET {} = {}",
+            quoted(column),
+            crate::Cell::Number(number)
+        ));
+        Some(self)
+    }
+
     /// The bytes that wait to be sent. Empty while the reader waits for the server.
     pub fn to_send(&self) -> &[u8] {
         &self.output[self.sent..]

@@ -31,6 +31,8 @@ pub enum Ask {
     Request(Example),
     /// A client repeats the current step of that example, which another client has sent.
     DoubleClick(Example),
+    /// A client sends the [note](Variation::notes) with these positions about an example, to the node of the first client.
+    Varied(Example, [u32; 2]),
     /// One of the [procedures](crate::strategy::Workload::procedures) begins at a time.
     Procedure(u32, Duration),
 }
@@ -48,11 +50,50 @@ pub struct Example {
     pub at: Duration,
 }
 
+/// A way in which a request of several steps leaves its usual course, as when its user gives up.
+#[derive(Clone, Debug, Hash)]
+pub struct Variation {
+    /// The [type](Example::kind) of the request.
+    pub kind: u32,
+    /// Its name for people.
+    pub name: String,
+    /// The runs that it needs.
+    pub occasion: Occasion,
+    /// The texts that tell a client what to do. Only the scenario understands them.
+    pub notes: Vec<String>,
+}
+
+/// The runs of a [`Variation`]. A second client sends its last note just after the fault, if there is one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub enum Occasion {
+    /// The note replaces the request, in a run without faults.
+    Alone,
+    /// A write of this step is stalled.
+    Stall(Stage),
+    /// A statement of this step is stalled, even if it only reads.
+    Wait(Stage),
+    /// This step fails between two effects.
+    Failure(Stage),
+    /// A transaction is stalled between two equal writes.
+    Locks,
+    /// The first note prepares the system. The second one follows after this time, and has its writes stalled.
+    Prepared(Duration),
+}
+
+/// The place of a step among those of its request. Reads may be repeated, so only the other steps count.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
+pub struct Stage {
+    /// Number of the earlier steps that may write.
+    pub writes: usize,
+    /// It may write.
+    pub is_write: bool,
+}
+
 impl Ask {
     /// Its time.
     pub fn at(&self) -> Duration {
         match *self {
-            Ask::Request(it) | Ask::DoubleClick(it) => it.at,
+            Ask::Request(it) | Ask::DoubleClick(it) | Ask::Varied(it, _) => it.at,
             Ask::Procedure(_, at) => at,
         }
     }
@@ -81,6 +122,16 @@ impl Schedule {
             Ask::DoubleClick(example) => {
                 let asked = last.example(example)?;
                 Some(Asked { request: last.double_click(&asked.request)?, ..asked })
+            }
+            Ask::Varied(example, [variation, note]) => {
+                let note =
+                    workload?.variations.get(variation as usize)?.notes.get(note as usize)?;
+                let asked = last.example(Example { client: 0, ..example })?;
+                Some(Asked {
+                    client: example.client,
+                    request: last.vary(&asked.request, note)?,
+                    ..asked
+                })
             }
             Ask::Procedure(nth, at) => last.procedure(nth, at),
         }));

@@ -130,6 +130,8 @@ pub struct Workload {
     pub redundant_clients: Range<u32>,
     /// The names of the faults that a request begins, such as a deploy.
     pub procedures: Vec<String>,
+    /// The ways in which requests of several steps can leave their usual course.
+    pub variations: Vec<crate::execution::Variation>,
 }
 
 /// The faults of the nodes' operating system that a campaign tells from all others.

@@ -67,21 +67,24 @@ impl Breaker<'_> {
             .then_some((StepFault { repetition, ..fault }, Sequel::Repetition(interval)))
     }
 
+    /// Lets a delay or a hold outlast a request of another type.
+    pub(super) fn held(&self, fault: StepFault, other: u32) -> StepFault {
+        // The second request ends in this time, even if it needs a new connection.
+        let enough =
+            whole_millis(self.took(other) * 2 + self.system.settings.latency * 8) + MILLISECOND;
+        let lasts = match fault.way {
+            Way::Hold(lasts) => lasts,
+            Way::HoldBefore { .. } => enough.min(LONGEST_HOLD),
+            _ => enough.min(self.longest_delay()),
+        };
+        StepFault { lasts, ..fault }
+    }
+
     /// The runs in which a delay or a hold stalls the request that is in flight, while a second client sends one of each type.
     pub(super) fn beside(&self, fault: StepFault) -> Vec<(StepFault, Sequel)> {
         let workload = &self.system.workload;
         let Some(own) = self.awaiting.filter(|_| workload.has_second_client) else { return vec![] };
-        let held = |other| {
-            // The second request ends in this time, even if it needs a new connection.
-            let enough =
-                whole_millis(self.took(other) * 2 + self.system.settings.latency * 8) + MILLISECOND;
-            let lasts = match fault.way {
-                Way::Hold(lasts) => lasts,
-                Way::HoldBefore { .. } => enough.min(LONGEST_HOLD),
-                _ => enough.min(self.longest_delay()),
-            };
-            StepFault { lasts, ..fault }
-        };
+        let held = |other| self.held(fault, other);
         let double_click = workload.is_self_contained.then(|| (held(own), Sequel::DoubleClick));
         let others = (0..self.system.types()).map(|other| (held(other), Sequel::Request(other)));
         double_click.into_iter().chain(others).collect()

@@ -30,6 +30,8 @@ pub(super) struct Trial {
     pub(super) request: Option<u32>,
     /// It tests a later use of its type, which begins so long after the first one.
     pub(super) later: Option<Duration>,
+    /// The position of the variation whose notes replace its own requests.
+    pub(super) variation: Option<u32>,
     /// The last requests repeat only its own type, since that needs no others.
     pub(super) is_alone: bool,
     pub(super) faults: Vec<StepFault>,
@@ -45,11 +47,22 @@ pub(super) enum Sequel {
     Request(u32),
     /// A second client sends the held step of a flow again.
     DoubleClick,
+    /// A second client sends the last note of the variation with this position.
+    Varied(u32),
     /// The request is repeated at this interval, for each repetition of its fault.
     Repetition(Duration),
 }
 
 impl Trial {
+    /// True if a second request overlaps with the one that it stalls.
+    pub(super) fn is_race(&self) -> bool {
+        let is_stall = |it: &StepFault| {
+            matches!(it.way, Way::Delay(_) | Way::Hold(_) | Way::HoldBefore { .. })
+        };
+        !matches!(self.sequel, Sequel::Nothing | Sequel::Repetition(_))
+            && self.faults.iter().any(is_stall)
+    }
+
     /// The run of the last type of request, before which all others come.
     pub(super) fn of_all_types(system: &System) -> Trial {
         Trial { request: system.types().checked_sub(1), ..Trial::default() }
@@ -104,6 +117,12 @@ impl Trial {
         );
         let (round, latest) = (u32::from(self.later.is_some()), asks.last()?.at());
         asks.extend(self.later.map(|it| Ask::Request(example(0, (round, own), latest + it))));
+        if let Some(variation) = self.variation {
+            let noted = |(ask, note): (&Ask, u32)| {
+                Ask::Varied(example(0, (round, own), ask.at()), [variation, note])
+            };
+            asks = asks.iter().zip(0..).map(noted).collect();
+        }
         let Some(fault) = self.faults.first() else { return Some(asks) };
         let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
@@ -114,6 +133,10 @@ impl Trial {
                 asks.push(Ask::Request(example(1, (round + u32::from(is_apart), other), after)));
             }
             Sequel::DoubleClick => asks.push(Ask::DoubleClick(example(1, (round, own), after))),
+            Sequel::Varied(variation) => {
+                let note = system.workload.variations[variation as usize].notes.len() as u32 - 1;
+                asks.push(Ask::Varied(example(1, (round, own), after), [variation, note]));
+            }
             Sequel::Repetition(interval) => {
                 let again =
                     |nth| Ask::Request(example(0, (round + nth, own), after + interval * nth));
@@ -138,7 +161,9 @@ impl Trial {
         let end = self.faults.iter().map(end_of).fold(least, Duration::max);
         // Faults reach late work even after the latest end.
         let is_late = self.faults.first().is_some_and(|it| it.at > usual);
-        let most = (late_work(system) * is_late.into()).max(system.latest() - usual);
+        let most = (late_work(system) * is_late.into())
+            .max(system.latest() - usual)
+            .max(self.variation.and(self.later).unwrap_or_default());
         Duration::from_secs((end - usual).as_millis().div_ceil(1_000) as u64).min(most)
     }
 }

@@ -86,7 +86,7 @@ impl Sweep {
                     .collect()
             }
             (Wave::LaterLists, Some(_)) => {
-                Reduction::later_uses(lists).into_iter().map(listing).collect()
+                Reduction::later_uses(system, lists).into_iter().map(listing).collect()
             }
             (Wave::Effects, Some(it)) => it.plan(system, lists, targets),
             (Wave::Sequels, Some(it)) => it.take_sequels(),

@@ -54,7 +54,9 @@ impl<'a> Analysis<'a> {
             }
         };
         let is_harmed = |request: &usize| match (harm, &run.requests[*request].answer) {
-            (Harm::Race(status), Some(answer)) => answer.status == Some(*status),
+            (Harm::Race(status) | Harm::Lag(status), Some(answer)) => {
+                answer.status == Some(*status)
+            }
             (Harm::Hang | Harm::MissingTimeout(..), answer) => answer.is_none(),
             _ => false,
         };

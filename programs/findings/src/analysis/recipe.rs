@@ -26,6 +26,13 @@ impl<'a> Analysis<'a> {
             (self.fault?, self.hit().filter(|it| it.server.is_some() && !it.is_outside)?);
         Some(match (course, &fault.kind) {
             (Course::Race(race), _) if race.sides[1].request.is_double_click => Break::DoubleClick,
+            (Course::Race(race), _) if race.sides[0].request.user == race.sides[1].request.user => {
+                Break::Other(format!(
+                    "{}, and {} is sent meanwhile",
+                    self.describe(fault),
+                    race.sides[1].request.label
+                ))
+            }
             (Course::Race(race), _) => Break::SecondUser(race.sides[1].request.flow.clone()),
             _ if matches!(self.harm, Harm::MissingTimeout(..)) => Break::Silence,
             _ if self.faults().len() > 1 => return None,

@@ -30,14 +30,15 @@ impl<'a> Analysis<'a> {
     pub(super) fn title(&self, course: &Course<'a>) -> String {
         let request = self.request().map_or("a request", |it| &it.label);
         let beside = match course {
+            Course::Race(it) if it.sides[1].request.is_double_click => " after a double click",
             Course::Race(it) if it.sides[0].request.user == it.sides[1].request.user => {
-                " after a double click"
+                " beside another step"
             }
             Course::Race(_) => " beside another user",
             Course::Interruption(_) => "",
         };
         match (self.harm, &self.run.residue) {
-            (Harm::HalfDone | Harm::WrongAmount, Some(residue)) => {
+            (Harm::HalfDone | Harm::WrongAmount | Harm::Flaw(_), Some(residue)) => {
                 let is_own = residue.requests.iter().any(|it| it == request);
                 let request = residue.requests.first().filter(|_| !is_own).map_or(request, |it| it);
                 format!("{request} {}{beside}", residue.harm)
@@ -45,6 +46,10 @@ impl<'a> Analysis<'a> {
             (Harm::Race(status), _) => {
                 format!("{} gets {status}{beside}", self.harmed().map_or(request, |it| &it.label))
             }
+            (Harm::Lag(status), _) => format!(
+                "{} gets {status} while a replica lags",
+                self.harmed().map_or(request, |it| &it.label)
+            ),
             (Harm::RepeatedCall(pattern), _) => format!("{pattern} takes effect twice"),
             (Harm::FalseSuccess, _) => {
                 format!("{request} reports a success without its usual content")
@@ -65,7 +70,7 @@ impl<'a> Analysis<'a> {
     fn harmed(&self) -> Option<&'a Request> {
         let mut all = self.run.requests.iter();
         match self.harm {
-            Harm::Race(status) => {
+            Harm::Race(status) | Harm::Lag(status) => {
                 all.find(|it| it.answer.as_ref().is_some_and(|it| it.status == Some(*status)))
             }
             // The last attempt has ended at the step that fails.
@@ -87,6 +92,7 @@ impl<'a> Analysis<'a> {
             ),
             FaultKind::PowerFailure => (format!("{node} loses its power"), "at"),
             FaultKind::Silence => (format!("{server} cannot be reached for a while"), "at"),
+            FaultKind::Lag(replica) => return format!("{replica} lags behind {node}"),
             FaultKind::Delay => (format!("{node} is delayed"), "before"),
             FaultKind::LateAnswer => (format!("{node} answers late"), "to"),
             FaultKind::Other(words) if act.is_some_and(|it| it.is_outside) => return words.clone(),
@@ -185,6 +191,8 @@ impl<'a> Analysis<'a> {
 
     pub(super) fn cure(&self, course: &Course<'a>) -> &'static str {
         let work = match (self.harm, course) {
+            (Harm::Flaw(flaw), _) if let Some(cure) = flaw.cure() => return cure,
+            (Harm::Lag(_), _) => return "Read a user's own recent writes from the primary.",
             (Harm::MissingTimeout(..), _) => {
                 return "Give this connection a timeout for reading, or TCP keepalive.";
             }

@@ -15,7 +15,7 @@ use crate::replay::Replay;
 use crate::scripts::{is_built, named_ids};
 use crate::source::{Channel, Choice, Source};
 use crate::template::{Piece, Place};
-use crate::words::{is_id, is_id_key, is_number, is_password_key, letters, noun};
+use crate::words::{is_distinctive, is_id, is_id_key, is_number, is_password_key, letters, noun};
 
 /// Most places of a value in one answer that are compared.
 const MOST_PLACES: usize = 12;
@@ -112,9 +112,17 @@ impl<'c> Comparison<'c> {
                 continue;
             }
             let is_long = word.range.len() >= LONG || !is_number(word.text());
-            let sighting = self
-                .sightings(&spot, &word, &|step, it| is_long || self.agrees(&word, step, it))
-                .next();
+            // The id in a body is that of the item in the path.
+            let mut of_target = steps[spot.step]
+                .target
+                .slots()
+                .flat_map(Word::all)
+                .filter(|_| noun(word.key).is_none());
+            let named = of_target.find(|it| it.text() == word.text()).unwrap_or(word.clone());
+            let counts = |step, it: &Offer| is_long || self.agrees(&named, step, it);
+            // A list may still have a small id, which then belongs to an earlier replay.
+            let sighting =
+                self.sightings(&spot, &word, &counts).find(|it| is_long || it.value != word.text());
             let mends = match sighting {
                 Some(it) => Vec::from_iter((it.value != word.text()).then(|| it.mend(&spot))),
                 None => self
@@ -236,7 +244,10 @@ impl<'c> Comparison<'c> {
         let mut values = self.evidence.replays.iter().zip(&self.replayed).rev().map(take);
         let value = values.next()??;
         // `/login` in place of `/home` is no new value, since each replay gets it.
-        let is_made = is_id(recorded)
+        let is_made = recorded.contains(|it: char| it.is_ascii_digit())
+            && is_id(recorded)
+            && !recorded.starts_with('/')
+            || is_distinctive(recorded)
             || value == recorded
             || value.len() == recorded.len() && values.flatten().any(|it| it != value);
         is_made.then_some(Sighting { step, offer, value })

@@ -40,6 +40,8 @@ pub(crate) enum Mend {
     NoDigits,
     /// The token of the login is no bearer token.
     NoAuthorization,
+    /// This read may redirect or not, as a page does that welcomes its first visitor.
+    AnySuccess(usize),
     Fresh(Spot),
     Keep(Spot),
     /// The value comes from this place. An answer is that of `step`.
@@ -93,7 +95,8 @@ impl<'s> Word<'s> {
         for part in text.split_inclusive(is_separator) {
             let escape = 2 * usize::from(text[..at].ends_with('%'));
             let word = part.trim_end_matches(is_separator).get(escape..).unwrap_or_default();
-            if is_id(word) && word.len() < text.len() && all.len() < MOST_WORDS {
+            let is_date = word.split('-').take(2).map(str::len).eq([4, 2]);
+            if is_id(word) && !is_date && word.len() < text.len() && all.len() < MOST_WORDS {
                 all.push(Word { slot, range: at + escape..at + escape + word.len(), key });
             } else if !word.is_empty() {
                 key = word;
@@ -152,7 +155,9 @@ impl Flow {
             } else {
                 *step
             };
-            let suspects = [needy].into_iter().chain(self.first_deviation(evidence).map(|it| it.0));
+            let suspects = BTreeSet::from([*step, needy])
+                .into_iter()
+                .chain(self.first_deviation(evidence).map(|it| it.0));
             let taken =
                 suspects.flat_map(|step| comparison.iter().flat_map(move |it| it.possible(step)));
             let taken = Vec::from_iter(taken.take(2 * MOST_OF_KIND).map(|it| vec![it]));
@@ -162,8 +167,14 @@ impl Flow {
                 self.steps()[..=*step].iter().flat_map(Step::pieces).any(lacks_digit);
             let digits = Vec::from_iter(has_new_digit.then(|| vec![Mend::NoDigits]));
             let unbound = self.without_guesses(*step, needy);
+            let is_success = matches!(
+                difference,
+                Some(Difference::Status { given: ..400, .. } | Difference::Redirect { .. })
+            );
+            let is_visit = is_success && self.steps()[*step].is_read() && self.recording.is_some();
+            let lenient = Vec::from_iter(is_visit.then(|| vec![Mend::AnySuccess(*step)]));
             all.extend(match evidence.has_passed {
-                true => [taken, fresh, unbound, digits, kept].concat(),
+                true => [taken, fresh, unbound, lenient, digits, kept].concat(),
                 false => [taken, digits, kept, unbound, fresh].concat(),
             });
         }

@@ -2,6 +2,9 @@
 
 mod answers;
 mod files;
+mod mends;
+mod operations;
+mod users;
 mod values;
 mod written;
 

@@ -75,19 +75,6 @@ fn small_ids_are_replaced_only_where_their_names_agree() {
 }
 
 #[test]
-fn an_id_under_another_name_is_a_guess_that_a_variant_drops() {
-    let flow = recorded(&[
-        ("POST /users", r#"201 || {"id": 1}"#),
-        (r#"POST /a || {"owner_id": 1}"#, "200"),
-    ]);
-    let bodies = flow.variants().into_iter().map(|variant| {
-        let request = User::of(&variant).sends(&[], r#"201 || {"id": 9}"#).request();
-        request.split(" || ").last().map(str::to_owned)
-    });
-    assert_eq!(Vec::from_iter(bodies.flatten()), [r#"{"owner_id": 9}"#, r#"{"owner_id": 1}"#]);
-}
-
-#[test]
 fn a_replay_finds_its_own_item_among_those_of_others() {
     let page = |rows: &[(u32, &str)]| {
         let rows = rows
@@ -210,25 +197,6 @@ fn a_name_in_a_path_is_fresh_if_the_request_creates_it() {
 }
 
 #[test]
-fn the_second_variant_doubts_whether_an_account_is_new() {
-    for (path, is_new) in [("/login", false), ("/auth/register", true)] {
-        let first = format!(r#"POST {path} || {{"username": "annie", "password": "secret"}}"#);
-        let flow = recorded(&[
-            (&first, "200"),
-            ("GET /me | Authorization: Basic YW5uaWU6c2VjcmV0", "200"),
-        ]);
-        let is_fresh = |variant| {
-            let mut user = User::of(variant);
-            let has_name = user.request().contains("annie");
-            let request = user.sends(&[r#""secret""#], "200").request();
-            assert_eq!(request.contains("YW5uaWU6c2VjcmV0"), has_name);
-            !has_name
-        };
-        assert_eq!(Vec::from_iter(flow.variants().iter().take(2).map(is_fresh)), [is_new, !is_new]);
-    }
-}
-
-#[test]
 fn a_form_supplies_an_id_that_a_script_has_sent_before() {
     let flow = recorded(&[
         ("GET /search?uid=1", "200"),
@@ -253,45 +221,4 @@ fn steps_with_one_path_are_named_by_their_queries() {
     let flow = recorded(&requests.map(|it| (it, "200")));
     let labels = Vec::from_iter(flow.steps().iter().map(|it| it.label()));
     assert_eq!(labels, ["POST /?do=login", "POST /?do=save", "GET /a"]);
-}
-
-#[test]
-fn a_late_variant_takes_a_short_code_for_an_id() {
-    let flow = recorded(&[
-        ("POST /links", "200 || <a href=/etRVBr>a</a> <a href=/stats>b</a>"),
-        ("GET /etRVBr", "200"),
-        ("GET /stats", "200"),
-    ]);
-    let answer = "200 || <a href=/qWzzOp>a</a> <a href=/stats>b</a>";
-    User::of(&flow).sends(&[], answer).sends(&["GET /etRVBr "], "200");
-    let mut user = User::of(&flow.variants()[1]);
-    user.sends(&[], answer).sends(&["GET /qWzzOp "], "200").sends(&["GET /stats "], "200");
-}
-
-#[test]
-fn a_late_variant_makes_a_url_fresh_although_a_check_has_echoed_it() {
-    let url = "https://example.org/articles/bread";
-    let echo = &format!(r#"200 || {{"url": "{url}"}}"#);
-    let flow = recorded(&[
-        (&format!("GET /check?url={url}"), echo),
-        (&format!(r#"POST /bookmarks || {{"url": "{url}"}}"#), "200"),
-    ]);
-    let saved = |flow: &stormglass_flows::Flow| User::of(flow).sends(&[], echo).request();
-    assert!(saved(&flow).contains(url));
-    let variants = flow.variants();
-    let request = saved(&variants[1]);
-    assert!(request.contains("//example.org/articles/") && !request.contains(url), "{request}");
-}
-
-#[test]
-fn a_late_variant_tells_equal_ids_apart_by_their_links() {
-    let page = |comment, topic| {
-        format!(
-            "200 || <a href=/comment/{comment}/edit>a</a><form action=/comment/{topic}/publish>"
-        )
-    };
-    let flow = recorded(&[("POST /topics", &page(1, 1)), ("POST /comment/1/publish", "200")]);
-    User::of(flow.variants().last().unwrap())
-        .sends(&[], &page(3, 2))
-        .sends(&["POST /comment/2/publish"], "200");
 }

@@ -3,7 +3,7 @@
 use serde_json::json;
 use stormglass_flows::{Flow, WrittenBody, WrittenStep};
 
-use crate::User;
+use crate::{User, recorded};
 
 fn step(request: &str, body: Option<WrittenBody>) -> WrittenStep {
     let (method, path) = request.split_once(' ').expect("it has a method");
@@ -65,4 +65,55 @@ fn a_mistake_names_its_step() {
         );
     }
     assert!(Flow::written("test", Vec::new()).is_err());
+}
+
+#[test]
+fn a_converted_recording_sends_the_same_requests() {
+    let list = |rows: &str| format!("200 || {rows}");
+    let flow = recorded(&[
+        (
+            "GET /login",
+            "200 | Set-Cookie: XSRF-TOKEN=old%3Dtoken1 || <input name=_token value=a1b2c3d4e5>",
+        ),
+        (
+            "POST /login || _token=a1b2c3d4e5&user=annie&password=hunter22&tag=a&tag=%7Bfresh%7D",
+            "302 | Location: /users/3",
+        ),
+        (
+            r#"POST /users/3/items | X-XSRF-TOKEN: old=token1 || {"title": "Blue \"book\"", "user_id": 3, "userId": "3", "z": null, "q": "{title}"}"#,
+            "201",
+        ),
+        (
+            "GET /items | Authorization: Basic YW5uaWU6aHVudGVyMjI=",
+            &list(r#"[{"id": 1, "n": "x"}, {"id": 2, "n": "y"}]"#),
+        ),
+        (
+            "GET /items/2?back=https%3A%2F%2Flocalhost%3A3000%2Fa | Referer: https://localhost:3000/users/3",
+            "200",
+        ),
+    ]);
+    let mut converted = flow.converted(&["hunter22".to_owned()]).expect("it is recorded");
+    assert!(!converted.to_string().contains("hunter22"));
+    assert_eq!(converted.secrets, [("FLOW_TEST_PASSWORD".to_owned(), "hunter22".to_owned())]);
+    let values = converted.steps.iter_mut().flat_map(|it| &mut it.values);
+    values
+        .filter(|it| it.1.secret.is_some())
+        .for_each(|it| it.1 = stormglass_flows::Definition::constant("hunter22".into()));
+    let written = Flow::written("test", converted.steps).expect("it is valid");
+    assert!(
+        flow.steps().iter().map(|it| it.label()).eq(written.steps().iter().map(|it| it.label()))
+    );
+    let [mut old, mut new] = [&flow, &written].map(User::of);
+    let first = "200 | Set-Cookie: XSRF-TOKEN=new%3D2 || <input name=_token value=f6>";
+    for answer in [
+        first,
+        "302 | Location: /users/8",
+        "201",
+        &list(r#"[{"id": 5}, {"id": 6}, {"id": 7}]"#),
+        "200",
+    ] {
+        assert_eq!(new.request(), old.request());
+        assert_eq!(new.difference("404"), old.difference("404"));
+        [&mut old, &mut new].into_iter().for_each(|it| _ = it.sends(&[], answer));
+    }
 }

@@ -47,7 +47,9 @@ impl Faults {
     ) {
         let now = cluster.now();
         match event {
-            Event::Fated { fate: Fate::Delayed { by }, .. } => self.note_stall(now, by),
+            Event::Fated { fate: Fate::Delayed { by }, from, to, .. } => {
+                self.note_stall(now, by, Some([from, to]))
+            }
             Event::Fated { fate: Fate::Duplicated { by }, .. }
             | Event::HeldUp { by, .. }
             | Event::Late { by, .. }
@@ -88,7 +90,7 @@ impl Faults {
         match NamedFault::read(site).map(|it| it.family) {
             Some(family) if HARMLESS.contains(&family) => return,
             // Only the preemptions of threads have no family.
-            None | Some(Family::SLOW_SYNC) => return self.note_stall(now, Duration::ZERO),
+            None | Some(Family::SLOW_SYNC) => return self.note_stall(now, Duration::ZERO, None),
             Some(Family::GRACEFUL_STOP) => drop(self.stopping.insert(node)),
             // No packet shows its end.
             Some(Family::CONNECTION_FORGOTTEN) => self.dead_connections += 1,
@@ -97,8 +99,8 @@ impl Faults {
         self.note(now);
     }
 
-    fn note_stall(&mut self, now: Time, by: Duration) {
-        let stall = self.stall.with(now, by);
+    fn note_stall(&mut self, now: Time, by: Duration, link: Option<[NodeId; 2]>) {
+        let stall = self.stall.with(now, by, link);
         self.note(now + by);
         self.stall = stall;
     }

@@ -23,18 +23,20 @@ pub(super) enum Stall {
     #[default]
     None,
     /// A hold of a thread is at most as long as the shortest timeout, and so counts as a moment.
-    One { begins: Time, ends: Time },
+    ///
+    /// A late message has its sender and its receiver.
+    One { begins: Time, ends: Time, link: Option<[NodeId; 2]> },
     /// The run has had other faults, or a server has given up a connection during the stall.
     Worse,
 }
 
 impl Stall {
     /// Adds a delay. All messages of one step are one stall.
-    pub(super) fn with(self, now: Time, by: Duration) -> Stall {
+    pub(super) fn with(self, now: Time, by: Duration, link: Option<[NodeId; 2]>) -> Stall {
         match self {
-            Stall::None => Stall::One { begins: now, ends: now + by },
-            Stall::One { begins, ends } if begins == now => {
-                Stall::One { begins, ends: ends.max(now + by) }
+            Stall::None => Stall::One { begins: now, ends: now + by, link },
+            Stall::One { begins, ends, .. } if begins == now => {
+                Stall::One { begins, ends: ends.max(now + by), link }
             }
             _ => Stall::Worse,
         }
@@ -42,7 +44,7 @@ impl Stall {
 
     /// Notes the end of a connection between servers, whose last data was sent at the time `used`.
     pub(super) fn note_close(&mut self, used: Time, now: Time) {
-        if matches!(*self, Stall::One { begins, ends } if used == begins && begins < now && now < ends)
+        if matches!(*self, Stall::One { begins, ends, .. } if used == begins && begins < now && now < ends)
         {
             *self = Stall::Worse;
         }
@@ -56,7 +58,7 @@ impl Stall {
     ) -> bool {
         match self {
             Stall::None => false,
-            Stall::One { begins, ends } => {
+            Stall::One { begins, ends, .. } => {
                 now < ends && (status < 500 || sent < begins || now >= sent + SHORTEST_TIMEOUT)
             }
             Stall::Worse => true,
@@ -87,6 +89,24 @@ impl Races {
             let all = notes.downcast_ref::<Ledger>().map_or(&[][..], |it| &it.refusals);
             refusals.extend(all.iter().skip(std::mem::replace(seen, all.len())).copied());
         });
+        if let (
+            Stall::One { begins, ends, link: Some(link) },
+            Some(Refusal { attempt, status, .. }),
+        ) = (stall, refusals.first())
+            && (begins..ends).contains(&attempt.sent)
+            && cluster.now() < attempt.sent + SHORTEST_TIMEOUT
+            && manifest.replicates(link)
+        {
+            let ([primary, replica], step) = (link.map(|it| manifest.host(it)), attempt.step);
+            let detail = format!(
+                "{} gets status {status} if {replica} lags behind {primary}",
+                flows.describe(step)
+            );
+            return Some((
+                flows.finding(format!("lag: {} gets {status}", flows.label(step)), "", step),
+                detail,
+            ));
+        }
         refusals.retain(|it| {
             crowded >= Some(it.attempt.replay_began) && !stall.explains(it, cluster.now())
         });

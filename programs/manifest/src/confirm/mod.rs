@@ -61,10 +61,12 @@ fn recipe_of(Explained { finding, .. }: &Explained) -> Result<&Recipe, String> {
         (Break::Other(words), _) => {
             Err(format!("a proxy before the database cannot make this fault: {words}; {REMEDY}"))
         }
-        (_, Harm::RepeatedCall(_) | Harm::Leak(_) | Harm::Other(_)) => Err(format!(
-            "this command sees only answers and rows, and cannot show that {}; {REMEDY}",
-            finding.title
-        )),
+        (_, Harm::RepeatedCall(_) | Harm::Leak(_) | Harm::Flaw(_) | Harm::Other(_)) => {
+            Err(format!(
+                "this command sees only answers and rows, and cannot show that {}; {REMEDY}",
+                finding.title
+            ))
+        }
         _ => Ok(recipe),
     }
 }

@@ -23,6 +23,9 @@ impl Witness<'_> {
         let fault = match event {
             Event::Misbehaved { node, site } => self.of_site(cluster, node, site)?,
             Event::Crashed { node, .. } => self.of_crash(cluster, node)?,
+            Event::Fated { from, to, .. } if self.manifest.replicates([from, to]) => {
+                self.fault(FaultKind::Lag(self.group(to)), from, None)
+            }
             Event::Fated { from, to, message, .. }
             | Event::HeldUp { from, to, message, .. }
             | Event::CutOff { from, to, message } => {

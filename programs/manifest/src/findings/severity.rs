@@ -3,20 +3,20 @@
 //! A run continues after a warning, so that mild harm hides no worse one. It ends at a failure of the baseline, as it did
 //! when the baseline was written. So the same campaign then passes.
 
-use stormglass_findings::{Damage, Harm};
+use stormglass_findings::{Damage, Flaw, Harm};
 use stormglass_process::internal::CHANGES;
 use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Failure, NO_PANIC, Signature};
 
 use crate::automatic::broad;
-use crate::automatic::footprint::{HONEST, ONCE, WHOLE};
+use crate::automatic::footprint::{HONEST, IN_TURNS, ONCE, WHOLE};
 use crate::automatic::watch::{ANSWERED, CAUSED, LOST_ANSWER, NO_LEAK};
 use crate::checkers::{Checkers, PROGRESS};
 use crate::{Manifest, outside};
 
 /// The properties that Stormglass checks by itself. All others are the user's own, or concern the test.
-pub(crate) const EXPLAINED: [&str; 9] =
-    [ONCE, WHOLE, HONEST, CAUSED, ANSWERED, NO_LEAK, PROGRESS, CHANGES, outside::ONCE];
+pub(crate) const EXPLAINED: [&str; 10] =
+    [ONCE, WHOLE, HONEST, IN_TURNS, CAUSED, ANSWERED, NO_LEAK, PROGRESS, CHANGES, outside::ONCE];
 
 /// The signature of a failure, whether or not it is known.
 pub(super) fn plain_signature(Failure { property, violation, .. }: &Failure) -> String {
@@ -41,14 +41,18 @@ impl Manifest {
     /// A replay log keeps only the name of a failure, so its harm follows from that.
     pub(super) fn harm_of(&self, Failure { property, violation, .. }: &Failure) -> Harm {
         let cause = broad(unlisted(&violation.cause));
-        let race = || cause.strip_prefix("race: ")?.rsplit(' ').next()?.parse().ok();
+        let status = |kind| cause.strip_prefix(kind)?.rsplit(' ').next()?.parse().ok();
         let timeout = || cause.rsplit_once(LOST_ANSWER[0])?.1.split_once(LOST_ANSWER[1]);
         match &**property {
             WHOLE => Harm::HalfDone,
             ONCE => Harm::WrongAmount,
             outside::ONCE => Harm::RepeatedCall(cause.to_owned()),
             HONEST => Harm::FalseSuccess,
-            CAUSED => race().map_or(Harm::Other(Damage::Error), Harm::Race),
+            CAUSED => status("race: ")
+                .map(Harm::Race)
+                .or(status("lag: ").map(Harm::Lag))
+                .unwrap_or(Harm::Other(Damage::Error)),
+            IN_TURNS if let Some(flaw) = Flaw::of(cause) => Harm::Flaw(flaw),
             ANSWERED => timeout().map_or(Harm::Hang, |(node, server)| {
                 Harm::MissingTimeout(node.into(), server.into())
             }),

@@ -7,6 +7,8 @@ use stormglass_flows::Replay;
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::Peers;
 
+use super::detour::Trip;
+
 /// The positions of a flow and of one of its steps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub(crate) struct StepId {
@@ -36,6 +38,11 @@ pub(crate) struct Ledger {
     pub(crate) errors: BTreeMap<(StepId, u64), (Time, String)>,
     /// The step that a second client has sent, too, by the number of its replay.
     pub(crate) doubled: BTreeMap<u64, StepId>,
+    /// The steps whose answer has had a value of another user, which is the text.
+    pub(crate) foreign: BTreeMap<StepId, Mishap>,
+    /// The flow and the number of each replay whose steps have all succeeded.
+    pub(crate) whole: Vec<(usize, u64)>,
+    pub(crate) trip: Option<Trip>,
     /// The refusals of one client, in their order.
     pub(crate) refusals: Vec<Refusal>,
     /// The replays of one client that wait for an answer, by their numbers.
@@ -108,6 +115,9 @@ impl Ledger {
     pub(crate) fn add(&mut self, other: &Ledger) {
         self.begun += other.begun;
         self.unusual.extend(other.unusual.clone());
+        self.foreign.extend(other.foreign.clone());
+        self.whole.extend(&other.whole);
+        self.trip = self.trip.take().or(other.trip.clone());
         self.doubled.extend(&other.doubled);
         self.errors.extend(other.errors.clone());
         for (step, its) in &other.tallies {

@@ -1,6 +1,7 @@
 //! Flows as the requests of clients: each request replays one user's way through the application.
 
 pub(crate) mod client;
+pub(crate) mod detour;
 mod double;
 mod ledger;
 pub(crate) mod study;

@@ -174,6 +174,11 @@ pub(crate) fn problems(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
     ask(peers, outside, |it| it.mismatches().into_iter().chain(it.problems.clone()).collect())
 }
 
+/// The keys of all objects in S3.
+pub(crate) fn objects(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
+    ask(peers, outside, |it| it.providers.borrow().objects().map(str::to_owned).collect())
+}
+
 /// The patterns of the calls that have had a known idempotency key so far.
 pub(crate) fn repeated(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
     ask(peers, outside, |it| it.providers.borrow().repetitions().map(str::to_owned).collect())

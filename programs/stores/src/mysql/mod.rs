@@ -67,6 +67,8 @@ pub struct Mysql {
     contents: Contents,
     counted: Counted,
     pub budget: Budget,
+    /// The statement that it sends in place of its queries.
+    pub statement: Option<String>,
 }
 
 impl Mysql {
@@ -83,6 +85,7 @@ impl Mysql {
             contents: Contents::default(),
             counted: counted.clone(),
             budget: Budget::default(),
+            statement: None,
         }
     }
 
@@ -115,6 +118,10 @@ impl Mysql {
                 let (nonce, answer) = login::greet(&self.address, Bytes(packet))?;
                 send(output, next, &answer);
                 self.stage = Stage::Login(nonce);
+            }
+            (Stage::Login(_), [0, ..]) if let Some(statement) = self.statement.take() => {
+                self.is_listed = true;
+                self.query(&format!("{statement}; COMMIT"), output);
             }
             (Stage::Login(_), [0, ..]) => {
                 let schemas =

@@ -36,6 +36,11 @@ pub trait LastRequests<M: Machine, G> {
     /// The request that repeats the current step of this one, if that has several steps.
     fn double_click(&self, request: &M::Request) -> Option<M::Request>;
 
+    /// A request with a note of a [variation](crate::execution::Variation).
+    fn vary(&self, _request: &M::Request, _note: &str) -> Option<M::Request> {
+        None
+    }
+
     /// The request that begins one of the [procedures](crate::strategy::Workload::procedures).
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<M::Request>>;
 

@@ -5,7 +5,7 @@ use stormglass_simulator::internal::steps::{Step, Way};
 use super::Entry;
 use super::trace::{Item, Kind};
 use super::uses::{Job, Use};
-use crate::sweep::trial::{Sequel, Trial};
+use crate::sweep::trial::Trial;
 use crate::{Cell, Hazard, Row};
 
 impl Use<'_> {
@@ -47,7 +47,7 @@ impl Use<'_> {
         let fault = trial.faults[0];
         let is_at_sender = fault.step.node == self.step(item).id.node;
         match fault.way {
-            _ if matches!(trial.sequel, Sequel::Request(_) | Sequel::DoubleClick) => Hazard::Race,
+            _ if trial.is_race() => Hazard::Race,
             Way::Error if is_at_sender && item.exchange.is_some() => Hazard::LostAnswer,
             Way::Error | Way::Victim => Hazard::Error,
             _ if is_at_sender || item.kind == Kind::Request => Hazard::Kill,

@@ -8,6 +8,7 @@
 //! | `trace` | finds the statements and the effects among the steps |
 //! | `uses` | one use of a request |
 //! | `plan` | the runs that its work gets |
+//! | `variations` | the runs in which a user leaves the course of a flow |
 //! | `links` | the runs that each connection between two nodes gets once |
 //! | `reactions` | the classes of errors |
 //! | `cells` | the place of each run in the table of a report |
@@ -20,6 +21,7 @@ mod reactions;
 mod tests;
 mod trace;
 mod uses;
+mod variations;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -35,7 +37,7 @@ use self::trace::has_stock_database;
 use self::uses::Use;
 use super::lists::Listed;
 use super::procedures::procedures;
-use super::trial::{Sequel, Trial};
+use super::trial::Trial;
 use super::waves::{Planned, Targets};
 use crate::searcher::{RESTART, WHOLE};
 use crate::{Claim, Coverage, System};
@@ -70,6 +72,8 @@ impl Entry {
 pub(super) struct Reduction {
     /// The later use of each type of request that has one.
     later: BTreeMap<u32, (Trial, Listed)>,
+    /// The uses for which a variation has prepared the system, by its position.
+    prepared: BTreeMap<u32, (Trial, Listed)>,
     /// The keys of the steps of the idle system.
     idle: BTreeSet<u64>,
     claims: Vec<Claim>,
@@ -93,17 +97,22 @@ impl Reduction {
     }
 
     /// The runs without faults in which each type of request is used a second time.
-    pub(super) fn later_uses(lists: &[Listed]) -> Vec<Trial> {
+    pub(super) fn later_uses(system: &System, lists: &[Listed]) -> Vec<Trial> {
         let trial = |(listed, request): (&Listed, u32)| {
             let later = Some(whole_millis(listed.took().filter(|_| listed.is_whole)?) + PAUSE);
             Some(Trial { request: Some(request), later, is_alone: true, ..Trial::default() })
         };
-        lists[1..].iter().zip(0..).filter_map(trial).collect()
+        let plain = Vec::from_iter(lists[1..].iter().zip(0..).filter_map(trial));
+        let prepared = variations::prepared(system, &plain);
+        [plain, prepared].concat()
     }
 
     pub(super) fn add_later_use(&mut self, request: u32, later: (Trial, Listed)) {
         if later.1.is_whole {
-            self.later.insert(request, later);
+            match later.0.variation {
+                Some(variation) => self.prepared.insert(variation, later),
+                None => self.later.insert(request, later),
+            };
         }
     }
 
@@ -116,7 +125,7 @@ impl Reduction {
         targets: &mut Targets,
     ) -> Vec<Planned> {
         let ([early, late], mut links) = (procedures(system, targets), Links::default());
-        let mut all = Vec::new();
+        let (mut all, mut beginnings) = (Vec::new(), BTreeSet::new());
         for request in (0..system.types()).map(Some).chain([None]) {
             let listed = &lists[request.map_or(0, |it| it as usize + 1)];
             let first = Use::new(
@@ -127,16 +136,22 @@ impl Reduction {
             );
             let later = request.and_then(|it| self.later.get(&it));
             let later = later.map(|(trial, listed)| Use::new(system, lists, trial.clone(), listed));
-            let mut own = first.entries(later.as_ref(), targets);
-            own.extend(later.iter().flat_map(|it| it.entries(None, targets)));
+            let shared = first.shared_steps(&mut beginnings);
+            let mut own = first.entries(later.as_ref(), shared, targets);
+            own.extend(later.iter().flat_map(|it| it.entries(None, shared, targets)));
             own.extend(later.iter().chain([&first]).flat_map(|it| links.entries(it, targets)));
             own.sort_by_key(|it| (it.run.trial.later.is_some(), it.run.trial.faults[0].at));
+            let prepared = self.prepared.values().filter(|it| it.0.request == request);
+            own.extend(prepared.flat_map(|(trial, listed)| {
+                Use::new(system, lists, trial.clone(), listed).last_races(targets)
+            }));
             self.claims.extend(request.map(|it| claim(first.claim(it, later.as_ref()), &own)));
             all.extend(own);
         }
         all.sort_by_key(|it| it.prediction.unwrap_or(usize::MAX));
         self.entries = early
             .into_iter()
+            .chain(variations::alone(system, targets))
             .map(Entry::of)
             .chain(all)
             .chain(late.into_iter().map(Entry::of))
@@ -197,7 +212,7 @@ fn claim(effects: Claim, entries: &[Entry]) -> Claim {
     Claim {
         errors: count(&|it| it.faults[0].way == Way::Error),
         crashes: count(&|it| it.faults[0].way.is_crash()),
-        races: count(&|it| matches!(it.sequel, Sequel::Request(_) | Sequel::DoubleClick)),
+        races: count(&Trial::is_race),
         ..effects
     }
 }

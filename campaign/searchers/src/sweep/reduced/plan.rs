@@ -1,6 +1,7 @@
 //! The runs that the work of one use gets.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use stormglass_simulator::internal::execution::{End, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, Listing, StepFault, Way};
@@ -18,10 +19,12 @@ use crate::sweep::waves::{Planned, Targets};
 const PASSES_OF_REACTION: u32 = 4;
 /// Number of the system calls before which a change of a file is stalled.
 const HOLDS: usize = 2;
+/// The time within which a database passes a commit on.
+const REPLICATION: Duration = Duration::from_millis(200);
 
 /// The runs of a use so far.
 pub(super) struct Plan<'p> {
-    used: &'p Use<'p>,
+    pub(super) used: &'p Use<'p>,
     targets: &'p mut Targets,
     pub(super) entries: Vec<Entry>,
     /// Number of the predictions of half-done work, and of races.
@@ -35,7 +38,7 @@ impl<'p> Plan<'p> {
         Plan { used, targets, entries: Vec::new(), predicted: [0; 2], powered: BTreeSet::new() }
     }
 
-    fn target(&mut self, position: usize) -> Option<Target> {
+    pub(super) fn target(&mut self, position: usize) -> Option<Target> {
         self.targets.add(&self.used.steps()[position].name)
     }
 
@@ -86,7 +89,10 @@ impl<'p> Plan<'p> {
                 Kind::Request => {}
                 Kind::Statement => self.add_probes(item, (job, effects)),
                 Kind::File => self.add_file(item),
-                _ => self.add_effect(item, (job, effects), count),
+                _ => {
+                    self.add_effect(item, (job, effects), count);
+                    self.add_lag(item);
+                }
             }
             used.place(item, &mut self.entries[earlier..]);
             effects += usize::from(item.kind.is_effect());
@@ -159,8 +165,31 @@ impl<'p> Plan<'p> {
         }
     }
 
+    /// Delays the message that takes a commit to a replica, if the application reads from one.
+    fn add_lag(&mut self, item: &Item) -> Option<()> {
+        let (used, steps) = (self.used, self.used.steps());
+        let (received, request) =
+            (item.exchange?.received.filter(|_| item.kind == Kind::Commit)?, used.trial.request?);
+        let readers = used
+            .items
+            .iter()
+            .map(|it| used.step(it))
+            .filter(|it| it.meaning.protocol == used.step(item).meaning.protocol);
+        let databases =
+            BTreeSet::from_iter(readers.filter_map(|it| Some(it.action.passage()?.peer)));
+        let soon = (received..steps.len())
+            .take_while(|it| steps[*it].at <= steps[received].at + REPLICATION);
+        let mut own = soon.filter(|it| steps[*it].id.node == steps[received].id.node);
+        let (position, fault) = own.find_map(|it| {
+            Some((it, databases.iter().find_map(|peer| used.fault(Some(it), Way::Delay(*peer)))?))
+        })?;
+        let (fault, target) = (used.breaker(position).held(fault, request), self.target(position));
+        self.add(Entry::of(used.run((fault, Sequel::Nothing), &target)), Some(1));
+        Some(())
+    }
+
     /// The errors of the calls that make an effect: those of an outside provider, or the first one of a disk.
-    fn failing_calls(&self, item: &Item) -> Vec<StepFault> {
+    pub(super) fn failing_calls(&self, item: &Item) -> Vec<StepFault> {
         let (used, steps) = (self.used, self.used.steps());
         let own = &steps[item.position];
         let is_call = |it: &usize| steps[*it].action == Action::Calls;
@@ -195,9 +224,9 @@ impl<'p> Plan<'p> {
         }
     }
 
-    /// Stalls an item beside each request that conflicts with it. A write that `relies` on a read predicts a race.
-    fn add_stalls(&mut self, item: &Item, relies: bool, has_double_click: bool) {
-        let (used, steps, step) = (self.used, self.used.steps(), self.used.step(item));
+    /// The faults that stall an item, each with the position of its step.
+    pub(super) fn stalls(&self, item: &Item) -> Vec<(usize, StepFault)> {
+        let (steps, step) = (self.used.steps(), self.used.step(item));
         let is_hold = |it: &StepFault| matches!(it.way, Way::Delay(_) | Way::HoldBefore { .. });
         let places = match item.exchange {
             Some(exchange) => {
@@ -224,8 +253,13 @@ impl<'p> Plan<'p> {
                 holds.into_iter().take(HOLDS).collect()
             }
         };
-        for position in places {
-            let Some(fault) = fitting(&steps[position]).find(is_hold) else { continue };
+        places.into_iter().filter_map(|it| Some((it, fitting(&steps[it]).find(is_hold)?))).collect()
+    }
+
+    /// Stalls an item beside each request that conflicts with it. A write that `relies` on a read predicts a race.
+    fn add_stalls(&mut self, item: &Item, relies: bool, has_double_click: bool) {
+        let (used, step) = (self.used, self.used.step(item));
+        for (position, fault) in self.stalls(item) {
             if self.entries.iter().any(|it| {
                 (it.run.trial.faults[0].step, it.run.trial.faults[0].way) == (fault.step, fault.way)
             }) {

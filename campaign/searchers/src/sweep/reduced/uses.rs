@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
+use stormglass_machine::internal::hash_of;
 use stormglass_simulator::internal::steps::{Action, Actor, Meaning, Step, StepFault, Way};
 
 use super::Entry;
@@ -84,7 +85,7 @@ impl<'u> Use<'u> {
             .map_or(Job::Background(step.id.node), Job::Request)
     }
 
-    fn jobs(&self) -> BTreeMap<Job, Vec<Item>> {
+    pub(super) fn jobs(&self) -> BTreeMap<Job, Vec<Item>> {
         let mut jobs = BTreeMap::<_, Vec<_>>::new();
         self.items.iter().for_each(|it| jobs.entry(self.job(it)).or_default().push(*it));
         jobs
@@ -132,17 +133,42 @@ impl<'u> Use<'u> {
         self.items.iter().filter(is_new).map(|it| it.position).collect()
     }
 
-    /// Its runs, apart from those that a `later` use has, too.
-    pub(super) fn entries(&self, later: Option<&Use<'_>>, targets: &mut Targets) -> Vec<Entry> {
+    /// Number of its first steps that do the same work as those of an earlier flow, such as a login. `beginnings` has the
+    /// digests of all first steps so far.
+    pub(super) fn shared_steps(&self, beginnings: &mut BTreeSet<u64>) -> u32 {
+        let steps = self
+            .jobs()
+            .into_iter()
+            .filter(|it| matches!(it.0, Job::Request(_)) && self.system.workload.is_self_contained);
+        let digests = steps.scan(0, |digest, (_, items)| {
+            *digest =
+                items.iter().fold(*digest, |digest, it| hash_of((digest, self.step(it).id.key)));
+            Some(*digest)
+        });
+        let known = Vec::from_iter(digests.map(|it| !beginnings.insert(it)));
+        // Flows that look the same throughout may differ in the tables of an embedded database.
+        known.iter().position(|it| !it).unwrap_or(0) as u32
+    }
+
+    /// Its runs, apart from those that a `later` use has, too, and those of so many `shared` steps.
+    pub(super) fn entries(
+        &self,
+        later: Option<&Use<'_>>,
+        shared: u32,
+        targets: &mut Targets,
+    ) -> Vec<Entry> {
         let mut plan = Plan::new(self, targets);
         let firsts = Vec::from_iter(self.items.iter().filter(|it| self.is_first_file(it, later)));
         for item in firsts.iter().step_by(firsts.len().div_ceil(FIRST_FILES).max(1)) {
             plan.add_faults(item.position, &[Way::Kill]);
         }
         let new = self.new_items(later);
-        for (job, mut items) in self.jobs() {
+        for (job, mut items) in self.jobs().split_off(&Job::Request(shared)) {
             items.retain(|it| !self.is_first_file(it, later));
             plan.add_job(job, &items, &|it| new.contains(&it.position));
+            if later.is_none() {
+                plan.add_variations(job, &items);
+            }
         }
         plan.entries
     }

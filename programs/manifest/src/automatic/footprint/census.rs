@@ -10,7 +10,7 @@ use stormglass_stores::{Cell, Table};
 const LONGEST_WORD: usize = 40;
 
 /// The amount 1 of a [sum](Quantity::Sum).
-pub(super) const ONE: i128 = 1_000_000;
+pub(crate) const ONE: i128 = 1_000_000;
 
 /// A number that describes data. The order is that in which findings are reported.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -5,19 +5,23 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_findings::account::Residue;
+use stormglass_findings::Flaw;
+use stormglass_flows::Flow;
 use stormglass_history::{CallId, ClientId, History};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
-use stormglass_process::internal::{Agent, Peers};
-use stormglass_stores::{Address, Counted, Read};
+use stormglass_process::internal::{Agent, Exchange, Peers};
+use stormglass_stores::Address;
 
 use super::HONEST;
 use super::census::Quantity;
+use super::detours::{Outcome, pages_of};
 use super::difference::Difference;
+use super::finding::Finding;
 use super::outcomes::Run;
+use super::round::Round;
 use super::snapshot::{Snapshot, made_by_two_nodes};
-use super::stores::{Session, Unread};
+use super::values::file_names;
 use super::verdict::Verdict;
 use crate::Manifest;
 use crate::automatic::{Automatic, broad};
@@ -29,6 +33,8 @@ use crate::requests::{Answer, Request, Text};
 
 /// The time in which the system must catch up. Queues commonly take up to a minute to notice a dead worker.
 const WITHIN: Duration = Duration::from_secs(120);
+/// The time for which a page may be out of date. It outlasts a cache of five minutes.
+const STALE: Duration = Duration::from_secs(310);
 /// The pause between two rounds is as long as the check has lasted, but at least this.
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
 /// Time within which the servers must have sent their data.
@@ -53,19 +59,6 @@ pub(crate) struct Notes {
     pub(crate) snapshots: [Snapshot; 2],
 }
 
-#[derive(Clone)]
-pub(crate) struct Finding {
-    pub(crate) property: &'static str,
-    pub(crate) name: String,
-    /// The names of further findings with the same cause.
-    pub(crate) companions: Vec<String>,
-    pub(crate) detail: String,
-    /// The difference in the terms of the application, without its rows.
-    pub(crate) residue: Option<Residue>,
-    /// The replay that has probably gone wrong. If there are several, the check comes first, as it contradicts one of them.
-    pub(crate) calls: Vec<CallId>,
-}
-
 pub(crate) struct Checker {
     flows: Arc<Flows>,
     automatic: Automatic,
@@ -73,6 +66,9 @@ pub(crate) struct Checker {
     outside: Option<NodeId>,
     logins: Vec<Address>,
     studied: Studied,
+    /// Each flow in the reading that works.
+    read: Vec<Arc<Flow>>,
+    servers: Vec<NodeId>,
     notes: Notes,
     /// The calls of flows, each with the number of its replay.
     calls: Vec<(CallId, Option<u64>)>,
@@ -97,15 +93,6 @@ enum Task {
     Checks(RequestId, Time),
 }
 
-/// One reading of all databases.
-struct Round {
-    ledger: Ledger,
-    snapshot: Snapshot,
-    /// The servers that it has yet to read, the current one last.
-    left: Vec<Address>,
-    session: Option<Session>,
-}
-
 impl Checker {
     pub(crate) fn new(manifest: &Manifest, flows: Arc<Flows>) -> Checker {
         let clients = manifest.nodes_of(Role::Client);
@@ -118,6 +105,8 @@ impl Checker {
             outside: manifest.nodes_of(Role::Outside).pop(),
             logins: manifest.logins(),
             studied: Studied::default(),
+            read: Vec::new(),
+            servers: manifest.nodes_of(Role::Server),
             notes: Notes::default(),
             calls: Vec::new(),
             check: None,
@@ -138,21 +127,51 @@ impl Checker {
             .calls
             .extend(self.outside.iter().flat_map(|node| crate::outside::effects(peers, *node)));
         let left = self.studied.stores.addresses(&self.logins);
-        Ok(Round { ledger, snapshot, left, session: None })
+        let files = self
+            .studied
+            .values
+            .files
+            .first()
+            .and_then(|_| file_names(peers, &self.servers, self.outside));
+        let unread = ledger.trip.iter().flat_map(|trip| {
+            let all = pages_of(&self.studied, trip)
+                .into_iter()
+                .filter_map(|it| Some((it.read, trip.replay.at(it.read)?)));
+            all.map(|(step, it)| {
+                (step, Exchange::new(self.flows.request(0, &it), self.begins + TIMEOUT))
+            })
+        });
+        Ok(Round { unread: unread.collect(), ledger, snapshot, files, left, ..Round::default() })
     }
 
     /// Compares a round, and notes its accepted findings. Also returns false if a later round could differ.
-    fn compare(&mut self, Round { ledger, snapshot, .. }: &Round) -> (Option<Finding>, bool) {
+    fn compare(
+        &mut self,
+        round @ Round { ledger, snapshot, .. }: &Round,
+    ) -> (Option<Finding>, bool) {
         let (flows, footprints) = (&*self.flows, &self.studied.footprints);
         let doubled = footprints.doubled.iter().filter(|(_, quantity)| {
             made_by_two_nodes(&snapshot.calls).any(|it| it.pattern == quantity.owner())
         });
         let doubled = doubled.map(|(step, quantity)| Difference::Doubled { step: *step, quantity });
         let mut all = Vec::from_iter(doubled.map(|it| self.describe(&[it], ledger)));
-        let run = Run::new(footprints, ledger, snapshot);
-        let verdict = run.verdict(|it| self.automatic.accepts(&it.name(flows)));
+        let outcome = Outcome {
+            flows,
+            read: &self.read,
+            studied: &self.studied,
+            round,
+            base: &self.notes.snapshots[0],
+        };
+        let allowed = outcome.footprints();
+        let runs = Vec::from_iter(allowed.iter().map(|it| Run::new(it, ledger, snapshot)));
+        let verdicts =
+            runs.iter().map(|run| run.verdict(|it| self.automatic.accepts(&it.name(flows))));
+        let verdict =
+            verdicts.min_by_key(|it| matches!(it, Verdict::Differs(_))).unwrap_or(Verdict::Fits);
         match &verdict {
-            Verdict::Differs(differences) => all.push(self.describe(differences, ledger)),
+            Verdict::Differs(differences) => {
+                all.push(outcome.renamed(self.describe(differences, ledger)))
+            }
             Verdict::Accepted(differences) => {
                 self.notes.accepted.extend(differences.iter().map(|it| it.name(flows)))
             }
@@ -161,6 +180,11 @@ impl Checker {
             }
             Verdict::Fits => {}
         }
+        all.extend(outcome.missing_files());
+        if matches!(verdict, Verdict::Fits) {
+            all.extend(outcome.of_detour().into_iter().chain(outcome.lost_values(&self.automatic)));
+        }
+        all.splice(..0, outcome.foreign_values());
         all.extend(ledger.unusual.iter().map(|(step, Mishap { replay, text })| Finding {
             property: HONEST,
             name: flows.finding(format!("answer: {}", flows.label(*step)), "", *step),
@@ -212,11 +236,18 @@ impl Checker {
 
     /// Ends a round. Returns the answer of the check, or plans the next round.
     fn conclude(&mut self, round: Result<Round, String>, began: Time, now: Time) -> Option<Answer> {
-        let end = began + WITHIN + LATE * 2 * u32::from(self.studied.has_late_work);
+        let compared = round.map(|round| (self.compare(&round), round.snapshot));
+        let flaw = compared.as_ref().ok().and_then(|((it, _), _)| Flaw::of(&it.as_ref()?.name));
+        let end = began
+            + match flaw {
+                Some(Flaw::Foreign | Flaw::Expiry) => Duration::ZERO,
+                Some(Flaw::Stale | Flaw::Lost) => STALE,
+                _ => WITHIN + LATE * 2 * u32::from(self.studied.has_late_work),
+            };
         let is_last = self.begins >= end;
         let pause = now.since(began).max(SHORTEST_PAUSE);
         self.begins = end.min(now + pause).max(now + SHORTEST_PAUSE);
-        match round.map(|round| (self.compare(&round), round.snapshot)) {
+        match compared {
             Ok(((None, is_final), _)) if is_final || is_last => Some(Answer::Done),
             Ok(((Some(finding), _), snapshot)) if is_last => {
                 let answer = Answer::Objection(Text(broad(&finding.name).to_owned()));
@@ -232,38 +263,10 @@ impl Checker {
     }
 }
 
-impl Round {
-    /// Continues it. Returns true once it has all data.
-    fn advance(
-        &mut self,
-        kernel: &mut Kernel,
-        counted: &Counted,
-        is_late: bool,
-    ) -> Result<bool, String> {
-        while let Some(address) = self.left.last() {
-            let opened =
-                self.session.take().map_or_else(|| Session::open(address, counted, kernel), Ok);
-            let mut session = opened.map_err(|error| format!("{address}: {error}"))?;
-            let read = match session.advance(kernel) {
-                Ok(None) if !is_late => {
-                    self.session = Some(session);
-                    return Ok(false);
-                }
-                Ok(Some(Read::Contents(contents))) => Ok(contents),
-                Ok(_) => Err(Unread::Unreachable),
-                Err(error) => Err(error),
-            };
-            session.close(kernel);
-            self.snapshot.add_server(address, read.map_err(|error| format!("{address}: {error}"))?);
-            self.left.pop();
-        }
-        Ok(true)
-    }
-}
-
 impl Agent<Request, Answer> for Checker {
     fn learn(&mut self, studied: &str) {
         self.studied = Studied::read(studied);
+        self.read = self.studied.read_flows(&self.flows);
         let Studied { footprints, extent, stores, .. } = &mut self.studied;
         let all = footprints.measures.iter().map(|it| &it.quantity);
         let lines = Vec::from_iter(all.filter(|it| self.automatic.accepts(&it.name())).cloned());

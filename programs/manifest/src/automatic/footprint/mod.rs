@@ -14,23 +14,30 @@
 //! | `outcomes`, `leeway` | the right outcomes of the requests of a run, and the search for a choice among them |
 //! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
 //! | `residue` | describes that defect in the application's terms |
-//! | `checker` | the agent that does so after the faults, until the system has caught up |
+//! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
+//! | `detours` | the right outcomes if a user has left the course of a flow |
+//! | `checker`, `round`, `finding` | the agent that does so after the faults, until the system has caught up |
 
 pub(crate) mod census;
 pub(crate) mod checker;
 pub(crate) mod conduct;
+mod detours;
 mod difference;
+pub(crate) mod finding;
 pub(crate) mod learning;
 mod leeway;
 pub(crate) mod model;
 mod outcomes;
 mod residue;
+mod round;
 pub(crate) mod snapshot;
 mod states;
 pub(crate) mod stores;
+pub(crate) mod values;
 mod verdict;
 
 pub(crate) const ONCE: &str = "answered steps take effect once";
 pub(crate) const WHOLE: &str = "steps take effect wholly or not at all";
 pub(crate) const HONEST: &str = "a success has its usual form";
-pub(crate) const PROPERTIES: [&str; 3] = [ONCE, WHOLE, HONEST];
+pub(crate) const IN_TURNS: &str = "results are those of requests in turns";
+pub(crate) const PROPERTIES: [&str; 4] = [ONCE, WHOLE, HONEST, IN_TURNS];

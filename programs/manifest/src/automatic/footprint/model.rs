@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::census::Quantity;
+use super::census::{Census, Quantity};
 use super::leeway::Span;
 use super::snapshot::Snapshot;
 use super::states::{Signs, States};
@@ -105,6 +105,34 @@ impl Footprints {
     /// The steps that change any data.
     pub(crate) fn steps(&self) -> impl Iterator<Item = StepId> {
         self.works.iter().map(|it| it.0)
+    }
+
+    /// True if a step changes more than bookkeeping.
+    pub(crate) fn has_lasting_effect(&self, step: StepId) -> bool {
+        self.measures.iter().any(|it| it.is_atomic() && it.effect(step).first != 0)
+    }
+
+    /// True if each repetition of a step does so, too.
+    pub(crate) fn adds_up(&self, step: StepId) -> bool {
+        self.measures.iter().any(|it| it.rule == Rule::Exact && it.effect(step).again != 0)
+    }
+
+    /// The changes that a whole replay of a flow makes to the databases.
+    pub(crate) fn of_replay(&self, flow: usize) -> Vec<(Quantity, i128)> {
+        let sum = |it: &Measure| {
+            it.effects.iter().filter(|it| it.step.flow == flow).map(|it| it.first).sum()
+        };
+        let stored = self.measures.iter().filter(|it| it.is_atomic() && !it.quantity.is_call());
+        stored.map(|it| (it.quantity.clone(), sum(it))).filter(|it| it.1 != 0).collect()
+    }
+
+    /// The part of a change that the answered steps of a ledger do not explain.
+    pub(crate) fn surplus(&self, ledger: &Ledger, change: &Census) -> Vec<(Quantity, i128)> {
+        let all = self
+            .measures
+            .iter()
+            .map(|it| (it.quantity.clone(), change.amount(&it.quantity) - it.of_answered(ledger)));
+        all.filter(|it| it.1 != 0).collect()
     }
 
     /// The footprint of a step in words, without the states of its new rows.

@@ -35,6 +35,15 @@ pub(crate) struct Stores {
 }
 
 impl Manifest {
+    /// True if two nodes are databases, so that the messages between them are replication.
+    pub(crate) fn replicates(&self, both: [NodeId; 2]) -> bool {
+        let variables = self.nodes().flat_map(|(_, node)| node.env.iter().chain(&node.secrets.0));
+        let named =
+            Vec::from_iter(variables.filter_map(|(_, value)| Some(Address::parse(value)?.host)));
+        both.iter()
+            .all(|it| named.contains(&self.host(*it)) || named.contains(&self.group_of(*it).name))
+    }
+
     /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.
     pub(crate) fn logins(&self) -> Vec<Address> {
         if let Some(listed @ [_, ..]) = self.checks.stores.as_deref() {
@@ -159,6 +168,18 @@ impl Session {
             connection: connection.or(Err(Unread::Unreachable))?,
             reader: Reader::new(address, counted),
         })
+    }
+
+    /// Opens a connection that sets a column in all its rows.
+    pub(crate) fn setting(
+        address: &Address,
+        column: &super::census::Column,
+        number: i128,
+        kernel: &mut Kernel,
+    ) -> Option<Session> {
+        let reader =
+            Reader::new(address, &Counted::new()).setting((&column.table, &column.name), number)?;
+        Some(Session { reader, ..Session::open(address, &Counted::new(), kernel).ok()? })
     }
 
     /// Sends and receives without waiting.

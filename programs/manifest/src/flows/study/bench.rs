@@ -1,5 +1,6 @@
 //! Sends the requests of the study, and measures the changes of the data. Each call waits for its result.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -10,13 +11,17 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::{Commits, Exchange, HttpRequest, Laboratory};
 
 use super::LATE;
+use super::pages::Seen;
 use super::survey::Survey;
 use super::waiting::Waiting;
 use crate::Manifest;
 use crate::automatic::footprint::conduct::{Conduct, Course};
 use crate::automatic::footprint::snapshot::{Change, Snapshot};
+use crate::automatic::footprint::stores::Session;
+use crate::automatic::footprint::values::file_names;
 use crate::error::excerpt;
-use crate::flows::{Flows, unix_time};
+use crate::flows::detour::Limit;
+use crate::flows::{Flows, StepId, unix_time};
 use crate::manifest::Role;
 
 /// Time within which a server must answer.
@@ -65,6 +70,7 @@ pub(super) struct Bench<'s, 'l> {
     /// It waits for such work before it takes the data as settled.
     pub(super) awaits_late_work: bool,
     watch: Option<Watch>,
+    pub(super) seen: Seen,
 }
 
 /// The commits of a step so far.
@@ -96,6 +102,7 @@ impl<'s, 'l> Bench<'s, 'l> {
             has_seen_late_work: false,
             awaits_late_work: false,
             watch: None,
+            seen: Seen::default(),
         })
     }
 
@@ -114,6 +121,48 @@ impl<'s, 'l> Bench<'s, 'l> {
             }
             self.wait(exchange.deadline())?;
         }
+    }
+
+    pub(super) fn unix_time(&mut self) -> u64 {
+        unix_time(self.laboratory.kernel())
+    }
+
+    pub(super) fn file_names(&self) -> BTreeSet<String> {
+        let outside = self.manifest.nodes_of(Role::Outside).pop();
+        file_names(self.laboratory.peers(), &self.manifest.nodes_of(Role::Server), outside)
+            .unwrap_or_default()
+    }
+
+    /// Sets the column of a limit. Returns false if its database refuses that.
+    pub(super) fn set(&mut self, limit: &Limit, number: i128) -> Result<bool, String> {
+        let (address, deadline) = (&self.servers()[limit.server], self.now() + TIMEOUT);
+        let Some(mut session) =
+            Session::setting(address, &limit.column, number, self.laboratory.kernel())
+        else {
+            return Ok(false);
+        };
+        let result = loop {
+            match session.advance(self.laboratory.kernel()) {
+                Ok(None) if self.now() < deadline => self.wait(deadline)?,
+                result => break result,
+            }
+        };
+        session.close(self.laboratory.kernel());
+        Ok(matches!(result, Ok(Some(_))))
+    }
+
+    pub(super) fn servers(&self) -> Vec<stormglass_stores::Address> {
+        self.survey.stores.addresses(&self.manifest.logins())
+    }
+
+    /// Makes the remaining steps of a replay. Returns the failure that ends it.
+    pub(super) fn finish(&mut self, replay: &mut Replay) -> Result<Option<Stuck>, String> {
+        while replay.step().is_some() {
+            if let Err(stuck) = self.step(replay)? {
+                return Ok(Some(stuck));
+            }
+        }
+        Ok(None)
     }
 
     pub(super) fn mail(&self) -> Vec<Arc<str>> {
@@ -150,8 +199,15 @@ impl<'s, 'l> Bench<'s, 'l> {
                 Ok(response) => response,
                 stuck => return Ok(stuck),
             };
+            let (flow, step) =
+                (self.flows.all().position(|it| it.name() == replay.flow().name()), replay.step());
             match replay.answer(response.status, &response.headers, &response.body) {
-                Progress::Next => return Ok(Ok(response)),
+                Progress::Next => {
+                    flow.zip(step).inspect(|&(flow, step)| {
+                        self.seen.add(StepId { flow, step }, replay, &response)
+                    });
+                    return Ok(Ok(response));
+                }
                 Progress::Again(pause) => self.sleep(pause)?,
                 Progress::Differs(difference) => {
                     return Ok(Err(Stuck::of(difference, Some(response))));

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use sha2::{Digest as _, Sha256};
-use stormglass_http::{Headers, header, url};
+use stormglass_http::{Headers, Response, header, url};
 use stormglass_process::internal::HttpRequest;
 use stormglass_stores::Cell;
 
@@ -20,7 +20,11 @@ const SHORTEST_TOKEN: usize = 16;
 pub(super) struct Visit {
     pub(super) step: StepId,
     pub(super) request: HttpRequest,
-    pub(super) answer_headers: Vec<(String, String)>,
+    pub(super) answer: Response,
+    /// The seconds since 1970.
+    pub(super) time: u64,
+    /// Its idempotency key, or the id of its event.
+    pub(super) key: Option<String>,
     pub(super) rows: Vec<Row>,
     /// The texts that the user of the replay types.
     pub(super) typed: Vec<String>,
@@ -45,11 +49,11 @@ impl Student<'_, '_> {
         };
         let (sent, mut tables) =
             (Vec::from_iter(self.visits.iter().map(of_request)), BTreeSet::new());
-        for (position, Visit { step, request, answer_headers, rows, typed }) in
+        for (position, Visit { step, request, answer, rows, typed, .. }) in
             self.visits.iter().enumerate()
         {
             let (cookies, body) = (
-                credentials(answer_headers, |it| it == "set-cookie"),
+                credentials(&answer.headers, |it| it == "set-cookie"),
                 String::from_utf8_lossy(&request.body),
             );
             let is_token = |text: &str| {

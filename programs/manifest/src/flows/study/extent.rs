@@ -31,6 +31,7 @@ pub(super) enum Reason {
     Error(String),
     Forbidden,
     LateWork,
+    Detours,
     SameKey,
     Failed,
     Large,
@@ -58,6 +59,7 @@ impl fmt::Display for Reason {
             Reason::Error(text) => text,
             Reason::Forbidden => "the rows cannot be read (for a server, name a login with all rights in `checks.stores`)",
             Reason::LateWork => "the flows have too many writes, or fail when a user leaves halfway",
+            Reason::Detours => "the system has failed while they were tried in turns",
             Reason::SameKey => "all replays send one idempotency key, so only the first call takes effect",
             Reason::Failed => "the application has recorded a failure",
             Reason::Large => "the table is so large that its rows are only counted",
@@ -134,6 +136,10 @@ impl Extent {
 
     pub(super) fn leave_out_late_work(&mut self) {
         self.left_out.insert("late background work".to_owned(), Reason::LateWork);
+    }
+
+    pub(super) fn leave_out_detours(&mut self) {
+        self.left_out.insert("some overlaps of steps, and limits".to_owned(), Reason::Detours);
     }
 
     /// Notes the calls that have repeated an idempotency key, unless each replay has had an effect of its own.

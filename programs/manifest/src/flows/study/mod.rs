@@ -10,12 +10,17 @@
 //! | none | the data that change by themselves |
 //! | replays that stop after a write | [work that follows minutes later](late) |
 //! | refused requests | the data that [count attempts](bookkeeping) |
+//! | [reads after each write](pages), [other orders](orders), [limits](edges) | the right outcomes of [detours](super::detour) |
 
 mod bench;
 mod bookkeeping;
 mod diagnosis;
+mod edges;
 mod extent;
 mod late;
+mod lifetimes;
+mod orders;
+mod pages;
 mod reading;
 mod student;
 mod survey;
@@ -30,20 +35,23 @@ use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Flow, Form, Marks, Reading};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::{Key, Laboratory, Study};
+use stormglass_simulator::internal::execution::Variation;
 
 use self::bench::{Bench, Stuck};
 pub(crate) use self::extent::Extent;
 use self::student::Student;
+use super::detour::Detours;
 use super::{Attempt, Flows, Refusal, StepId};
 use crate::Manifest;
 use crate::automatic::footprint::model::Footprints;
 use crate::automatic::footprint::stores::Stores;
+use crate::automatic::footprint::values::Values;
 
 /// The time within which late work begins or goes on. It covers a job that runs once a minute.
 pub(crate) const LATE: Duration = Duration::from_secs(65);
 
 /// The status of an unhandled error. Higher ones may report an overload.
-const INTERNAL_ERROR: u16 = 500;
+pub(crate) const INTERNAL_ERROR: u16 = 500;
 /// The statuses for a login or an item that is gone. Others, such as 409, may report a conflict on purpose.
 const GONE: [u16; 2] = [401, 404];
 
@@ -86,6 +94,9 @@ pub(crate) struct Studied {
     pub(crate) footprints: Footprints,
     pub(crate) has_late_work: bool,
     pub(crate) extent: Extent,
+    pub(crate) values: Values,
+    /// One for each flow, if data are compared.
+    pub(crate) detours: Vec<Detours>,
 }
 
 impl Studied {
@@ -126,6 +137,10 @@ impl Study for Manifest {
 
     fn key(&self) -> Key {
         self.key_without_accepted()
+    }
+
+    fn variations(&self, studied: &str) -> Vec<Variation> {
+        self.flows.iter().flat_map(|it| Studied::read(studied).variations(it)).collect()
     }
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {

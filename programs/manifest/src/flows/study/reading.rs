@@ -72,6 +72,7 @@ impl Student<'_, '_> {
         }
         let Attempt { flow: read, evidence, stuck, took, change } = best;
         self.read.push(read);
+        self.bench.seen.forget(flow);
         if let Some((stuck, output)) = stuck {
             return Ok(Some(self.account(flow, &evidence, &stuck, &output)));
         }

@@ -1,6 +1,7 @@
 //! Makes the trials of a study in their order.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +13,7 @@ use super::bookkeeping::Visit;
 use super::survey::has_large_table;
 use super::{Extent, INTERNAL_ERROR, InTurns, Studied};
 use crate::automatic::footprint::learning::Trials;
+use crate::automatic::footprint::values::References;
 use crate::flows::{Flows, Ledger, StepId};
 
 /// Most writes of a flow after which it is interrupted. Those trials grow with the square of its length.
@@ -28,6 +30,7 @@ pub(super) struct Student<'s, 'l> {
     /// The steps whose repetition gets a status of 4xx.
     pub(super) refused_repetitions: BTreeSet<StepId>,
     pub(super) visits: Vec<Visit>,
+    pub(super) references: References,
     /// `None` for a step whose answers differ, or are redirects, which may report an error.
     forms: BTreeMap<StepId, Option<(u16, Form)>>,
     /// The marks of each step's answers, and whether its latest answer has added any.
@@ -50,6 +53,7 @@ impl<'s, 'l> Student<'s, 'l> {
             changes,
             refused_repetitions,
             visits,
+            references: References::default(),
             forms,
             marks,
             read,
@@ -86,6 +90,7 @@ impl<'s, 'l> Student<'s, 'l> {
         self.with_interruptions()?;
         let has_late_work = self.has_late_work()?;
         let late = if has_late_work { self.late_trials()? } else { None };
+        let values = self.stored_values()?;
         // No run sends such requests, so a server that they end is no finding.
         all().try_for_each(|flow| self.with_refusals(flow)).ok();
 
@@ -98,24 +103,44 @@ impl<'s, 'l> Student<'s, 'l> {
         if has_late_work && late.is_none() {
             extent.leave_out_late_work();
         }
-        let forms = self.forms.into_iter().filter_map(|(step, it)| it.map(|it| (step, it.0, it.1)));
-        let marks = self
-            .marks
+        let forms = take(&mut self.forms)
+            .into_iter()
+            .filter_map(|(step, it)| it.map(|it| (step, it.0, it.1)));
+        let marks = take(&mut self.marks)
             .into_iter()
             .filter_map(|(step, (all, grows))| (!grows).then_some((step, all)));
         let (forms, marks) = (forms.collect(), marks.collect());
-        let in_turns = Some(self.in_turns);
-        Ok(Studied {
+        let mut studied = Studied {
             readings,
-            failure,
             forms,
             marks,
-            in_turns,
             stores,
             footprints,
             has_late_work,
             extent,
-        })
+            values,
+            ..Studied::default()
+        };
+        if self.try_detours(&mut studied).is_err() {
+            studied.extent.leave_out_detours();
+        }
+        Ok(Studied { in_turns: Some(self.in_turns), ..studied })
+    }
+
+    /// Tries the detours of all flows. Those that may leave the system unusable come last.
+    fn try_detours(&mut self, studied: &mut Studied) -> Result<(), String> {
+        let all = 0..self.read.len();
+        studied.detours.resize_with(all.len(), Default::default);
+        let awaits_late_work = take(&mut self.bench.awaits_late_work);
+        all.clone().try_for_each(|flow| self.read_pages(flow, studied))?;
+        // Those replays may have met the items of others, too.
+        studied.values.private = self.bench.seen.private(self.in_turns.has_failure);
+        self.bench.awaits_late_work = awaits_late_work;
+        all.clone().try_for_each(|flow| self.try_orders(flow, studied))?;
+        self.bench.awaits_late_work = false;
+        all.clone().try_for_each(|flow| self.repeat_steps(flow, studied))?;
+        self.outlast_tokens(studied)?;
+        all.into_iter().try_for_each(|flow| self.lower_limits(flow, studied))
     }
 
     /// Begins a replay of the reading that works.
@@ -125,7 +150,9 @@ impl<'s, 'l> Student<'s, 'l> {
 
     pub(super) fn begin(&mut self, flow: Arc<Flow>) -> Replay {
         self.replays += 1;
-        Replay::new(flow, self.replays)
+        let replay = Replay::new(flow, self.replays);
+        self.bench.seen.fresh.extend(replay.fresh_values());
+        replay
     }
 
     pub(super) fn steps(&self, flow: usize) -> impl Iterator<Item = StepId> + Clone + use<> {
@@ -178,6 +205,7 @@ impl<'s, 'l> Student<'s, 'l> {
         let mut replay = self.replay(flow);
         for step in self.steps(flow) {
             let (mut request, is_write) = (self.bench.request(&mut replay)?, !self.is_read(step));
+            let (time, key) = (self.bench.unix_time(), replay.unique_key());
             let mut watched = self.bench.watched_step(&mut replay, is_write)?;
             // A hold or a token may have expired during the pauses.
             if watched.is_err()
@@ -198,10 +226,13 @@ impl<'s, 'l> Student<'s, 'l> {
                 course.prompt.iter().any(|it| it.updated.contains(column))
             });
             let rows = change.written.iter().filter(|it| it.is_new).cloned().collect();
+            self.references.add(&change.written, &self.bench.file_names());
             self.visits.push(Visit {
                 step,
                 request,
-                answer_headers: response.headers,
+                answer: response,
+                time,
+                key,
                 rows,
                 typed: replay.fresh_values(),
             });
@@ -263,7 +294,7 @@ impl<'s, 'l> Student<'s, 'l> {
         ledger: &mut Ledger,
     ) -> Result<Vec<Result<Response, Stuck>>, String> {
         let mut answers = Vec::new();
-        for mut replay in std::mem::take(replays) {
+        for mut replay in take(replays) {
             let answer = self.bench.step(&mut replay)?;
             replays.extend(answer.is_ok().then_some(replay));
             answers.push(answer);

@@ -2,16 +2,23 @@
 //!
 //! A flow that succeeds at once gets [`Answer::Done`], and one that has needed a retry gets [`Answer::Answered`].
 
+mod detours;
+
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_flows::{Difference, Flow, Form, Marks, Progress, Replay};
+use stormglass_history::History;
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Peers};
+use stormglass_stores::Address;
 
+use self::detours::{Errands, Turn};
+use super::detour::Detour;
 use super::double::DoubleClick;
 use super::study::Studied;
 use super::{Attempt, Flows, Ledger, Mishap, StepId, unix_time};
@@ -44,6 +51,10 @@ pub(crate) struct Client {
     /// The nodes of the other clients.
     others: Vec<NodeId>,
     double_clicks: Vec<DoubleClick>,
+    errands: Errands,
+    logins: Vec<Address>,
+    /// Number of the calls in the history, and the fresh values of their replays.
+    fresh: (usize, BTreeSet<String>),
 }
 
 /// A replay that is under way.
@@ -63,10 +74,16 @@ struct Open {
     first_error: Option<Text>,
     /// The latest write, if it has succeeded and the user has yet to see its result on a page.
     unseen: Option<StepId>,
+    /// An answer may have reported an error.
+    has_news: bool,
+    /// Its position among the clients, which decides its instance of the application.
+    client: usize,
 }
 
 enum State {
     WaitsUntil(Time),
+    /// It waits for the further requests of its detour.
+    Held,
     /// It has begun this exchange at that time of the run.
     Asks(Box<Exchange>, Time),
 }
@@ -98,6 +115,9 @@ impl Client {
             time: Time::ZERO,
             others,
             double_clicks,
+            errands: Errands::default(),
+            logins: manifest.logins(),
+            fresh: Default::default(),
         }
     }
 
@@ -107,7 +127,12 @@ impl Client {
         while let Some(step) = open.replay.step().map(|step| StepId { flow: open.flow, step }) {
             let (ended, sent) = match &mut open.state {
                 State::WaitsUntil(time) if now < *time => return None,
-                State::WaitsUntil(_) => {
+                State::WaitsUntil(_) | State::Held => {
+                    match self.turn(open, kernel, now) {
+                        Turn::Usual => {}
+                        Turn::Moved => continue,
+                        Turn::Stop(end) => return end,
+                    }
                     match open.replay.prepare(&mut || unix_time(kernel), &self.mail) {
                         Progress::Next => {}
                         Progress::Again(pause) => {
@@ -135,6 +160,10 @@ impl Client {
             }
             open.state = State::WaitsUntil(now + pause);
         }
+        if let Turn::Stop(end) = self.turn(open, kernel, now) {
+            return end;
+        }
+        self.ledger.whole.extend((!open.has_news).then_some((open.flow, open.number)));
         let late = |Text(error)| Answer::Answered(Text(format!("ok, after a retry of {error}")));
         Some(Some(open.first_error.take().map_or(Answer::Done, late)))
     }
@@ -161,11 +190,33 @@ impl Client {
         (pause.is_ok(), self.ledger)
     }
 
+    /// The flow and the number that a request names.
+    fn replay_of(&self, fields: &serde_json::Value) -> Option<(usize, u64)> {
+        self.flows
+            .all()
+            .position(|flow| flow.name() == type_of(fields))
+            .zip(fields["number"].as_u64())
+    }
+
     fn begin(&self, id: RequestId, (flow, number): (usize, u64), now: Time) -> Open {
         let replay = Replay::new(self.read[flow].clone(), number);
         let (began, deadline, state) = (self.time, now + self.patience, State::WaitsUntil(now));
         let (sent, errors, first_error, unseen) = Default::default();
-        Open { id, flow, number, replay, began, deadline, state, sent, errors, first_error, unseen }
+        Open {
+            id,
+            flow,
+            number,
+            replay,
+            began,
+            deadline,
+            state,
+            sent,
+            errors,
+            first_error,
+            unseen,
+            has_news: false,
+            client: self.index,
+        }
     }
 
     fn begin_attempt(&mut self, open: &mut Open, step: StepId) -> HttpRequest {
@@ -173,7 +224,7 @@ impl Client {
         self.ledger.latest = Some((step, open.number));
         *self.attempts(step, open.sent) += 1;
         open.sent += 1;
-        self.flows.request(self.index, &open.replay)
+        self.flows.request(open.client, &open.replay)
     }
 
     /// Returns the pause before the next request, or else the end of the replay.
@@ -239,6 +290,8 @@ impl Client {
         let Response { status, headers, body, .. } = response;
         let marks = Marks::of(headers, body);
         let is_news = *status < 400 && self.studied.is_news(step, &marks);
+        open.has_news |= is_news;
+        self.note_reply(open, step.step, *status, is_expected && !is_news);
         let is_write = !open.replay.flow().steps()[step.step].is_read();
         let is_shown = *status < 300 && !body.is_empty();
         let earlier = open.unseen.take_if(|_| is_write || is_shown);
@@ -263,7 +316,9 @@ impl Client {
             false => open.replay.answer(*status, headers, body),
         };
         // A retry may rightly get another answer, and a crash may cut one that has no length.
-        let is_comparable = !is_retry
+        let is_usual = !self.has_changed_order(open);
+        let is_comparable = is_usual
+            && !is_retry
             && !may_be_cut
             && !matches!(progress, Progress::Again(_) | Progress::Differs(Difference::Error(_)));
         if let Some(usual) = self.studied.form_of(step, *status).filter(|_| is_comparable) {
@@ -276,7 +331,16 @@ impl Client {
         let meaning = self.flows.site.meaning(*status);
         let is_refused =
             matches!(progress, Progress::Differs(_)) && !matches!(meaning, Meaning::Declined);
-        if is_refused && open.first_error.is_none() {
+        let foreign = self
+            .studied
+            .values
+            .foreign(step, &open.replay, response, &self.fresh.1)
+            .filter(|_| is_usual);
+        self.ledger
+            .foreign
+            .extend(foreign.map(|text| (step, Mishap { replay: open.number, text })));
+        if is_refused && open.first_error.is_none() && (is_usual || self.is_overlap(step, *status))
+        {
             let attempt = Attempt { step, replay: open.number, replay_began: open.began, sent };
             self.ledger.refusals.extend(self.studied.refusal(attempt, *status));
         }
@@ -305,6 +369,18 @@ impl Agent<Request, Answer> for Client {
         self.outside.take_if(|_| !self.read.iter().any(|it| it.reads_mail()));
     }
 
+    fn read_history(&mut self, history: &History<Request, Answer>, _: bool) {
+        for (_, call) in history.numbered().skip(self.fresh.0) {
+            self.fresh.0 += 1;
+            let named = body(&call.operation).and_then(|it| self.replay_of(&it));
+            self.fresh.1.extend(
+                named
+                    .into_iter()
+                    .flat_map(|(flow, it)| Replay::new(self.read[flow].clone(), it).fresh_values()),
+            );
+        }
+    }
+
     fn notes(&self) -> Option<&dyn Any> {
         Some(&self.ledger)
     }
@@ -317,8 +393,7 @@ impl Agent<Request, Answer> for Client {
 
     fn take(&mut self, id: RequestId, request: Request, kernel: &mut Kernel) -> bool {
         let Some(fields) = body(&request) else { return false };
-        let flow = self.flows.all().position(|flow| flow.name() == type_of(&fields));
-        let (Some(flow), Some(number)) = (flow, fields["number"].as_u64()) else { return false };
+        let Some((flow, number)) = self.replay_of(&fields) else { return false };
         let now = kernel.now();
         self.ledger.begun += 1;
         match DoubleClick::is_asked_by(&fields) {
@@ -328,6 +403,9 @@ impl Agent<Request, Answer> for Client {
                 now,
                 now + self.patience,
             )),
+            false if let Some(detour) = Detour::of(&fields) => {
+                self.take_detour(self.begin(id, (flow, number), now), detour)
+            }
             false => self.open.push(self.begin(id, (flow, number), now)),
         }
         true
@@ -338,13 +416,15 @@ impl Agent<Request, Answer> for Client {
         kernel: &mut Kernel,
         answers: &mut Vec<(RequestId, Answer)>,
     ) -> Result<(), String> {
+        self.run_errands(kernel);
         let mut all = std::mem::take(&mut self.open);
         all.retain_mut(|open| {
             let Some(answer) = self.play(open, kernel) else { return true };
-            answers.extend(answer.map(|answer| (open.id, answer)));
+            self.errands.answers.extend(answer.map(|answer| (open.id, answer)));
             false
         });
         self.open = all;
+        self.end_detours(kernel, answers);
         self.double_clicks.retain_mut(|it| {
             let client = (&*self.flows, self.index, &self.studied);
             let answer = it.advance(client, &mut self.ledger, kernel);
@@ -356,11 +436,12 @@ impl Agent<Request, Answer> for Client {
     fn deadline(&self) -> Option<Time> {
         let deadline = |open: &Open| match open.state {
             State::WaitsUntil(time) => time,
-            State::Asks(..) => open.deadline,
+            State::Held | State::Asks(..) => open.deadline,
         };
         self.open
             .iter()
             .map(deadline)
+            .chain(self.errands.deadline())
             .chain(self.double_clicks.iter().map(DoubleClick::deadline))
             .min()
     }

@@ -1,0 +1,164 @@
+//! The runs in which a user leaves the course of a flow: sends two steps at once, gives up, or meets a limit.
+//!
+//! The scenario knows the right outcomes, and so chooses the variations. The sweep only knows where their faults belong.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
+use stormglass_simulator::internal::steps::{StepFault, Way};
+
+use super::Entry;
+use super::plan::Plan;
+use super::trace::{Item, Kind};
+use super::uses::{Job, Use};
+use crate::System;
+use crate::sweep::faults::Breaker;
+use crate::sweep::trial::{Sequel, Trial};
+use crate::sweep::waves::{Planned, Targets};
+
+/// Most places of one step that get a run for one variation. They are spread evenly, and include the last one.
+const MOST_PLACES: usize = 4;
+
+fn all(system: &System) -> impl Iterator<Item = (u32, &Variation)> {
+    (0..)
+        .zip(&system.workload.variations)
+        .filter(|it| system.workload.has_second_client || it.1.occasion == Occasion::Alone)
+}
+
+/// The runs that need no fault.
+pub(super) fn alone(system: &System, targets: &mut Targets) -> Vec<Planned> {
+    let planned = |(nth, it): (u32, &Variation)| {
+        let trial = Trial {
+            request: Some(it.kind),
+            variation: Some(nth),
+            is_alone: true,
+            ..Trial::default()
+        };
+        Planned { spec: trial.spec(system), trial, target: targets.add(&it.name) }
+    };
+    all(system).filter(|it| it.1.occasion == Occasion::Alone).map(planned).collect()
+}
+
+/// The uses that follow a preparation, which takes the place of the first use before a `later` one.
+pub(super) fn prepared(system: &System, later: &[Trial]) -> Vec<Trial> {
+    let affordable = system.phase().saturating_mul(
+        (system.settings.max_events / 2 / system.profile.events.max(1))
+            .try_into()
+            .unwrap_or(u32::MAX),
+    );
+    let trial = |(nth, it): (u32, &Variation)| {
+        let Occasion::Prepared(pause) = it.occasion else { return None };
+        let plain =
+            later.iter().find(|plain| plain.request == Some(it.kind) && pause <= affordable)?;
+        let later = Duration::from_secs((plain.later? + pause).as_secs() + 1);
+        Some(Trial { variation: Some(nth), later: Some(later), ..plain.clone() })
+    };
+    all(system).filter_map(trial).collect()
+}
+
+impl Use<'_> {
+    fn stage(&self, job: Job) -> Option<Stage> {
+        let requests = || self.items.iter().filter(|it| it.kind == Kind::Request);
+        let own = requests().find(|it| self.job(it) == job && matches!(job, Job::Request(_)))?;
+        let is_write = |it: &Item| self.step(it).meaning.is_effect();
+        Some(Stage {
+            writes: requests().filter(|it| it.position < own.position && is_write(it)).count(),
+            is_write: is_write(own),
+        })
+    }
+
+    /// The items of one step at which an occasion has its faults.
+    fn places<'i>(&self, occasion: Occasion, items: &'i [Item]) -> Vec<&'i Item> {
+        let (mut has_read, mut has_effect, mut written) = (false, false, BTreeSet::new());
+        let counts = |item: &&Item| {
+            let (step, is_effect) = (self.step(item), item.kind.is_effect());
+            let is_write = !step.meaning.writes.is_empty();
+            let counts = match occasion {
+                Occasion::Wait(_) => !step.meaning.reads.is_empty() || item.kind == Kind::Call,
+                Occasion::Failure(_) => is_effect && has_effect || item.kind == Kind::File,
+                Occasion::Locks => {
+                    is_write
+                        && step
+                            .meaning
+                            .transaction
+                            .is_some_and(|it| !written.insert((it, step.place)))
+                }
+                _ => is_effect || is_write && has_read,
+            };
+            has_read = !is_write && (has_read || !step.meaning.reads.is_empty());
+            has_effect |= is_effect;
+            counts
+        };
+        let all = Vec::from_iter(items.iter().filter(|it| it.kind != Kind::Request).filter(counts));
+        let count = all.len().min(MOST_PLACES);
+        (0..count).map(|nth| all[nth * (all.len() - 1) / (count - 1).max(1)]).collect()
+    }
+
+    /// The runs of a use that follows a preparation.
+    pub(super) fn last_races(&self, targets: &mut Targets) -> Vec<Entry> {
+        let mut plan = Plan::new(self, targets);
+        for (_, items) in
+            self.jobs().into_iter().filter(|it| matches!(it.0, Job::Request(_))).take(MOST_PLACES)
+        {
+            self.trial.variation.into_iter().for_each(|it| plan.add_variation(it, &items));
+        }
+        plan.entries
+    }
+}
+
+impl Plan<'_> {
+    pub(super) fn add_variations(&mut self, job: Job, items: &[Item]) {
+        let (used, stage) = (self.used, self.used.stage(job));
+        let fits = |it: &Variation| match it.occasion {
+            Occasion::Stall(own) | Occasion::Wait(own) | Occasion::Failure(own) => {
+                Some(own) == stage
+            }
+            Occasion::Locks => stage.is_some(),
+            Occasion::Alone | Occasion::Prepared(_) => false,
+        };
+        for (nth, _) in
+            all(used.system).filter(|it| Some(it.1.kind) == used.trial.request && fits(it.1))
+        {
+            self.add_variation(nth, items);
+        }
+    }
+
+    fn add_variation(&mut self, nth: u32, items: &[Item]) {
+        let (used, mut seen) = (self.used, BTreeSet::new());
+        let Variation { kind, occasion, .. } = used.system.workload.variations[nth as usize];
+        for item in used.places(occasion, items) {
+            let faults = match occasion {
+                Occasion::Failure(_) => Vec::from_iter(self.failure(item)),
+                _ => Vec::from_iter(self.stalls(item).into_iter().take(1).map(
+                    |(position, fault)| {
+                        // After a long pause, the run ends later than any other.
+                        let step = &mut used.steps()[position].clone();
+                        step.at = step.at.saturating_sub(
+                            used.trial.variation.and(used.trial.later).unwrap_or_default(),
+                        );
+                        Breaker { step, ..used.breaker(position) }.held(fault, kind)
+                    },
+                )),
+            };
+            for fault in faults.into_iter().filter(|it| seen.insert(it.step)) {
+                let mut entry = [Entry::of(
+                    used.run((fault, Sequel::Varied(nth)), &self.target(item.position)),
+                )];
+                if used.trial.variation.is_none() {
+                    used.place(item, &mut entry);
+                }
+                self.entries.extend(entry);
+            }
+        }
+    }
+
+    /// The fault that keeps an effect from happening.
+    fn failure(&self, item: &Item) -> Option<StepFault> {
+        match item.kind {
+            Kind::Commit | Kind::Write => self.used.fault(item.exchange?.received, Way::Error),
+            Kind::Call => self.failing_calls(item).into_iter().next(),
+            _ => self.used.fault(Some(item.position), Way::Kill),
+        }
+    }
+}

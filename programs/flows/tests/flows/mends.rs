@@ -1,0 +1,235 @@
+//! The readings that the answers of replays suggest.
+
+use std::sync::Arc;
+
+use stormglass_flows::{Evidence, Flow, Progress, Replay, Suspicion};
+use stormglass_http::Response;
+
+use crate::{User, parts, recorded};
+
+/// The evidence of replays that get these answers.
+fn evidence(flow: &Flow, replays: &[&[&str]]) -> Evidence {
+    let mut evidence = Evidence::default();
+    for (texts, number) in replays.iter().zip(1..) {
+        let (mut user, mut answers) =
+            (User(Replay::new(Arc::new(flow.clone()), number)), Vec::new());
+        evidence.has_passed = number > 1 && evidence.failure.is_none();
+        for (step, text) in texts.iter().enumerate() {
+            let text = user.filled(text);
+            let (status, headers, body) = parts(&text);
+            let status = status.parse().expect("it is a status");
+            answers.push(Response {
+                status,
+                headers,
+                body: body.into(),
+                codings: Vec::new(),
+                may_be_cut: false,
+            });
+            if let Progress::Differs(difference) = user.gets(&text) {
+                evidence.failure = Some((step, Some(difference)));
+            }
+        }
+        evidence.replays.push((user.0, answers));
+    }
+    evidence
+}
+
+/// A user of the reading with this rank.
+#[track_caller]
+fn mended(flow: &Flow, evidence: &Evidence, rank: usize) -> User {
+    User::of(&flow.read_as(&flow.mended(evidence)[rank]))
+}
+
+#[test]
+fn a_value_of_any_form_comes_from_its_place_in_the_answer() {
+    let script = |value: &str| {
+        format!(
+            r#"200 || <script>var settings = {{"nonce":"{}"}};</script>"#,
+            value.replace('/', "\\/")
+        )
+    };
+    for [old, new, next] in [
+        ["406386241d", "9f00aa17c2", "abcdef0123"],
+        ["a1/b+2c==", "z9/y+8x==", "k/5/l7m8="],
+        ["417", "932", "58"],
+    ] {
+        let flow =
+            recorded(&[("GET /", &script(old)), (&format!("POST /posts | X-Check: {old}"), "201")]);
+        mended(&flow, &evidence(&flow, &[&[&script(new), "403"]]), 0)
+            .sends(&[], &script(next))
+            .sends(&[&format!("X-Check: {next} ")], "201");
+    }
+}
+
+#[test]
+fn outdated_ids_are_replaced_although_the_application_accepts_them() {
+    let page = |id| format!("200 || <input name=post_ID value={id}><a href=/?p={id}>");
+    let flow = recorded(&[
+        ("GET /new", &page(7)),
+        (r#"POST /?rest_route=%2Fwp%2Fv2%2Fposts%2F7 || {"id": 7, "count": 7}"#, "200"),
+        ("GET /?p=7", "200"),
+    ]);
+    assert_eq!(flow.steps()[1].operation(), Some("/wp/v2/posts/{id}"));
+    assert_eq!(flow.mended(&evidence(&flow, &[&[&page(7), "200", "200"]])), []);
+    mended(&flow, &evidence(&flow, &[&[&page(8), "200", "200"]]), 0)
+        .sends(&[], &page(12))
+        .sends(&["posts%2F12 ", r#"{"id": 12, "count": 7}"#], "200")
+        .sends(&["/?p=12 "], "200");
+}
+
+#[test]
+fn a_word_is_a_code_only_if_each_replay_gets_another() {
+    let flow = recorded(&[("POST /links", "302 | Location: /etrvbr"), ("GET /etrvbr", "200")]);
+    let [one, other] = [["302 | Location: /qwzzop"], ["302 | Location: /signin"]];
+    assert_eq!(flow.mended(&evidence(&flow, &[&other, &other])), []);
+    mended(&flow, &evidence(&flow, &[&one, &other]), 0)
+        .sends(&[], one[0])
+        .sends(&["GET /qwzzop "], "200");
+}
+
+#[test]
+fn the_name_of_a_class_is_no_token() {
+    let page = "200 || <a href=/?c=TaskViewController>Plan B</a><a href=/?c=TaskEditController>";
+    let flow = recorded(&[("POST / || title=Plan+B", page), ("GET /?c=TaskEditController", "200")]);
+    User::of(&flow).sends(&[], "200").sends(&["c=TaskEditController"], "200");
+}
+
+#[test]
+fn equal_ids_are_told_apart_by_their_links() {
+    let page = |comment, topic| {
+        format!(
+            "200 || <a href=/comment/{comment}/edit>a</a><form action=/comment/{topic}/publish>"
+        )
+    };
+    let flow = recorded(&[("POST /topics", &page(1, 1)), ("POST /comment/1/publish", "200")]);
+    mended(&flow, &evidence(&flow, &[&[&page(3, 2), "404"]]), 0)
+        .sends(&[], &page(5, 4))
+        .sends(&["/comment/4/publish"], "200");
+}
+
+#[test]
+fn an_id_under_another_name_is_a_guess_that_a_mend_drops() {
+    let flow = recorded(&[
+        ("POST /users", r#"201 || {"id": 1}"#),
+        (r#"POST /a || {"owner_id": 1}"#, "200"),
+    ]);
+    let new = r#"201 || {"id": 9}"#;
+    User::of(&flow).sends(&[], new).sends(&[r#""owner_id": 9"#], "200");
+    mended(&flow, &evidence(&flow, &[&[new, "422"]]), 0)
+        .sends(&[], new)
+        .sends(&[r#""owner_id": 1"#], "200");
+}
+
+#[test]
+fn mends_of_accounts_and_of_unique_values_combine() {
+    let (url, echo) = (
+        "https://example.org/articles/bread",
+        r#"200 || {"url": "https://example.org/articles/bread"}"#,
+    );
+    let flow = recorded(&[
+        (r#"POST /register || {"username": "annie", "password": "secret"}"#, "200"),
+        (&format!("GET /check?url={url} | Authorization: Basic YW5uaWU6c2VjcmV0"), echo),
+        (&format!(r#"POST /bookmarks || {{"url": "{url}"}}"#), "200"),
+    ]);
+    assert!(!User::of(&flow).sends(&["<0>"], "200").request().contains("YW5uaWU6c2VjcmV0"));
+    let flow = flow.read_as(&flow.mended(&evidence(&flow, &[&["401"]]))[1]);
+    let mut user =
+        mended(&flow, &evidence(&flow, &[&["200", echo, "200"], &["200", echo, "409"]]), 0);
+    let request = user.sends(&["annie"], "200").sends(&["YW5uaWU6c2VjcmV0"], echo).request();
+    assert!(request.contains("//example.org/articles/") && !request.contains(url), "{request}");
+}
+
+#[test]
+fn a_page_may_welcome_only_its_first_visitor() {
+    let flow = recorded(&[("GET /admin", "302 | Location: /welcome")]);
+    assert_eq!(flow.mended(&evidence(&flow, &[&["200"]])), []);
+    let mut user = mended(&flow, &evidence(&flow, &[&["302 | Location: /welcome"], &["200"]]), 0);
+    assert_eq!(user.difference("403"), "status 403 instead of a success");
+    user.sends(&[], "200");
+}
+
+#[test]
+fn links_and_codes_come_from_the_replay_s_own_mail() {
+    for (request, mail) in [
+        ("GET /verify?token=$", "Open http://localhost/verify?next=1&amp;token=$."),
+        ("GET /reset/$/", "<a href=\"http://localhost/reset/$/\">"),
+        ("POST /login || code=$", "<p style=\"color: #33333333\">Your code: <b>$</b>"),
+    ] {
+        let flow = recorded(&[
+            ("POST /signup || email=annie%40example.org", "200"),
+            (&request.replace('$', "11112222"), "200"),
+        ]);
+        let to = |address: &str, code| Arc::from(format!("{address}\n{}", mail.replace('$', code)));
+        let own = User::of(&flow).filled("<0>");
+        let mut user = mended(
+            &flow,
+            &Evidence { mail: vec![to(&own, "33334444")], ..evidence(&flow, &[&["200", "401"]]) },
+            0,
+        );
+        let all = [
+            to(&own, "33334444"),
+            to("other@example.org", "55556666"),
+            to(&own, "77778888"),
+            to("third@example.org", "99990000"),
+        ];
+        user.0.prepare(&mut || 0, &all[..1]);
+        assert!(
+            matches!(user.sends(&[], "200").0.prepare(&mut || 0, &all[..2]), Progress::Again(_)),
+            "{request}"
+        );
+        assert_eq!(user.0.prepare(&mut || 0, &all), Progress::Next);
+        user.sends(&["77778888"], "200");
+    }
+}
+
+#[test]
+fn the_id_of_an_action_is_found_in_another_build() {
+    let [old, new, other] = ["a1", "b2", "c3"].map(|it| format!("70{}", it.repeat(20)));
+    let script = |id: &str, name| {
+        format!(r#"(0,d.createServerReference)("{id}",d.callServer,void 0,"{name}");"#)
+    };
+    let first = format!(
+        "200 | Content-Type: text/javascript || {}",
+        stormglass_flows::excerpt_of_script(&script(&old, "addTask"))
+    );
+    let action = format!("POST /tasks | Next-Action: {old}");
+    let [named, nameless] =
+        [&*first, "200"].map(|it| recorded(&[("GET /chunk.js", it), (&action, "200")]));
+    let scripts = vec![(script(&other, "dropTask") + &script(&new, "addTask")).into()];
+    let refused = Evidence { scripts, ..evidence(&named, &[&["404"]]) };
+    assert_eq!(named.steps()[0].operation(), Some("addTask"));
+    mended(&named, &refused, 0).sends(&[&new], "200");
+    assert_eq!(nameless.mended(&refused), []);
+    assert_eq!(
+        nameless.suspicion(&refused, 404),
+        Some((0, Suspicion::OtherBuild("Next-Action".into())))
+    );
+}
+
+#[test]
+fn a_suspicion_needs_evidence() {
+    for (request, status, expected) in [
+        ("POST /login || user=annie&password=p", 401, Some(Suspicion::NoAccount)),
+        ("GET /products/7", 404, Some(Suspicion::NoItem)),
+        (
+            "POST /hook | Stripe-Signature: t=1,v1=ab",
+            400,
+            Some(Suspicion::Signed("Stripe-Signature".into())),
+        ),
+        ("POST /a || proof=9f8e7d6c5b", 403, Some(Suspicion::Unexplained("proof".into()))),
+        ("POST /a", 429, Some(Suspicion::RateLimit)),
+        ("POST /a || count=7", 403, None),
+        ("GET /products/7", 500, None),
+    ] {
+        let flow = recorded(&[(request, "200")]);
+        assert_eq!(
+            flow.suspicion(&evidence(&flow, &[&[&status.to_string()]]), status).map(|it| it.1),
+            expected,
+            "{request}"
+        );
+    }
+    let flow = recorded(&[("GET /verify?t=9f8e7d6c5b", "302 | Location: /"), ("POST /a", "201")]);
+    let evidence = evidence(&flow, &[&["302 | Location: /?error=1", "401"]]);
+    assert_eq!(flow.first_deviation(&evidence), Some((0, "its redirect has `?error=`".into())));
+    assert_eq!(flow.suspicion(&evidence, 401), Some((0, Suspicion::Unexplained("t".into()))));
+}

@@ -1,0 +1,307 @@
+//! Compares the values of a run, and the outcome of its [detour](Detour), with those of requests in turns.
+
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use stormglass_findings::Flaw;
+use stormglass_flows::{Flow, Replay, Sign};
+
+use super::census::{Column, ONE, Quantity};
+use super::finding::Finding;
+use super::model::{Footprints, Measure, Rule};
+use super::round::Round;
+use super::snapshot::Snapshot;
+use super::values::{flaw_of_page, names_in};
+use crate::automatic::Automatic;
+use crate::flows::detour::{Detour, Edge, Order, Page, Trip};
+use crate::flows::study::Studied;
+use crate::flows::{Flows, Mishap, StepId};
+
+/// The status for a login that is gone.
+const UNAUTHORIZED: u16 = 401;
+
+/// The end of a run.
+pub(super) struct Outcome<'o> {
+    pub(super) flows: &'o Flows,
+    pub(super) read: &'o [Arc<Flow>],
+    pub(super) studied: &'o Studied,
+    pub(super) round: &'o Round,
+    /// The data before the first request.
+    pub(super) base: &'o Snapshot,
+}
+
+/// The opposite order of two writes that have overlapped, if both have succeeded at once. A refusal may report their conflict.
+fn order_of<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Order> {
+    let mut all = studied.detours[trip.flow].orders.iter();
+    let order =
+        all.find(|it| it.first == trip.open && trip.detours == [Detour::Overtakes(it.second)])?;
+    let has_passed =
+        |side: usize| trip.answers[side].first().is_some_and(|it| it.success.is_some());
+    (has_passed(0) && has_passed(1)).then_some(order)
+}
+
+/// The pages that the user of a detour reads after the faults.
+pub(super) fn pages_of<'s>(studied: &'s Studied, trip: &Trip) -> Vec<&'s Page> {
+    let (known, last) = (&studied.detours[trip.flow], trip.last_write());
+    match order_of(studied, trip).is_some_and(|it| it.has_usual_values)
+        && trip.replay.step().is_none()
+    {
+        true => known.last_pages().collect(),
+        // The detour may have come too late or too early for its step.
+        false => known
+            .pages
+            .iter()
+            .filter(|it| Some(it.write) == last && trip.open <= it.write)
+            .collect(),
+    }
+}
+
+/// Allows the repetition of a step only a further row in its `logs`, and a count of 1. If it repeats its whole work, it has no log.
+fn forbid_repetition(footprints: &mut Footprints, step: StepId, logs: &BTreeSet<String>) {
+    let repeats = |it: &Measure| it.effect(step).again == it.effect(step).first;
+    let is_blind = footprints.measures.iter().filter(|it| it.is_atomic()).all(repeats);
+    for measure in footprints.measures.iter_mut().filter(|it| it.is_atomic()) {
+        let is_log = logs.contains(measure.quantity.owner())
+            || measure.quantity.is_sum() && measure.effect(step).again == ONE;
+        if repeats(measure) && (is_blind || !is_log) {
+            measure.effects.iter_mut().filter(|it| it.step == step).for_each(|it| it.again = 0);
+            measure.rule = if measure.quantity.is_call() { Rule::Exact } else { measure.rule };
+        }
+    }
+}
+
+impl Outcome<'_> {
+    /// The footprints of which any one may explain the data. There are none if the right data are unknown.
+    pub(super) fn footprints(&self) -> Vec<Cow<'_, Footprints>> {
+        let mut own = Cow::Borrowed(&self.studied.footprints);
+        let Some(trip @ &Trip { flow, .. }) = self.round.ledger.trip.as_ref() else {
+            return vec![own];
+        };
+        match (&trip.detours[..], order_of(self.studied, trip)) {
+            ([Detour::Second], _) | (_, Some(Order { is_possible: false, .. })) => {}
+            (&[Detour::Redelivers(step)], _) => {
+                let events = self.studied.detours[flow].events.iter().filter(|it| it.0 == step);
+                events.for_each(|(_, logs)| {
+                    forbid_repetition(own.to_mut(), StepId { flow, step }, logs)
+                });
+            }
+            // A skipped old event rightly leaves no row, and sends no mail.
+            ([Detour::Swaps(..)], _) if trip.replay.step().is_none() => {
+                let logs =
+                    Vec::from_iter(self.studied.detours[flow].events.iter().flat_map(|it| &it.1));
+                own.to_mut().measures.retain(|it| {
+                    it.is_atomic() && matches!(&it.quantity, Quantity::Word(column, _) if !logs.contains(&&column.table))
+                });
+            }
+            (_, Some(Order { surplus, end, .. }))
+                if *end == trip.replay.step() || surplus.is_empty() =>
+            {
+                for measure in &mut own.to_mut().measures {
+                    measure.base +=
+                        surplus.iter().find(|it| it.0 == measure.quantity).map_or(0, |it| it.1);
+                }
+                return vec![Cow::Borrowed(&self.studied.footprints), own];
+            }
+            _ => return Vec::new(),
+        }
+        vec![own]
+    }
+
+    /// Names a difference of the data after the delivery of the event that has caused it.
+    pub(super) fn renamed(&self, finding: Finding) -> Finding {
+        let (Some(Trip { flow, detours, .. }), Some(residue)) =
+            (&self.round.ledger.trip, &finding.residue)
+        else {
+            return finding;
+        };
+        let (flaw, step, harm) = match detours[..] {
+            [Detour::Redelivers(step)] => {
+                (Flaw::Redelivery, step, "takes effect again if it arrives twice")
+            }
+            [Detour::Swaps(step, _)] => {
+                (Flaw::Disorder, step, "leaves an old state if it arrives after a newer event")
+            }
+            _ => return finding,
+        };
+        let Some(step) =
+            (step < self.read[*flow].steps().len()).then_some(StepId { flow: *flow, step })
+        else {
+            return finding;
+        };
+        let renamed =
+            Finding::of(flaw, (self.flows, step), "", harm.to_owned(), residue.amounts.clone());
+        residue.tables.iter().fold(renamed, |it, table| it.in_table(table))
+    }
+
+    /// True if the application has recorded that some work has failed or is not finished.
+    fn has_open_work(&self, counts: impl Fn(&str) -> bool) -> bool {
+        let signs = self.studied.footprints.signs(&self.round.snapshot);
+        signs.iter().any(|(table, it)| counts(table) && it.failed + it.unfinished + it.strange > 0)
+    }
+
+    pub(super) fn of_detour(&self) -> Vec<Finding> {
+        let Some(trip) = &self.round.ledger.trip else { return Vec::new() };
+        let pages =
+            pages_of(self.studied, trip).into_iter().filter_map(|it| self.of_page(trip, it));
+        pages.chain(self.of_edge(trip)).collect()
+    }
+
+    fn of_page(&self, trip @ Trip { flow, replay, .. }: &Trip, page: &Page) -> Option<Finding> {
+        let [write, read] = [page.write, page.read].map(|step| StepId { flow: *flow, step });
+        // After an error, a redirect may lead to its message.
+        let is_unseen = matches!(trip.detours[..], [Detour::GivesUp(_)])
+            && trip.answers[0].iter().any(|it| it.status >= 300);
+        let is_written =
+            trip.after(page.write).is_some() && !is_unseen && !self.has_open_work(|_| true);
+        let (flaw, sign) =
+            flaw_of_page(page, &replay.signs(self.round.pages.get(&page.read)?), is_written)?;
+        let (read, sign) = (
+            self.flows.operation(read),
+            match sign {
+                Sign::Status(status) => format!("status {status}"),
+                Sign::Text(nth) => format!("{:?}", replay.texts().get(nth)?.1),
+                Sign::Field(path, value) => format!("{path} = {value}"),
+            },
+        );
+        let (harm, fact) = match flaw {
+            Flaw::Broken => (
+                format!("leaves {read} broken"),
+                format!("{read} keeps getting {sign}, unless the user retries"),
+            ),
+            Flaw::Stale => (
+                format!("leaves {read} out of date"),
+                format!("{read} still has {sign} after five minutes"),
+            ),
+            _ => (
+                "loses a value".to_owned(),
+                format!("{read} still lacks {sign} after five minutes"),
+            ),
+        };
+        Some(Finding::of(flaw, (self.flows, write), &read, harm, vec![fact]))
+    }
+
+    fn of_edge(&self, trip @ Trip { flow, detours, answers, .. }: &Trip) -> Option<Finding> {
+        let [Detour::Approaches(step, edge), Detour::Resumes, rival] = &detours[..] else {
+            return None;
+        };
+        let is_known = self.studied.detours[*flow].edges.contains(&(*step, edge.clone()));
+        (is_known && !trip.is_unprepared && !self.has_open_work(|_| true)).then_some(())?;
+        let at = (self.flows, StepId { flow: *flow, step: *step });
+        let finding =
+            |flaw, harm: &str, fact: String| Finding::of(flaw, at, "", harm.to_owned(), vec![fact]);
+        match (edge, rival) {
+            (Edge::LastUnit(Column { table, name }), Detour::Second) => {
+                let fact = format!("{table}.{name} is enough for one user, and two succeed");
+                let have_succeeded =
+                    trip.numbers().iter().all(|it| self.round.ledger.whole.contains(&(*flow, *it)));
+                have_succeeded
+                    .then(|| finding(Flaw::OverLimit, &format!("exceeds {table}.{name}"), fact))
+            }
+            (Edge::Repeated(earlier), Detour::Repeats) if trip.open == *step => {
+                let twin =
+                    answers[1].iter().map_while(|it| it.success.as_ref()).nth((*earlier).into())?;
+                // A link that only confirms an address may work twice.
+                let is_harmful =
+                    trip.after(*step)?.credentials() != twin.credentials() || *earlier > 0;
+                let fact = format!(
+                    "it succeeds {} times, and in turns request {0} is refused",
+                    earlier + 2
+                );
+                is_harmful.then(|| finding(Flaw::OverLimit, "succeeds once too often", fact))
+            }
+            (Edge::Expired(seconds), Detour::Repeats) if trip.open == *step => {
+                let fact = format!(
+                    "after a pause of {seconds} s, a request gets {UNAUTHORIZED}; in turns, none does"
+                );
+                let is_refused = answers
+                    .iter()
+                    .flatten()
+                    .any(|it| it.status == UNAUTHORIZED && it.success.is_none());
+                is_refused.then(|| finding(Flaw::Expiry, "loses an expired login", fact))
+            }
+            _ => None,
+        }
+    }
+
+    pub(super) fn foreign_values(&self) -> Vec<Finding> {
+        let finding = |(step, Mishap { text, .. }): (&StepId, &Mishap)| {
+            let fact = format!("its answer has {text:?}, which another user has typed");
+            Finding::of(
+                Flaw::Foreign,
+                (self.flows, *step),
+                "",
+                "shows foreign data".to_owned(),
+                vec![fact],
+            )
+        };
+        self.round.ledger.foreign.iter().map(finding).collect()
+    }
+
+    /// The texts of whole replays that their rows lack. A table with accepted findings may lack any.
+    pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
+        let (Round { ledger, snapshot, .. }, mut all) = (self.round, Vec::new());
+        let is_usual = |it: &Trip| {
+            matches!(it.detours[..], [Detour::Second | Detour::Redelivers(_)])
+                || order_of(self.studied, it).is_some_and(|it| it.has_usual_values)
+        };
+        for &(flow, number) in ledger
+            .whole
+            .iter()
+            .filter(|it| ledger.trip.iter().all(is_usual) && !ledger.doubled.contains_key(&it.1))
+        {
+            let replay = Replay::new(self.read[flow].clone(), number);
+            for (nth, column) in self.studied.values.lost(flow, &replay, snapshot) {
+                let (quantity, (step, text)) =
+                    (Quantity::Filled(column), replay.texts().swap_remove(nth));
+                if quantity
+                    .rows()
+                    .iter()
+                    .chain([&quantity])
+                    .all(|it| !automatic.accepts(&it.name()))
+                    && !self.has_open_work(|_| true)
+                {
+                    let (place, at) = (quantity.place(), (self.flows, StepId { flow, step }));
+                    let (harm, fact) = (
+                        format!("loses a value of {place}"),
+                        format!("no row has {text:?}, although all steps have succeeded"),
+                    );
+                    all.push(
+                        Finding::of(Flaw::Lost, at, &place, harm, vec![fact])
+                            .in_table(quantity.owner()),
+                    );
+                }
+            }
+        }
+        all
+    }
+
+    /// The rows of the run that name a missing file. A row in a passing or failed state may do so.
+    pub(super) fn missing_files(&self) -> Vec<Finding> {
+        let (Round { files: Some(files), snapshot, ledger, .. }, footprints) =
+            (self.round, &self.studied.footprints)
+        else {
+            return Vec::new();
+        };
+        let rows = snapshot.since(self.base, self.base).written;
+        let missing = names_in(&rows).filter(|(column, name)| {
+            self.studied.values.files.contains(column) && !files.contains(*name)
+        });
+        let finding = |(Column { table, name }, file): (Column, &str)| {
+            let writers =
+                footprints.works.iter().filter(|it| it.1.tables.contains(&table)).map(|it| it.0);
+            let step = writers
+                .min_by_key(|it| ledger.of(*it).unanswered + ledger.of(*it).repeated == 0)?;
+            let place = format!("{table}.{name}");
+            let (harm, fact) = (
+                format!("leaves a row in {table} without its file"),
+                format!("{place} names {file}, which does not exist"),
+            );
+            (!self.has_open_work(|it| it == table)).then(|| {
+                Finding::of(Flaw::MissingFile, (self.flows, step), &place, harm, vec![fact])
+                    .in_table(&table)
+            })
+        };
+        missing.filter_map(finding).collect()
+    }
+}

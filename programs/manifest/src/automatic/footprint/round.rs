@@ -1,0 +1,62 @@
+//! One reading of all databases, and of the pages of a user who has left.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use stormglass_http::Response;
+use stormglass_kernel::Kernel;
+use stormglass_process::internal::Exchange;
+use stormglass_stores::{Address, Counted, Read};
+
+use super::snapshot::Snapshot;
+use super::stores::{Session, Unread};
+use crate::flows::Ledger;
+
+#[derive(Default)]
+pub(super) struct Round {
+    pub(super) ledger: Ledger,
+    pub(super) snapshot: Snapshot,
+    /// The names of all files and objects, if rows name any and all nodes are up.
+    pub(super) files: Option<BTreeSet<String>>,
+    /// The answers by the positions of their steps.
+    pub(super) pages: BTreeMap<usize, Response>,
+    /// The servers that it has yet to read, the current one last.
+    pub(super) left: Vec<Address>,
+    pub(super) session: Option<Session>,
+    /// The same for pages.
+    pub(super) unread: Vec<(usize, Exchange)>,
+}
+
+impl Round {
+    /// Continues it. Returns true once it has all data.
+    pub(super) fn advance(
+        &mut self,
+        kernel: &mut Kernel,
+        counted: &Counted,
+        is_late: bool,
+    ) -> Result<bool, String> {
+        while let Some(address) = self.left.last() {
+            let opened =
+                self.session.take().map_or_else(|| Session::open(address, counted, kernel), Ok);
+            let mut session = opened.map_err(|error| format!("{address}: {error}"))?;
+            let read = match session.advance(kernel) {
+                Ok(None) if !is_late => {
+                    self.session = Some(session);
+                    return Ok(false);
+                }
+                Ok(Some(Read::Contents(contents))) => Ok(contents),
+                Ok(_) => Err(Unread::Unreachable),
+                Err(error) => Err(error),
+            };
+            session.close(kernel);
+            self.snapshot.add_server(address, read.map_err(|error| format!("{address}: {error}"))?);
+            self.left.pop();
+        }
+        while let Some((step, exchange)) = self.unread.last_mut() {
+            let now = kernel.now();
+            let Some(ended) = exchange.advance(kernel, now) else { return Ok(false) };
+            self.pages.extend(ended.map(|it| (*step, it)));
+            self.unread.pop();
+        }
+        Ok(true)
+    }
+}

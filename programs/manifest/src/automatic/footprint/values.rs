@@ -1,0 +1,173 @@
+//! Follows the texts of each replay into rows and answers, and the names in rows to their files.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+use stormglass_findings::Flaw;
+use stormglass_flows::{Replay, Sign, shows};
+use stormglass_http::Response;
+use stormglass_machine::NodeId;
+use stormglass_process::internal::Peers;
+use stormglass_stores::Cell;
+
+use super::census::Column;
+use super::snapshot::{Row, Snapshot};
+use crate::flows::StepId;
+use crate::flows::detour::Page;
+use crate::flows::study::INTERNAL_ERROR;
+
+/// A shorter value or name of a file may occur by chance.
+const SHORTEST: usize = 6;
+
+/// The position of a replay's [text](Replay::texts), and a column that has it.
+type Place = (usize, Column);
+
+/// The places of values without faults.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Values {
+    /// For each flow, the places that the texts of a whole replay keep for good.
+    pub(crate) kept: Vec<BTreeSet<Place>>,
+    /// The steps that never show a value of another replay, each with the own texts that it always shows.
+    pub(crate) private: Vec<(StepId, BTreeSet<Sign>)>,
+    /// Some other step shows such values.
+    pub(crate) has_shared_pages: bool,
+    /// The columns whose texts end in the name of a file or an object.
+    pub(crate) files: BTreeSet<Column>,
+}
+
+/// For each column so far, the files that its texts have named. `None` once a text has named none.
+#[derive(Default)]
+pub(crate) struct References(BTreeMap<Column, Option<BTreeSet<String>>>);
+
+/// Each text of some rows as the name of a file, with its column.
+pub(super) fn names_in(rows: &[Row]) -> impl Iterator<Item = (Column, &str)> {
+    rows.iter().flat_map(|Row { table, cells, .. }| {
+        cells.iter().filter_map(|(name, cell)| match cell {
+            Cell::Text(text) if !text.is_empty() => Some((
+                Column { table: table.clone(), name: name.clone() },
+                text.rsplit('/').next()?,
+            )),
+            _ => None,
+        })
+    })
+}
+
+impl References {
+    pub(crate) fn add(&mut self, rows: &[Row], files: &BTreeSet<String>) {
+        for (column, name) in names_in(rows) {
+            let named = self.0.entry(column).or_insert(Some(BTreeSet::new()));
+            named.take_if(|_| name.len() < SHORTEST || !files.contains(name));
+            named.iter_mut().for_each(|it| _ = it.insert(name.to_owned()));
+        }
+    }
+
+    /// The columns that name another file for each replay.
+    pub(crate) fn columns(&self) -> BTreeSet<Column> {
+        self.0
+            .iter()
+            .filter(|it| it.1.as_ref().is_some_and(|it| it.len() > 1))
+            .map(|it| it.0.clone())
+            .collect()
+    }
+}
+
+/// The last parts of the paths of all files that servers have made, and of the keys in S3. `None` if a server is down.
+pub(crate) fn file_names(
+    peers: &dyn Peers,
+    servers: &[NodeId],
+    outside: Option<NodeId>,
+) -> Option<BTreeSet<String>> {
+    let mut paths = outside.map(|it| crate::outside::objects(peers, it)).unwrap_or_default();
+    for node in servers {
+        paths.extend(
+            peers.files(*node)?.all().iter().map(|it| String::from_utf8_lossy(&it.0).into_owned()),
+        );
+    }
+    Some(paths.iter().filter_map(|it| it.rsplit('/').next()).map(str::to_owned).collect())
+}
+
+/// The places of the texts of a replay in the tables that count. A store without commits may be a cache.
+pub(crate) fn places_of_texts(
+    replay: &Replay,
+    snapshot: &Snapshot,
+    counts: &dyn Fn(&str) -> bool,
+) -> BTreeSet<Place> {
+    let (texts, mut places) = (replay.texts(), BTreeSet::new());
+    for (name, table) in snapshot
+        .stores
+        .values()
+        .filter(|it| it.has_commits)
+        .flat_map(|it| it.tables())
+        .filter(|it| counts(it.0))
+    {
+        for (column, cell) in table.rows.iter().flat_map(|row| table.columns.iter().zip(row)) {
+            let held = (0..texts.len())
+                .filter(|nth| matches!(cell, Cell::Text(it) if it.contains(&texts[*nth].1)));
+            places.extend(
+                held.map(|nth| (nth, Column { table: name.to_owned(), name: column.clone() })),
+            );
+        }
+    }
+    places
+}
+
+/// One of the `fresh` values of all replays that an answer shows, and that its own replay lacks.
+pub(crate) fn foreign_in(
+    answer: &Response,
+    replay: &Replay,
+    fresh: &BTreeSet<String>,
+) -> Option<String> {
+    let (text, own) = (String::from_utf8_lossy(&answer.body), replay.fresh_values());
+    let mut others = fresh
+        .iter()
+        .filter(|it| it.len() >= SHORTEST && it.contains(char::is_alphabetic) && !own.contains(it));
+    others.find(|it| shows(&text, it)).cloned()
+}
+
+impl Values {
+    /// The value of another user in the answer to a private step.
+    pub(crate) fn foreign(
+        &self,
+        step: StepId,
+        replay: &Replay,
+        answer: &Response,
+        fresh: &BTreeSet<String>,
+    ) -> Option<String> {
+        let (_, own) = self.private.iter().find(|it| it.0 == step && answer.status < 300)?;
+        // Where users see each other, the value must stand in place of the user's own.
+        foreign_in(answer, replay, fresh)
+            .filter(|_| !self.has_shared_pages || !own.is_subset(&replay.signs(answer)))
+    }
+
+    /// The places that lack a text of a whole replay.
+    pub(crate) fn lost(&self, flow: usize, replay: &Replay, snapshot: &Snapshot) -> Vec<Place> {
+        let Some(kept) = self.kept.get(flow).filter(|it| !it.is_empty()) else { return Vec::new() };
+        let found =
+            places_of_texts(replay, snapshot, &|table| kept.iter().any(|it| it.1.table == table));
+        kept.difference(&found).cloned().collect()
+    }
+}
+
+/// The flaw of a page after its write, with the sign that it has or lacks. A failed write may have had any effect.
+pub(crate) fn flaw_of_page(
+    Page { statuses: (before, after), new, old, .. }: &Page,
+    signs: &BTreeSet<Sign>,
+    is_written: bool,
+) -> Option<(Flaw, Sign)> {
+    let has = |status: u16| signs.contains(&Sign::Status(status));
+    if has(INTERNAL_ERROR) && (is_written || before.is_some()) {
+        return Some((Flaw::Broken, Sign::Status(INTERNAL_ERROR)));
+    }
+    // Any other status means that the session has ended.
+    if !is_written
+        || new.is_subset(signs)
+        || !has(*after) && !before.is_some_and(|it| has(it) && (it < 300 || it == 404))
+    {
+        return None;
+    }
+    let stale = old.intersection(signs).next().map(|it| (Flaw::Stale, it.clone()));
+    stale.or(new
+        .difference(signs)
+        .find(|it| matches!(it, Sign::Text(_)))
+        .map(|it| (Flaw::Lost, it.clone())))
+}

@@ -1,0 +1,260 @@
+//! The ways in which a user leaves the course of a flow, and their outcomes when requests take turns.
+//!
+//! The [study](super::study) tries each detour in turns. The sweep then asks for it beside a stall or an error, the
+//! [client](super::client) takes it, and the checker of data compares both. A request has its detour as plain JSON, so a
+//! replay log tells it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use stormglass_flows::{Replay, Sign};
+use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
+
+use super::study::Studied;
+use super::{Flows, StepId};
+use crate::automatic::footprint::census::{Column, Quantity};
+use crate::protocol::body;
+use crate::requests::{Request, Text};
+
+const KEY: &str = "detour";
+/// The distance of a second user's number from that of the first. No other replay has it.
+const SECOND: u64 = 6;
+
+/// The positions of steps count from 0. Logs contain these names, so they are final.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Detour {
+    /// The user does not repeat this step, and makes no later one.
+    GivesUp(usize),
+    /// The user loads the pages while this step is open, and makes no later one.
+    Looks(usize),
+    /// The user sends this step while an earlier one is open. If that one only reads, the user makes no later step.
+    Overtakes(usize),
+    /// The user sends the open step again.
+    Repeats,
+    /// Another user goes through the flow.
+    Second,
+    /// Another user names the same items in the opposite order.
+    Reversed,
+    /// At the end of the flow, this step arrives again.
+    Redelivers(usize),
+    /// The second of these steps arrives before the first.
+    Swaps(usize, usize),
+    /// The user stops before this step, at the edge of a limit.
+    Approaches(usize, Edge),
+    /// That user goes on.
+    Resumes,
+}
+
+/// A state in which only one further request may succeed, or must renew a token.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "snake_case")]
+pub(crate) enum Edge {
+    /// The stock or the quota in this column is enough for one replay.
+    LastUnit(Column),
+    /// The step has succeeded so often, which is once less than it can.
+    Repeated(u8),
+    /// So many seconds have passed.
+    Expired(u32),
+}
+
+impl Detour {
+    /// The detour among the fields of a request.
+    pub(super) fn of(fields: &Value) -> Option<Detour> {
+        Detour::deserialize(fields.get(KEY)?).ok()
+    }
+}
+
+pub(crate) fn with_note(request: &Request, note: &str) -> Option<Request> {
+    let mut fields = body(request)?;
+    fields.as_object_mut()?.insert(KEY.to_owned(), serde_json::from_str(note).ok()?);
+    Some(Request::Listed(Text(fields.to_string())))
+}
+
+/// The results of the detours of one flow in turns.
+#[derive(Default, Serialize, Deserialize)]
+pub(crate) struct Detours {
+    pub(crate) pages: Vec<Page>,
+    pub(crate) orders: Vec<Order>,
+    /// The steps that must take effect once, each with the tables that log its deliveries.
+    pub(crate) events: Vec<(usize, BTreeSet<String>)>,
+    pub(crate) is_reversible: bool,
+    pub(crate) edges: Vec<(usize, Edge)>,
+    pub(crate) limits: Vec<Limit>,
+}
+
+impl Detours {
+    /// The pages after the last write.
+    pub(crate) fn last_pages(&self) -> impl Iterator<Item = &Page> {
+        let last = self.pages.iter().map(|it| it.write).max();
+        self.pages.iter().filter(move |it| Some(it.write) == last)
+    }
+}
+
+/// A read that is made after a write, and before the next one.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Page {
+    pub(crate) read: usize,
+    pub(crate) write: usize,
+    /// Its statuses before and after the write. It has none before if it needs a value of the write.
+    pub(crate) statuses: (Option<u16>, u16),
+    /// The signs that the write brings, and the texts that stay beside them.
+    pub(crate) new: BTreeSet<Sign>,
+    /// The signs that the write takes away.
+    pub(crate) old: BTreeSet<Sign>,
+}
+
+/// A replay in which the write `second` has come before the write `first`.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Order {
+    pub(crate) first: usize,
+    pub(crate) second: usize,
+    /// Both have succeeded.
+    pub(crate) is_possible: bool,
+    /// The step that has failed.
+    pub(crate) end: Option<usize>,
+    /// The changes beyond the footprints of its steps.
+    pub(crate) surplus: Vec<(Quantity, i128)>,
+    /// Its texts have ended in the usual rows and pages.
+    pub(crate) has_usual_values: bool,
+}
+
+/// A column of the seed data that limits the number of replays.
+#[derive(Clone, Serialize, Deserialize)]
+pub(crate) struct Limit {
+    /// The position of its database among the servers.
+    pub(crate) server: usize,
+    pub(crate) column: Column,
+    /// The number that is enough for one replay, and the seeded number.
+    pub(crate) numbers: [i128; 2],
+}
+
+/// The course of the replay that has taken the detours of a run.
+#[derive(Clone, Debug)]
+pub(crate) struct Trip {
+    pub(crate) flow: usize,
+    pub(crate) detours: Vec<Detour>,
+    /// The replay after its latest answer.
+    pub(crate) replay: Replay,
+    /// The step that was open when the latest detour began.
+    pub(crate) open: usize,
+    /// The answers to its steps since the first detour, and those to the further requests of its user.
+    pub(crate) answers: [Vec<Reply>; 2],
+    /// The preparation of an edge has failed.
+    pub(crate) is_unprepared: bool,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Reply {
+    pub(crate) step: usize,
+    pub(crate) status: u16,
+    /// The replay after it, if it is the expected answer and reports no error.
+    pub(crate) success: Option<Replay>,
+}
+
+impl Trip {
+    /// The numbers of its replay, and of that of a second user.
+    pub(crate) fn numbers(&self) -> [u64; 2] {
+        [0, SECOND].map(|it| self.replay.number().wrapping_add(it))
+    }
+
+    /// The replay after a step of its own, if that has succeeded.
+    pub(crate) fn after(&self, step: usize) -> Option<&Replay> {
+        self.answers[0].iter().filter(|it| it.step == step).find_map(|it| it.success.as_ref())
+    }
+
+    /// The write after which its user has left, to come back to the pages later.
+    pub(crate) fn last_write(&self) -> Option<usize> {
+        match *self.detours.last()? {
+            Detour::GivesUp(step) | Detour::Looks(step) => Some(step),
+            Detour::Overtakes(step) if self.replay.flow().steps().get(self.open)?.is_query() => {
+                Some(step)
+            }
+            _ => None,
+        }
+    }
+}
+
+impl Studied {
+    pub(super) fn variations(&self, flows: &Flows) -> Vec<Variation> {
+        (0..self.detours.len()).flat_map(|flow| self.variations_of(flows, flow)).collect()
+    }
+
+    fn variations_of(&self, flows: &Flows, flow: usize) -> Vec<Variation> {
+        let (Detours { pages, orders, events, is_reversible, edges, .. }, steps) =
+            (&self.detours[flow], flows.listed[flow].steps());
+        let is_write = |step: usize| !steps[step].is_safe();
+        let stage = |step| Stage {
+            writes: (0..step).filter(|it| is_write(*it)).count(),
+            is_write: is_write(step),
+        };
+        let mut all = Vec::new();
+        for write in BTreeSet::from_iter(pages.iter().map(|it| it.write)) {
+            let changed = || {
+                pages
+                    .iter()
+                    .filter(|it| it.write == write && it.statuses.0.is_some() && !it.new.is_empty())
+            };
+            all.push((write, Occasion::Failure(stage(write)), vec![Detour::GivesUp(write)]));
+            all.extend(
+                changed()
+                    .next()
+                    .map(|_| (write, Occasion::Stall(stage(write)), vec![Detour::Looks(write)])),
+            );
+            let earlier = (0..write)
+                .rev()
+                .take_while(|it| steps[*it].is_query())
+                .find(|it| changed().any(|page| steps[page.read].label() == steps[*it].label()));
+            all.extend(
+                earlier.map(|read| {
+                    (write, Occasion::Stall(stage(read)), vec![Detour::Overtakes(write)])
+                }),
+            );
+        }
+        for &Order { first, second, .. } in orders {
+            all.push((first, Occasion::Stall(stage(first)), vec![Detour::Overtakes(second)]));
+            let are_events = [first, second]
+                .iter()
+                .all(|it| steps[*it].once() == Some(stormglass_flows::Once::Event));
+            all.extend(
+                (are_events && steps[second].is_newer_than(&steps[first]))
+                    .then(|| (first, Occasion::Alone, vec![Detour::Swaps(first, second)])),
+            );
+        }
+        all.extend(events.iter().map(|it| (it.0, Occasion::Alone, vec![Detour::Redelivers(it.0)])));
+        all.extend(is_reversible.then(|| (0, Occasion::Locks, vec![Detour::Reversed])));
+        let private =
+            self.values.private.iter().filter(|(it, own)| {
+                it.flow == flow && !own.is_empty() && steps[it.step].is_query()
+            });
+        all.extend(
+            private
+                .take(1)
+                .map(|(it, _)| (it.step, Occasion::Wait(stage(it.step)), vec![Detour::Second])),
+        );
+        for (step, edge) in edges {
+            let (rival, seconds) = match edge {
+                Edge::LastUnit(_) => (Detour::Second, 0),
+                Edge::Repeated(times) => (Detour::Repeats, u64::from(*times)),
+                Edge::Expired(seconds) => (Detour::Repeats, u64::from(*seconds)),
+            };
+            all.push((
+                *step,
+                Occasion::Prepared(Duration::from_secs(seconds)),
+                vec![Detour::Approaches(*step, edge.clone()), Detour::Resumes, rival],
+            ));
+        }
+        let variation = |(step, occasion, detours): (usize, Occasion, Vec<Detour>)| {
+            let notes = detours.iter().map(|it| serde_json::json!(it).to_string()).collect();
+            Variation {
+                kind: flow as u32,
+                name: format!("a detour at {}", flows.describe(StepId { flow, step })),
+                occasion,
+                notes,
+            }
+        };
+        all.into_iter().map(variation).collect()
+    }
+}
