@@ -165,7 +165,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-http", &[]),
     ("stormglass-flows", &["stormglass-machine", "stormglass-http"]),
     ("stormglass-images", &[]),
-    ("stormglass-stores", &["stormglass-machine"]),
+    ("stormglass-stores", &["stormglass-machine", "stormglass-decoders"]),
     ("stormglass-outside", &["stormglass-http"]),
     ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),

@@ -9,7 +9,7 @@ use crate::head::Head;
 use crate::http::{self, Http};
 use crate::message::{Content, Message};
 use crate::request::Request;
-use crate::{mysql, postgres, redis};
+use crate::{mongodb, mysql, postgres, redis};
 
 impl Message {
     /// Describes bytes whose connection was not followed, as far as they show their protocol.
@@ -29,6 +29,7 @@ fn request(bytes: &[u8], head: &Head) -> Option<Message> {
         return Http::new().read_request(bytes).ok();
     }
     redis::request_alone(bytes)
+        .or_else(|| mongodb::request_alone(bytes))
         .or_else(|| postgres::request_alone(bytes))
         .or_else(|| mysql::request_alone(bytes))
 }
@@ -37,6 +38,7 @@ fn reply(bytes: &[u8]) -> Option<Message> {
     let (protocol, status) = match http::status(bytes) {
         Some(code) => (Protocol::Http, Status::Http(code)),
         None => (postgres::status_alone(bytes).map(|status| (Protocol::Postgres, status)))
+            .or_else(|| Some((Protocol::MongoDb, mongodb::status_alone(bytes)?)))
             .or_else(|| Some((Protocol::Redis, redis::status_alone(bytes)?)))?,
     };
     let mut request = Request::new(protocol);

@@ -4,6 +4,7 @@ use crate::framing::Lost;
 use crate::head::Head;
 use crate::http::{self, Http};
 use crate::message::{Content, Message};
+use crate::mongodb::{self, MongoDb};
 use crate::mysql::{self, MySql};
 use crate::postgres::{self, Postgres};
 use crate::redis::{self, Redis};
@@ -92,6 +93,7 @@ fn open((seen, was_reply): (&Head, bool), bytes: &[u8], is_reply: bool) -> State
         (false, false) if postgres::begins(all.bytes()) => Box::new(Postgres::new()),
         (false, false) if redis::begins(all.bytes()) => Box::new(Redis::new()),
         (false, false) if http::begins(&all) => Box::new(Http::new()),
+        (false, false) if mongodb::begins(all.bytes()) => Box::new(MongoDb::new()),
         _ if all.is_cut => return State::Unknown,
         _ => return State::Opening { seen: all, is_reply },
     };

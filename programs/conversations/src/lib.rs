@@ -13,6 +13,7 @@ mod framing;
 mod head;
 mod http;
 mod message;
+mod mongodb;
 mod mysql;
 mod postgres;
 mod redis;

@@ -1,4 +1,4 @@
-//! The common view of a statement of SQL, a command of Redis and a request of HTTP.
+//! The common view of a statement of SQL, a command of Redis or MongoDB, and a request of HTTP.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;

@@ -5,6 +5,8 @@
 #![forbid(unsafe_code)]
 
 #[doc(hidden)]
+pub mod bson;
+#[doc(hidden)]
 pub mod protocols;
 #[doc(hidden)]
 pub mod sanitizers;

@@ -13,6 +13,8 @@ pub enum Kind {
     Mysql,
     /// Redis or Valkey.
     Redis,
+    /// MongoDB.
+    MongoDb,
 }
 
 impl Kind {
@@ -22,15 +24,16 @@ impl Kind {
             Self::Postgres => 5432,
             Self::Mysql => 3306,
             Self::Redis => 6379,
+            Self::MongoDb => 27017,
         }
     }
 
-    /// The default superuser. Redis needs no name for it.
+    /// The default superuser. Redis and MongoDB need no name for it.
     pub(crate) fn superuser(self) -> &'static str {
         match self {
             Self::Postgres => "postgres",
             Self::Mysql => "root",
-            Self::Redis => "",
+            Self::Redis | Self::MongoDb => "",
         }
     }
 }
@@ -44,19 +47,29 @@ pub struct Address {
     pub host: String,
     /// The TCP port.
     pub port: u16,
-    /// Empty for the default user of Redis.
+    /// Empty for the default user of Redis, and for MongoDB without a login.
     pub user: String,
     /// Empty if there is none.
     pub password: String,
     /// Empty for all databases. Of Redis, all databases are always read.
     pub database: String,
+    /// The database of MongoDB in which the user is defined, in place of `admin`.
+    pub login_database: Option<String>,
 }
 
 impl Address {
     /// The default superuser without a password, for all databases.
     pub(crate) fn superuser(kind: Kind, host: &str, port: u16) -> Self {
         let (host, user) = (host.into(), kind.superuser().into());
-        Self { kind, host, port, user, password: String::new(), database: String::new() }
+        Self {
+            kind,
+            host,
+            port,
+            user,
+            password: String::new(),
+            database: String::new(),
+            login_database: None,
+        }
     }
 
     /// Parses a URL such as `postgresql+asyncpg://user:password@host/shop` or `jdbc:mysql://host/shop?user=app`.
@@ -69,6 +82,7 @@ impl Address {
             "postgres" | "postgresql" | "postgis" | "pgsql" => Kind::Postgres,
             "mysql" | "mysql2" | "mariadb" | "trilogy" => Kind::Mysql,
             "redis" | "valkey" => Kind::Redis,
+            "mongodb" => Kind::MongoDb,
             _ => return None,
         };
         let (rest, query) = rest.split_once('?').unwrap_or((rest, ""));
@@ -89,12 +103,17 @@ impl Address {
             user: decode(user),
             password: decode(password),
             database: decode(database.trim_end_matches('/')),
+            login_database: None,
         };
+        if kind == Kind::MongoDb && !address.database.is_empty() {
+            address.login_database = Some(address.database.clone());
+        }
         for (key, value) in query.split('&').filter_map(|pair| pair.split_once('=')) {
             match key {
                 "user" | "username" => address.user = decode(value),
                 "password" => address.password = decode(value),
                 "dbname" | "database" | "db" => address.database = decode(value),
+                "authSource" | "authsource" => address.login_database = Some(decode(value)),
                 "host" => address.host = decode(value),
                 "port" => address.port = value.parse().ok()?,
                 _ => {}
@@ -121,6 +140,7 @@ impl fmt::Display for Address {
             Kind::Postgres => "postgres",
             Kind::Mysql => "mysql",
             Kind::Redis => "redis",
+            Kind::MongoDb => "mongodb",
         };
         let at = if user.is_empty() { "" } else { "@" };
         let (open, close) = if host.contains(':') { ("[", "]") } else { ("", "") };

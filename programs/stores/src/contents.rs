@@ -51,7 +51,7 @@ pub struct Table {
 /// A value in a row.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
 pub enum Cell {
-    /// SQL's `NULL`, or a field that a Redis hash lacks.
+    /// SQL's `NULL`, or a field that a Redis hash or a document lacks.
     Null,
     /// A number in millionths. Further digits are rounded.
     Number(i128),

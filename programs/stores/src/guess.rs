@@ -35,7 +35,9 @@ impl Address {
             }
         }
         ranked.sort_by_key(|(rank, _)| *rank);
-        let named = ranked.iter().filter(|_| kind != Kind::Redis).map(|(_, login)| login.clone());
+        // A database of MongoDB exists only from its first write on, so each reading looks for all of them.
+        let is_sql = matches!(kind, Kind::Postgres | Kind::Mysql);
+        let named = ranked.iter().filter(|_| is_sql).map(|(_, login)| login.clone());
         let all = ranked.iter().map(|(_, login)| Self { database: String::new(), ..login.clone() });
         let mut guesses = Vec::new();
         for guess in named.chain(all) {
@@ -77,6 +79,7 @@ impl Family<'_> {
             () if has(&["POSTGRES", "PG"]) => Some(Kind::Postgres),
             () if has(&["MYSQL", "MARIA"]) => Some(Kind::Mysql),
             () if has(&["REDIS", "VALKEY"]) => Some(Kind::Redis),
+            () if has(&["MONGO"]) => Some(Kind::MongoDb),
             () => None,
         };
         let hosts = self.values(HOSTS, "");

@@ -17,6 +17,7 @@
 //! |---|---|---|
 //! | PostgreSQL 10 and later | trust, password, MD5, SCRAM-SHA-256 without Unicode normalisation | 2 |
 //! | MySQL, MariaDB | `mysql_native_password`, `caching_sha2_password`, `sha256_password` | 2, and 1 for each forbidden table |
+//! | MongoDB 4 and later | none, SCRAM-SHA-256 without Unicode normalisation | 3, and 1 for each 16 MB of a collection |
 //! | Redis, Valkey | none, password, user and password | 4 with the login |
 //!
 //! **PostgreSQL.** All tables come from one snapshot. A partitioned table includes its partitions. A table is named
@@ -26,6 +27,10 @@
 //! **MySQL.** The tables of InnoDB come from one snapshot. If the address names no database, the names of tables
 //! include theirs. The server hides tables on which the user has no right at all, and invisible columns.
 //! `TINYINT(1)` and `BIT(1)` are booleans. The reader waits two seconds for a lock.
+//!
+//! **MongoDB.** Each collection is a table, and is read by itself, without a common snapshot. If the address names no
+//! database, the names of tables include theirs, and only the first member of a replica set has tables. The fields of
+//! embedded documents are columns such as `address.city`. An array is one cell, with a further column `items.length`.
 //!
 //! **Redis.** Keys with the same pattern, type and database form a table, such as `user:* (hash)` or
 //! `session:* (string, database 2, expiring)`. The fields of hashes and streams are columns, so the columns depend on
@@ -45,6 +50,7 @@ mod bytes;
 mod contents;
 mod error;
 mod guess;
+mod mongodb;
 mod mysql;
 mod postgres;
 mod reader;

@@ -165,10 +165,11 @@ impl Postgres {
                 send(output, b"p", &[b"md5", salted.as_bytes(), b"\0"]);
             }
             10 if body.0.split(|byte| *byte == 0).any(|name| name == b"SCRAM-SHA-256") => {
-                let length = (scram::FIRST.len() as u32).to_be_bytes();
-                send(output, b"p", &[b"SCRAM-SHA-256\0", &length, scram::FIRST.as_bytes()]);
+                let first = scram::first("");
+                let length = (first.len() as u32).to_be_bytes();
+                send(output, b"p", &[b"SCRAM-SHA-256\0", &length, first.as_bytes()]);
             }
-            11 => send(output, b"p", &[scram::answer(password, body.0)?.as_bytes()]),
+            11 => send(output, b"p", &[scram::answer("", password, body.0)?.as_bytes()]),
             _ => return Err(Error::Unsupported("logins by GSSAPI, SSPI or OAuth".into())),
         }
         Ok(())

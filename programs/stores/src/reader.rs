@@ -1,6 +1,7 @@
 //! The buffers between a connection and the protocol of a server.
 
 use crate::contents::MAX_BYTES;
+use crate::mongodb::MongoDb;
 use crate::mysql::Mysql;
 use crate::postgres::Postgres;
 use crate::redis::Redis;
@@ -29,6 +30,7 @@ enum Protocol {
     Postgres(Postgres),
     Mysql(Mysql),
     Redis(Redis),
+    MongoDb(MongoDb),
     Ended(Error),
 }
 
@@ -53,6 +55,7 @@ impl Reader {
         let protocol = match address.kind {
             Kind::Postgres => Protocol::Postgres(Postgres::new(address, counted, &mut output)),
             Kind::Mysql => Protocol::Mysql(Mysql::new(address, counted)),
+            Kind::MongoDb => Protocol::MongoDb(MongoDb::new(address, counted, &mut output)),
             Kind::Redis => Protocol::Redis(Redis::new(address, &mut output)),
         };
         Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
@@ -95,9 +98,9 @@ impl Reader {
     /// After a result or an error, each further call returns an error.
     pub fn receive(&mut self, bytes: &[u8]) -> Result<Option<Read>, Error> {
         let result = self.handle(bytes).map_err(|error| match &self.protocol {
-            Protocol::Postgres(Postgres { budget, .. }) | Protocol::Mysql(Mysql { budget, .. }) => {
-                budget.blame(error)
-            }
+            Protocol::Postgres(Postgres { budget, .. })
+            | Protocol::Mysql(Mysql { budget, .. })
+            | Protocol::MongoDb(MongoDb { budget, .. }) => budget.blame(error),
             _ => error,
         });
         self.protocol = Protocol::Ended(match &result {
@@ -121,6 +124,7 @@ impl Reader {
                 Protocol::Postgres(postgres) => postgres.step(input, output)?,
                 Protocol::Mysql(mysql) => mysql.step(input, output)?,
                 Protocol::Redis(redis) => redis.step(input, output)?,
+                Protocol::MongoDb(mongodb) => mongodb.step(input, output)?,
                 Protocol::Ended(error) => return Err(error.clone()),
             };
             match step {

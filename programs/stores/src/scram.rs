@@ -7,12 +7,15 @@ use sha2::{Digest as _, Sha256};
 use crate::Error;
 use crate::bytes::xor;
 
-/// The client's first message. Its nonce is fixed, so that runs repeat.
-pub const FIRST: &str = "n,,n=,r=stormglassstormglassstor";
 const MAX_ITERATIONS: u32 = 1_000_000;
 
+/// The client's first message. Its nonce is fixed, so that runs repeat.
+pub fn first(user: &str) -> String {
+    format!("n,,n={},r=stormglassstormglassstor", user.replace('=', "=3D").replace(',', "=2C"))
+}
+
 /// Returns the client's final message for the server's first one.
-pub fn answer(password: &str, challenge: &[u8]) -> Result<String, Error> {
+pub fn answer(user: &str, password: &str, challenge: &[u8]) -> Result<String, Error> {
     const MALFORMED: Error = Error::Broken("the SCRAM challenge is invalid");
     let challenge = str::from_utf8(challenge).map_err(|_| MALFORMED)?;
     let field = |key| challenge.split(',').find_map(|part| part.strip_prefix(key)).ok_or(MALFORMED);
@@ -23,7 +26,7 @@ pub fn answer(password: &str, challenge: &[u8]) -> Result<String, Error> {
     }
     let key = sign(&keyed(&salted(password, &salt, iterations)), b"Client Key");
     let last = format!("c=biws,r={}", field("r=")?);
-    let exchange = format!("{},{challenge},{last}", &FIRST["n,,".len()..]);
+    let exchange = format!("{},{challenge},{last}", &first(user)["n,,".len()..]);
     let signature = sign(&keyed(&Sha256::digest(key)), exchange.as_bytes());
     Ok(format!("{last},p={}", BASE64_STANDARD.encode(xor(&key, &signature))))
 }

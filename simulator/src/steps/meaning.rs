@@ -51,6 +51,8 @@ pub enum Protocol {
     Redis,
     /// The files of an embedded SQLite.
     Sqlite,
+    /// MongoDB.
+    MongoDb,
 }
 
 /// The change that a message makes to stored data.

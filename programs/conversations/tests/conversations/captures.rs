@@ -8,6 +8,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 use stormglass_conversations::{Conversation, Message};
+use stormglass_decoders::protocols::{is_greeting, readable};
 use stormglass_machine::Rng;
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol};
 
@@ -158,10 +159,34 @@ fn damaged_traffic_causes_no_panic() {
                         continue;
                     }
                 }
+                readable(&bytes, *is_reply);
                 look_at(Message::alone(&bytes, *is_reply));
                 cut(&bytes, 400, &mut rng)
                     .for_each(|part| _ = look_at(conversation.read(part, *is_reply)));
             }
         }
     }
+}
+
+#[test]
+fn messages_of_mongodb_are_readable() {
+    let text =
+        concat!(include_str!("captures/node-mongodb.txt"), include_str!("captures/pymongo.txt"));
+    let segments = text.lines().filter_map(segment).filter(|it| !is_greeting(&it.0, it.1));
+    let texts = Vec::from_iter(segments.map(|it| readable(&it.0, it.1).unwrap()));
+    assert_eq!(texts[0], "update stock updates: [{q: {_id: 1}, u: {$inc: {n: -2}}}]");
+    for start in ["ok n: 1", "[{_id: 1", "insert orders documents: {_id: 1}", "error 11000: E11000"]
+    {
+        assert!(texts.iter().any(|it| it.starts_with(start)), "{start}: {texts:#?}");
+    }
+}
+
+#[test]
+fn the_key_of_a_command_of_mongodb_has_its_operators_but_no_values() {
+    let text = include_str!("captures/node-mongodb.txt");
+    let update = text.lines().find(|it| it.contains("$inc")).unwrap();
+    let key = |line: &str| Message::alone(&segment(line).unwrap().0, false).operation().key;
+    assert!(update.contains(r"\xfe\xff"));
+    assert_eq!(key(update), key(&update.replace(r"\xfe\xff", r"\xf0\xff")));
+    assert_ne!(key(update), key(&update.replace("$inc", "$set")));
 }

@@ -2,6 +2,7 @@
 
 mod http;
 pub mod http2;
+pub mod mongodb;
 mod name;
 mod nats;
 mod postgres;
@@ -14,10 +15,18 @@ use std::collections::BTreeMap;
 use self::http2::Http2;
 use self::name::Name;
 pub use self::readable::readable;
-pub use self::sql::{first_statement, is_greeting};
+pub use self::sql::first_statement;
 
 /// Most calls of one HTTP/2 connection whose names are kept for their responses.
 const MOST_CALLS: usize = 1024;
+
+/// True for the messages of PostgreSQL and MongoDB that only open or close a session.
+pub fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
+    match mongodb::Message::parse(bytes) {
+        Some(message) => message.is_greeting(is_reply),
+        None => sql::is_greeting(bytes, is_reply),
+    }
+}
 
 /// One side's knowledge of the conversation on a connection.
 #[derive(Default)]

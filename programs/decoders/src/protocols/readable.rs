@@ -1,6 +1,6 @@
 //! Shows the data of known protocols as text, without their framing.
 
-use super::sql;
+use super::{mongodb, sql};
 use crate::shown::text_of;
 
 /// Most characters of a packet, and of one value in it.
@@ -10,9 +10,11 @@ const LONGEST_VALUE: usize = 100;
 /// Stands for a password.
 pub(super) const HIDDEN: &str = "(password)";
 
-/// SQL with its results, Redis's commands and replies, and HTTP/1 as its first line and its body. `None` for other data.
+/// SQL with its results, the commands and replies of Redis and MongoDB, and HTTP/1 as its first line and its body. `None` for other data.
 pub fn readable(bytes: &[u8], is_reply: bool) -> Option<String> {
-    let text = http(bytes)
+    let text = mongodb::Message::parse(bytes)
+        .map(|it| it.text(is_reply))
+        .or_else(|| http(bytes))
         .or_else(|| redis(bytes))
         .or_else(|| sql::postgres(bytes, is_reply))
         .or_else(|| sql::mysql(bytes).filter(|_| !is_reply))?;

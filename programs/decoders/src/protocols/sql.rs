@@ -12,7 +12,7 @@ const QUERY: u8 = 3;
 const PREPARE: u8 = 22;
 
 /// True for the messages of PostgreSQL that only open or close a session.
-pub fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
+pub(super) fn is_greeting(bytes: &[u8], is_reply: bool) -> bool {
     match (messages(bytes).next(), is_reply) {
         (Some((b'R', _)), true) => messages(bytes).all(|(kind, _)| kind != b'E'),
         (Some((b'p', _) | (b'X', [])), false) => true,

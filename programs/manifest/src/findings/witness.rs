@@ -295,7 +295,10 @@ impl<'m> Witness<'m> {
         } else if act.meaning.is_continuation {
             return None;
         }
-        if matches!(act.meaning.protocol, Protocol::Postgres | Protocol::MySql | Protocol::Redis) {
+        if matches!(
+            act.meaning.protocol,
+            Protocol::Postgres | Protocol::MySql | Protocol::Redis | Protocol::MongoDb
+        ) {
             self.stores.insert(to);
         }
         // The execution of a prepared statement has only its values.

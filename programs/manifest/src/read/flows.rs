@@ -87,7 +87,7 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
 
 pub(super) fn stores(checks: &Table) -> Result<Option<Vec<Address>>, Error> {
     let store = |url: &Value| {
-        let problem = "this is no URL of PostgreSQL, MySQL or Redis; write one such as";
+        let problem = "this is no URL of PostgreSQL, MySQL, MongoDB or Redis; write one such as";
         Address::parse(url.string()?)
             .ok_or_else(|| url.error_with(problem, "\"postgres://user:password@db/shop\""))
     };

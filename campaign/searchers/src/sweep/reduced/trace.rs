@@ -61,12 +61,12 @@ impl Kind {
     }
 }
 
-fn is_sql(step: &Step) -> bool {
-    matches!(step.meaning.protocol, Protocol::Postgres | Protocol::MySql)
+fn has_commits(step: &Step) -> bool {
+    matches!(step.meaning.protocol, Protocol::Postgres | Protocol::MySql | Protocol::MongoDb)
 }
 
 fn is_of_database(step: &Step) -> bool {
-    is_sql(step) || step.meaning.protocol == Protocol::Redis
+    has_commits(step) || step.meaning.protocol == Protocol::Redis
 }
 
 fn passage(step: &Step) -> Option<Passage> {
@@ -146,7 +146,7 @@ pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
         let node = steps[received].id.node;
         Some(steps[received..replied].iter().any(|it| it.id.node == node && it.action.is_on_file()))
     };
-    let all = exchanges(steps).into_iter().filter(|it| is_sql(&steps[it.sent]));
+    let all = exchanges(steps).into_iter().filter(|it| has_commits(&steps[it.sent]));
     let all = Vec::from_iter(
         all.filter(|it| steps[it.sent].meaning.is_effect()).map(|it| (it, writes(&it))),
     );
@@ -189,7 +189,7 @@ pub(super) fn items(steps: &[Step], system: &System) -> Vec<Item> {
             _ if !stores.contains(&peer) || !step.meaning.is_effect() || is_open || is_refused => {
                 Kind::Statement
             }
-            Protocol::Postgres | Protocol::MySql => Kind::Commit,
+            _ if has_commits(step) => Kind::Commit,
             // Most messages of an unknown protocol are reads.
             Protocol::Unknown if !samples[it.sent] => Kind::Statement,
             _ => Kind::Write,

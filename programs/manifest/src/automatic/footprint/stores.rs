@@ -61,6 +61,9 @@ impl Manifest {
             let host = failover.map_or_else(|| self.host(node), |it| it.group.clone());
             let kinds = [Kind::Postgres, Kind::Mysql, Kind::Redis];
             servers.extend(kinds.map(|kind| (kind, host.clone(), kind.port())));
+            if host.contains("mongo") || self.node(node).1.run.words.concat().contains("mongo") {
+                servers.push((Kind::MongoDb, host, Kind::MongoDb.port()));
+            }
         }
         let mut seen = BTreeSet::new();
         servers.retain(|server| seen.insert(server.clone()));
