@@ -142,6 +142,17 @@ fn plain_line(line: &str) -> String {
     String::from_iter(letters)
 }
 
+/// The last line that reports an error. Runtimes indent the stacks and the dumps that follow such a line.
+pub(crate) fn last_error(output: &str) -> Option<&str> {
+    const SIGNS: [&str; 7] =
+        ["error:", "error)", "error [", "exception:", "fatal", "panic:", "refused"];
+    let errors = output.lines().filter(|line| {
+        let line = line.to_lowercase();
+        SIGNS.iter().any(|it| line.contains(it))
+    });
+    errors.max_by_key(|line| !line.starts_with([' ', '\t']))
+}
+
 pub(crate) fn last_lines(text: &str, count: usize) -> Vec<&str> {
     let mut lines: Vec<_> = text.lines().collect();
     lines.split_off(lines.len().saturating_sub(count))

@@ -181,3 +181,13 @@ fn a_start_that_fails_with_an_unexpanded_variable_says_so() {
         assert_eq!(error.contains("no shell expands"), has_hint, "{error}");
     }
 }
+
+#[test]
+fn a_failed_start_shows_the_error_before_a_long_dump() {
+    let project = Project::new("name = 'test'\nnodes.web = { run = 'sh web.sh', ready.port = 80 }");
+    let script =
+        "echo 'Error: connect ECONNREFUSED 127.0.0.1:27017'; seq -f '  error: %g' 40; sleep 99";
+    let project = project.with("web.sh", script);
+    assert_refused(&project, "Error: connect ECONNREFUSED 127.0.0.1:27017");
+    assert_refused(&project, "Each node has its own localhost");
+}

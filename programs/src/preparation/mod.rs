@@ -44,7 +44,7 @@ use crate::groups::{Group, Names, nodes_of};
 use crate::installed::Given;
 use crate::isolation::Mix;
 use crate::node::Tunables;
-use crate::output::{last_lines, without_colours};
+use crate::output::{last_error, last_lines, without_colours};
 use crate::program::Code;
 use crate::startup::{Dependencies, Progress, Startup, dependencies};
 use crate::{Executable, Node, volumes};
@@ -382,6 +382,10 @@ fn state_of(actor: &mut Actor) -> String {
             nothing if nothing.is_empty() => "\nIt has printed nothing.".to_owned(),
             lines => format!("\nIts last output:{lines}"),
         };
+    let error = last_error(&output).unwrap_or_default();
+    if !text.contains(error) {
+        text.insert_str(0, &format!("\nIts last error:\n    {:.300}", error.trim()));
+    }
     if let Some(end) = &actor.restarts.last_end {
         text.insert_str(0, &format!("\nAfter start {}, it {end}.", actor.restarts.count));
     }
@@ -391,6 +395,11 @@ fn state_of(actor: &mut Actor) -> String {
     }
     text += &actor.hidden_paths();
     text += &crate::calendar::invalid_certificates(actor);
+    let is_local = ["localhost", "127.0.0.1"].iter().any(|it| error.contains(it));
+    if is_local && error.to_lowercase().contains("refused") {
+        return text
+            + "\nEach node has its own localhost. To reach another node, use the name of its group.";
+    }
     text.extend(actor.running.as_mut().map(|running| missing_features(running.kernel())));
     if actor.is_alive() && !actor.kernel().live_threads().is_empty() {
         text += "\nIts threads:";
