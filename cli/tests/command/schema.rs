@@ -42,7 +42,7 @@ fn needed(table: &[&str], key: &str) -> Value {
             json!({ "request": ANY, "id": "{number}", "done": { "command": "a" } })
         }
         (["operators", _], "effect" | "within") => json!({ "run": "a", "in": ANY }),
-        (["nodes", _], "server" | "server_options") => json!({ "server": "redis" }),
+        (["nodes", _], "server" | "server_options" | "replica_of") => json!({ "server": "redis" }),
         (["nodes" | "operators", _] | [.., "post_start"], _) => json!({ "run": "a" }),
         ([.., "health"], _) => json!({ "command": "a" }),
         (["known"], _) => json!({ "name": "a", "failure": "a" }),

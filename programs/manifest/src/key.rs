@@ -39,6 +39,7 @@ impl Hash for Manifest {
             compose,
             name,
             groups,
+            replicas,
             clients,
             http,
             flows,
@@ -56,7 +57,7 @@ impl Hash for Manifest {
             options,
             settings,
         } = self;
-        (named_files, folder, text, compose, name, groups).hash(into);
+        (named_files, folder, text, compose, name, groups, replicas).hash(into);
         (clients, http, flows, work, outside, checks, operators, varied, known).hash(into);
         (is_draft, set_up, phases, faults, switches, options, settings).hash(into);
     }

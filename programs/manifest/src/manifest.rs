@@ -1,5 +1,6 @@
 //! The content of a manifest, with all placeholders filled in.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::{Path, PathBuf};
@@ -48,6 +49,8 @@ pub struct Manifest {
     pub(crate) name: String,
     /// Servers, clients and checks, in the order of the numbers of their nodes.
     pub(crate) groups: Vec<Group>,
+    /// The primary of each node that is a read replica.
+    pub(crate) replicas: BTreeMap<NodeId, NodeId>,
     pub(crate) clients: Option<Clients>,
     /// The requests of clients that have no process.
     pub(crate) http: Option<Endpoints>,

@@ -38,3 +38,30 @@ fn errors_point_at_the_keys_of_the_user() {
         assert_refused(&project(keys, "true"), error);
     }
 }
+
+#[test]
+fn a_replica_needs_one_primary_of_its_own_kind() {
+    for (primary, replica, error) in [
+        ("server = 'redis'", "server = 'redis', replica_of = 'db'", "only ready-made PostgreSQL"),
+        ("server = 'mysql'", "server = 'mysql', replica_of = 'dbs'", "there is no group `dbs`"),
+        ("server = 'mysql'", "server = 'mysql', replica_of = 'copy'", "copy is a replica itself"),
+        ("server = 'redis'", "server = 'mysql', replica_of = 'db'", "db runs another server"),
+        ("server = 'mysql'\ncount = 2", "server = 'mysql', replica_of = 'db'", "a primary is a"),
+        ("server = 'mysql'\nfailover = 'mysql'", "server = 'mysql', replica_of = 'db'", "a read"),
+    ] {
+        let keys = format!("{primary}\n[nodes]\ncopy = {{ {replica} }}");
+        assert_refused(&project(&keys, "true"), &format!("nodes.copy.replica_of: {error}"));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_replica_has_the_data_of_a_cached_job_and_follows_its_primary() {
+    let keys = r#"server = "postgres"
+        [nodes]
+        copy = { server = "postgres", replica_of = "db" }
+        job = { run = "psql -h db -U postgres -c 'create table t (a int)'", depends_on = "db", once = true, cache = true }"#;
+    let check = r#"ask() { psql -h $1 -U postgres -Atc "$2"; }
+        ask db 'insert into t values (7)' && ! ask copy 'delete from t' && [ "$(ask copy 'table t')" = 7 ]"#;
+    project(keys, check).assert_passes(1);
+}

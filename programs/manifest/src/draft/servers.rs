@@ -229,7 +229,7 @@ impl Server {
     pub(super) fn table(&self) -> Result<String, String> {
         let Server { ready_made: ReadyMade { name, .. }, about, .. } = self;
         self.ready_made
-            .recipe()
+            .check_installed()
             .map(|_| format!("# {about}\n[nodes.{name}]\nserver = \"{name}\"\n"))
     }
 }

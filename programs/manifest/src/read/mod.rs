@@ -84,6 +84,7 @@ const SERVER_KEYS: &[&str] = &[
     "failover",
     "server",
     "server_options",
+    "replica_of",
 ];
 const CLIENT_KEYS: &[&str] = &[
     "count",
@@ -229,6 +230,7 @@ fn of_tables(
         installations: Default::default(),
         text: text.to_owned(),
         name: check_name(name.string()?).map_err(|remedy| name.error(remedy))?.to_owned(),
+        replicas: crate::servers::primaries(tables, &groups),
         groups,
         folder,
         clients: clients.map(clients::read).transpose()?,

@@ -65,10 +65,7 @@ impl Survey {
             outside,
             ..Survey::default()
         };
-        survey.find_servers(
-            laboratory,
-            manifest.checks.stores.as_ref().is_some_and(|it| !it.is_empty()),
-        )?;
+        survey.find_servers(laboratory, manifest)?;
         survey.base.calls = survey.calls(laboratory);
         Ok(survey)
     }
@@ -185,8 +182,11 @@ impl Survey {
     fn find_servers(
         &mut self,
         laboratory: &mut Laboratory<'_>,
-        is_listed: bool,
+        manifest: &Manifest,
     ) -> Result<(), String> {
+        let is_listed = manifest.checks.stores.as_ref().is_some_and(|it| !it.is_empty());
+        let replicas = manifest.replicas.keys().map(|it| manifest.host(*it));
+        let replicas = Vec::from_iter(replicas.map(|it| laboratory.kernel().look_up(&it)));
         let (logins, mut seen, mut first) = (self.logins.clone(), BTreeSet::new(), 0);
         for group in logins
             .chunk_by(|one, next| !is_listed && (&one.host, one.port) == (&next.host, next.port))
@@ -194,7 +194,7 @@ impl Survey {
             let server = (laboratory.kernel().look_up(&group[0].host), group[0].port);
             let positions = first..first + group.len();
             first = positions.end;
-            if !seen.insert(server) && !is_listed {
+            if (!seen.insert(server) || replicas.contains(&server.0)) && !is_listed {
                 continue;
             }
             for (database, (position, reading)) in self.read_server(laboratory, positions)? {
