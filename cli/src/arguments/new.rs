@@ -21,7 +21,7 @@ run --example simulate`, which has the subcommands of this one.")]
 pub(crate) struct New {
     /// Name of a new package and of its folder, which must not exist yet.
     pub(crate) name: Option<String>,
-    /// Add these servers to the manifest: postgres, mysql, redis or rabbitmq. sqlite adds none.
+    /// Add these servers to the manifest: postgres, mysql, mongodb, redis or rabbitmq. sqlite adds none.
     #[arg(long, value_name = "SERVERS", value_delimiter = ',')]
     pub(crate) with: Vec<String>,
     /// Do not try the manifest in a run without faults.

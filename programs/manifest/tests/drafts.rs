@@ -249,7 +249,7 @@ fn the_dependencies_of_an_application_name_its_servers() {
 #[ignore = "slow"]
 fn a_note_names_the_variables_that_the_code_reads() {
     let notes = |code| draft_of(&["requirements.txt redis", code]);
-    assert!(notes("a.py host = os.getenv('REDIS_HOST')").contains("needs of REDIS_HOST in [env]"));
+    assert!(notes("a.py host = os.getenv('REDIS_DSN')").contains("needs of REDIS_DSN in [env]"));
     assert!(!notes("a.js process.env.REDIS_URL ?? process.env.REDIS_HOST").contains("needs of"));
 }
 
@@ -280,4 +280,91 @@ fn a_checkout_can_do_without_its_compose_file() {
 fn only_a_draft_for_node_has_an_age() {
     let files = [r#"package.json {"scripts": {"start": "node a.js"}}"#, "manage.py django"];
     assert_eq!(files.map(|it| draft_of(&[it]).contains("\nage = ")), [true, false]);
+}
+
+#[track_caller]
+fn assert_has(text: &str, parts: &[&str]) {
+    parts.iter().for_each(|part| assert!(text.contains(part), "{part}: {text}"));
+}
+
+#[test]
+fn frameworks_need_no_procfile() {
+    const THEME: &str = r#"themes/a/package.json {"scripts": {"start": "watch"}}"#;
+    const GO: &str = "cmd/shop/main.go \nfunc main() { http.ListenAndServe(\":8080\", nil) }";
+    const NEXT: &str = r#"package.json {"dependencies": {"next": "16"}}"#;
+    const QUEUE: &str = ".env QUEUE_CONNECTION=database";
+    const SCHEDULE: &str = "routes/console.php Schedule::job($a)";
+    for (files, nodes, parts) in [
+        (
+            &["index.php <?php", THEME][..],
+            "web",
+            &["-S 0.0.0.0:8000 -t .\"", "left out `watch"][..],
+        ),
+        (&["artisan ", "public/index.php "], "migrate web", &["-t public", "migrate --force"]),
+        (&["artisan ", QUEUE, SCHEDULE], "migrate worker scheduler", &["queue:work"]),
+        (
+            &["a/config/application.rb ", "a/db/schema.rb ", "a/Gemfile gem 'good_job'"],
+            "migrate web worker",
+            &["rails server -b 0.0.0.0 -p 8000", "db:prepare", "/project/a\""],
+        ),
+        (&["config/application.rb ", "Procfile web: puma"], "web", &["run = \"puma\""]),
+        (
+            &["go.mod ", GO, "cmd/worker/a.go \nfunc main()", "cmd/lint/a.go \nfunc main()"],
+            "web worker",
+            &["run `go build -o bin/shop ./cmd/shop`", "//web:8080"],
+        ),
+        (&[NEXT], "web", &["run = \"next start\"", "run `npx next build`", "//web:3000"]),
+        (&[NEXT, "a/go.mod ", "a/a.go \nfunc main()"], "web", &["left out `bin/app`"]),
+    ] {
+        let text = draft_of(files);
+        let names = text.lines().filter_map(|it| it.strip_prefix("[nodes.")?.strip_suffix(']'));
+        assert_eq!(Vec::from_iter(names).join(" "), nodes, "{text}");
+        assert_has(&text, parts);
+    }
+}
+
+#[test]
+fn variables_lead_from_localhost_to_the_nodes() {
+    let text = draft_of(&[
+        ".env DB_CONNECTION=pgsql\nDB_HOST=127.0.0.1\nDB_PORT=5433\nDB_PASSWORD=hunter22\nHOST=localhost
+        MAIN=postgresql+asyncpg://me:hunter22@localhost/shop\nFAR=postgres://localhost.example/a
+        REDIS_HOST=localhost\nSMTP_URL=smtp://me:hunter22@localhost:1025",
+        "a.py os.getenv('DB_NAME'), os.getenv('REPORT_DB_HOST')",
+    ]);
+    assert_has(
+        &text,
+        &[
+            "added postgres, since .env has DB_CONNECTION",
+            "\nDB_HOST = \"postgres\"\nDB_NAME = \"postgres\"",
+            "DB_PORT = \"5432\"",
+            "REPORT_DB_HOST = \"postgres\"",
+            "MAIN = \"postgresql+asyncpg://postgres@postgres:5432/postgres\"",
+            "SMTP_URL = \"smtp://mail.example.com:1025\"",
+        ],
+    );
+    assert!(!["hunter22", "FAR", "\nHOST", "redis"].iter().any(|it| text.contains(it)), "{text}");
+}
+
+#[test]
+fn mongodb_gets_a_node_or_a_note() {
+    let text = draft_of(&[".env SHOP=mongodb://localhost:27017/shop"]);
+    match text.contains("[nodes.mongodb]") {
+        true => assert_has(&text, &["SHOP = \"mongodb://mongodb:27017/shop\""]),
+        false => assert_has(&text, &["mongodb is not on the PATH", "SHOP of .env names localhost"]),
+    }
+}
+
+#[test]
+fn only_a_web_server_with_shared_data_has_two_instances() {
+    const PROCESSES: &str = "Procfile web: a\nworker: b\nclock: c";
+    const DRIVER: &str = "requirements.txt psycopg";
+    for (files, doubled) in [
+        (&[PROCESSES, DRIVER][..], 1),
+        (&[PROCESSES], 0),
+        (&[PROCESSES, "requirements.txt redis", "a.db SQLite format 3\0"], 0),
+        (&["index.php pg_connect()"], 0),
+        (&["artisan ", "public/index.php ", DRIVER, ".env SESSION_DRIVER=database"], 1),
+    ] {
+        assert_eq!(draft_of(files).matches("\ncount = 2").count(), doubled, "{files:?}");
+    }
 }

@@ -75,3 +75,9 @@ pub(super) fn port_in_code(code: &str) -> Option<u16> {
         number.parse().ok().filter(|port| *port >= 80)
     })
 }
+
+/// The fixed port in a program in Go, as in `http.ListenAndServe(":8080", nil)`.
+pub(super) fn port_in_go(code: &str) -> Option<u16> {
+    let port = |text: &str| text.trim_start_matches(ANY).strip_prefix(':')?.parse().ok();
+    code.split('"').find_map(port).filter(|port| *port >= 80)
+}

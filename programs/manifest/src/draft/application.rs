@@ -5,14 +5,20 @@ use std::path::Path;
 
 use serde_json::json;
 
-use super::address::{port_in_code, reachable};
-use super::process::{Process, Role};
+use super::address::{port_in_code, port_in_go, reachable};
+use super::process::{Build, Process, Role};
 use super::repository::Repository;
 use super::scripts::{self, PROCFILE};
-use super::{Draft, commented, python};
+use super::{Draft, commented, frameworks, python};
 
 /// Most processes with tables. A manifest has a limited size.
 const PROCESSES: usize = 40;
+
+/// Workers and schedulers stay single, as a platform starts them.
+const TWO_INSTANCES: &str = "\
+# Two instances, as behind a load balancer. If you only ever run one, remove this line.
+count = 2
+";
 
 pub(super) struct Application<'a> {
     folder: &'a Path,
@@ -25,6 +31,8 @@ pub(super) struct Application<'a> {
     shared: BTreeSet<String>,
     /// Its servers are known to keep their data on disks, and to have no jobs of their own.
     pub(super) caches_jobs: bool,
+    /// Its data are in a database server, which several instances can share.
+    pub(super) can_scale: bool,
 }
 
 impl<'a> Application<'a> {
@@ -41,11 +49,17 @@ impl<'a> Application<'a> {
             port: 8000,
             shared: BTreeSet::new(),
             caches_jobs: false,
+            can_scale: false,
         };
-        // The `package.json` of a project in Python usually belongs to its front end, so it comes last.
-        for find in [scripts::of_procfile, python::processes, scripts::of_packages] {
-            application.add(find(repository));
+        application.add(scripts::of_procfile(repository));
+        application.add(python::processes(repository));
+        // The `package.json` of a project in another language usually belongs to its front end, so it comes last.
+        let mut further = [frameworks::processes(repository), scripts::of_packages(repository)];
+        if scripts::has_top_server(repository) && further[0].iter().all(|it| !it.folder.is_empty())
+        {
+            further.reverse();
         }
+        further.into_iter().for_each(|found| application.add(found));
         application.processes.sort_by_key(|it| (!it.is_active, it.role));
         application.set_addresses(repository, recorded_port);
         application
@@ -100,8 +114,11 @@ impl<'a> Application<'a> {
                 let mut files =
                     line.split(' ').map(|word| repository.read(&format!("{}{word}", web.folder)));
                 let port = port.or_else(|| files.find_map(|code| port_in_code(&code)));
+                let is_go = web.source.ends_with(".go");
+                let port =
+                    port.or_else(|| port_in_go(&repository.read(&web.source)).filter(|_| is_go));
                 // A program that is told no port probably has the recorded one in its settings.
-                let may_choose = web.source.ends_with(PROCFILE) && !line.contains("PORT");
+                let may_choose = is_go || web.source.ends_with(PROCFILE) && !line.contains("PORT");
                 let port = port.or(recorded_port.filter(|_| may_choose));
                 self.port = port.unwrap_or(if web.is_of_node() { 3000 } else { self.port });
             }
@@ -133,6 +150,7 @@ impl<'a> Application<'a> {
             if process.is_active {
                 draft.text += &format!("\n# From {source}.\n{}", self.table(process));
                 draft.notes.push(format!("found {name} in {source}: {line}"));
+                self.ask_for_build(process, draft);
             } else {
                 let table = commented(&self.table(process));
                 draft.text += &format!(
@@ -148,6 +166,17 @@ impl<'a> Application<'a> {
         }
         if let Some(Process { name, .. }) = self.active(Role::Web) {
             draft.notes.push(format!("{name} must listen at 0.0.0.0:{}", self.port));
+        }
+    }
+
+    /// Adds a note if a process is not built yet. A trial would then fail.
+    fn ask_for_build(&self, Process { name, folder, build, .. }: &Process, draft: &mut Draft) {
+        if let Some(Build { product, command }) = build
+            && !self.folder.join(folder).join(product).is_file()
+        {
+            let place = if folder.is_empty() { "" } else { " in " };
+            draft.notes.push(format!("{name} is not built yet; run `{command}`{place}{folder}"));
+            draft.can_be_tried = false;
         }
     }
 
@@ -173,6 +202,12 @@ impl<'a> Application<'a> {
     fn table(&self, process: &Process) -> String {
         let Process { name, role, folder, variables, .. } = process;
         let mut text = format!("[nodes.{name}]\nrun = {}\n", json!(process.command(self.folder)));
+        if let Some(Build { command, .. }) = &process.build {
+            text.insert_str(0, &format!("# Run `{command}` after each change of the code.\n"));
+        }
+        if *role == Role::Web && self.can_scale && !process.has_local_sessions {
+            text += TWO_INSTANCES;
+        }
         if let Some(folder) = folder.strip_suffix('/') {
             text += &format!("working_folder = \"/project/{folder}\"\n");
         }

@@ -4,6 +4,7 @@ mod address;
 mod application;
 mod compose;
 mod flows;
+mod frameworks;
 mod openapi;
 mod process;
 mod python;
@@ -11,6 +12,7 @@ mod repository;
 mod scripts;
 mod servers;
 mod trial;
+mod variables;
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -20,6 +22,7 @@ use self::flows::Recordings;
 use self::repository::Repository;
 use self::servers::{SERVERS, Server};
 pub use self::trial::try_out;
+use self::variables::Variables;
 use crate::servers::ReadyMade;
 use crate::{Error, read};
 
@@ -84,22 +87,22 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         ReadyMade::named(name).map_err(refused)?;
         notes.push(format!("added {name}"));
     }
-    let files = servers::sqlite_files(&repository);
+    let (files, given) = (servers::sqlite_files(&repository), Variables::of(&repository));
     let servers = match servers {
-        [] => servers::used(&repository, files.first().copied(), &mut notes),
+        [] => servers::used(&repository, &given, files.first().copied(), &mut notes),
         named => SERVERS
             .iter()
             .filter(|it| named.iter().any(|name| name == it.ready_made.name))
             .collect(),
     };
-    notes.extend(servers::other_variables(&repository, &servers));
+    let redirected = given.redirected(&servers, &mut notes);
     notes.extend(servers::local_addresses(&repository));
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
     let mut application = Application::of(&repository, &names, recordings.port());
     application.caches_jobs = true;
-    if !servers.iter().any(|it| it.is_sql()) {
-        application.share(&files);
-    }
+    let files = if servers.iter().any(|it| it.is_sql()) { Vec::new() } else { files };
+    application.share(&files);
+    application.can_scale = files.is_empty() && servers.iter().any(|it| it.is_database());
 
     let mut text = format!(
         "# A simulation of this project under faults. Each table of `nodes` is a host with that name.\nname = \"{}\"\n{DRAFT}",
@@ -112,9 +115,9 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         text += "env_file = \".env\"\n";
     }
     text += "\n# The variables of all nodes. Use the names that your application reads.\n[env]\n";
-    text.extend(
-        variables(&application, &servers).iter().map(|(name, it)| format!("{name} = \"{it}\"\n")),
-    );
+    let mut variables = usual_variables(&repository, &application, &servers);
+    variables.extend(redirected);
+    text.extend(variables.iter().map(|(name, it)| format!("{name} = \"{it}\"\n")));
     for server in &servers {
         text += &format!("\n{}", server.table().map_err(refused)?);
     }
@@ -140,11 +143,23 @@ fn name_of(folder: &Path) -> String {
     read::check_name(&name.replace([' ', '.'], "-")).unwrap_or("app").to_owned()
 }
 
-fn variables(application: &Application, servers: &[&Server]) -> BTreeMap<String, String> {
+fn usual_variables(
+    repository: &Repository,
+    application: &Application,
+    servers: &[&Server],
+) -> BTreeMap<String, String> {
     let mut all = BTreeMap::from([("PORT".to_owned(), application.port.to_string())]);
-    for Server { ready_made: ReadyMade { name, .. }, variable, url, .. } in servers {
+    let gems = repository.read("Gemfile");
+    for server @ Server { ready_made: ReadyMade { name, .. }, variable, .. } in servers {
+        // Rails takes the scheme for the name of its adapter, and the driver `pq` of Go insists on TLS.
+        let adapter =
+            ["mysql2", "trilogy"].into_iter().find(|it| *name == "mysql" && gems.contains(it));
+        let mut url = server.url(adapter.unwrap_or(server.names[0]), server.database);
+        if *name == "postgres" && repository.has("go.mod") {
+            url += "?sslmode=disable";
+        }
         let own = all.contains_key(*variable).then(|| format!("{}_URL", name.to_uppercase()));
-        all.insert(own.unwrap_or((*variable).to_owned()), (*url).to_owned());
+        all.insert(own.unwrap_or((*variable).to_owned()), url);
     }
     if application.processes.iter().any(|it| it.line.contains("celery "))
         && let Some(broker) = all.get("AMQP_URL").or(all.get("REDIS_URL"))

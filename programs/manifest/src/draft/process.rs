@@ -29,6 +29,15 @@ pub(super) struct Process {
     pub(super) mark: String,
     /// If false, its table is a comment.
     pub(super) is_active: bool,
+    /// It keeps the sessions of its users in files, which a second instance would not see.
+    pub(super) has_local_sessions: bool,
+    pub(super) build: Option<Build>,
+}
+
+/// A file that a process needs, and the command with which the user makes it. Both refer to the working folder.
+pub(super) struct Build {
+    pub(super) product: String,
+    pub(super) command: String,
 }
 
 impl Process {
@@ -54,6 +63,8 @@ impl Process {
             variables: Vec::new(),
             mark: line.trim().to_owned(),
             is_active: true,
+            has_local_sessions: false,
+            build: None,
         }
     }
 

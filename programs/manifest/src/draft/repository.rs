@@ -1,11 +1,12 @@
 //! The files of a repository that may belong to its application.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 use std::fs::{self, File};
 use std::io::Read;
 use std::path::Path;
 
 use super::process::has_word;
+use crate::read::env_file;
 
 /// Most folders that are searched.
 const FOLDERS: usize = 5_000;
@@ -71,6 +72,15 @@ impl Repository<'_> {
             file.take(most as u64).read_to_end(&mut bytes).ok();
         }
         String::from_utf8_lossy(&bytes).trim_start_matches('\u{feff}').to_owned()
+    }
+
+    /// The variables in the `.env` of a folder, up to its first error.
+    pub(super) fn variables(&self, folder: &str) -> BTreeMap<String, String> {
+        let (file, mut all) = (format!("{folder}.env"), Vec::new());
+        if self.has(&file) {
+            env_file::read(&self.folder.join(file), &mut all).ok();
+        }
+        all.into_iter().collect()
     }
 
     /// The folders with a file of this name. Each is empty, or ends with a slash.

@@ -2,7 +2,7 @@
 
 use serde_json::Value;
 
-use super::process::{Process, Role, has_word, names_worker, needs_shell};
+use super::process::{Build, Process, Role, has_word, names_worker, needs_shell};
 use super::repository::Repository;
 
 pub(super) const PROCFILE: &str = "Procfile";
@@ -11,12 +11,26 @@ const PACKAGE: &str = "package.json";
 const WEB_SERVERS: [&str; 7] =
     ["PORT", "gunicorn", "uvicorn", "hypercorn", "daphne", "runserver", "puma"];
 const WORKERS: [&str; 6] = ["arq", "dramatiq", "huey", "sidekiq", "qcluster", "jobs"];
-/// Programs that only serve a front end.
-const FRONT_ENDS: [&str; 7] =
-    ["react-scripts", "vite", "ng", "webpack", "parcel", "expo", "vue-cli-service"];
+/// Programs that only serve or build a front end.
+const FRONT_ENDS: [&str; 9] = [
+    "react-scripts",
+    "vite",
+    "ng",
+    "webpack",
+    "parcel",
+    "expo",
+    "vue-cli-service",
+    "chokidar",
+    "wp-scripts",
+];
 /// Words in the names of scripts that do not run in production.
 const TOOLS: [&str; 9] =
     ["build", "test", "lint", "dev", "watch", "debug", "deploy", "stop", "logs"];
+/// Files that libraries keep beside their migrations, with the commands that apply the migrations.
+const MIGRATIONS: [(&str, &str); 2] = [
+    ("prisma/migrations/migration_lock.toml", "prisma migrate deploy"),
+    ("drizzle/meta/_journal.json", "drizzle-kit migrate"),
+];
 
 pub(super) fn of_procfile(repository: &Repository) -> Vec<Process> {
     let Some(folder) = repository.folders_with(PROCFILE).next() else { return Vec::new() };
@@ -96,15 +110,47 @@ fn of_package(repository: &Repository, folder: &str) -> impl Iterator<Item = Pro
     let role = if names_worker(folder) { Role::Worker } else { Role::Web };
     let main = first(role, &["start:prod", "start", "start:web", "start:api", "start:server"])
         .or(file(role, "server.js"));
+    let main = with_next(repository, folder, main);
     if workers.is_empty() && role == Role::Web {
         workers.extend(file(Role::Worker, "worker.js"));
     }
-    let migration = first(Role::Migration, &["migrate", "db:migrate"]);
+    let migration = first(Role::Migration, &["migrate", "db:migrate"])
+        .or_else(|| migration_of_library(repository, folder));
     let seed = first(Role::Seed, &["seed", "db:seed"]);
     [migration, seed, main].into_iter().flatten().chain(workers)
 }
 
+/// Next.js needs no script, but a build.
+fn with_next(repository: &Repository, folder: &str, main: Option<Process>) -> Option<Process> {
+    if !package_in(repository, folder)["dependencies"]["next"].is_string() {
+        return main;
+    }
+    let has_script = scripts_in(repository, folder)["build"].is_string();
+    let command = if has_script { "npm run build" } else { "npx next build" }.to_owned();
+    Some(Process {
+        variables: vec![("NEXT_TELEMETRY_DISABLED", "1".to_owned())],
+        build: Some(Build { product: ".next/BUILD_ID".to_owned(), command }),
+        ..main
+            .unwrap_or_else(|| Process::new(Role::Web, "next start", &format!("{folder}{PACKAGE}")))
+    })
+}
+
+fn migration_of_library(repository: &Repository, folder: &str) -> Option<Process> {
+    let mut all = MIGRATIONS.iter().map(|(file, line)| (format!("{folder}{file}"), line));
+    let (source, line) = all.find(|it| repository.has(&it.0))?;
+    Some(Process::new(Role::Migration, line, &source))
+}
+
+/// True if the top of the repository has a server in Node.js.
+pub(super) fn has_top_server(repository: &Repository) -> bool {
+    of_package(repository, "").any(|it| it.role == Role::Web)
+}
+
 fn scripts_in(repository: &Repository, folder: &str) -> Value {
+    package_in(repository, folder)["scripts"].clone()
+}
+
+fn package_in(repository: &Repository, folder: &str) -> Value {
     let text = repository.read(&format!("{folder}{PACKAGE}"));
-    serde_json::from_str::<Value>(&text).unwrap_or_default()["scripts"].clone()
+    serde_json::from_str(&text).unwrap_or_default()
 }

@@ -1,34 +1,44 @@
 //! Finds the databases and brokers that an application uses.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::path::PathBuf;
 
 use stormglass_stores::Address;
 
 use super::repository::Repository;
-use crate::servers::{MYSQL, POSTGRES, RABBITMQ, REDIS, ReadyMade};
+use super::variables::Variables;
+use crate::servers::{MONGODB, MYSQL, POSTGRES, RABBITMQ, REDIS, ReadyMade};
 
 pub(super) struct Server {
     /// Its name is also the name of its host.
     pub(super) ready_made: &'static ReadyMade,
     /// The comment above its table.
     about: &'static str,
-    /// The variable from which applications usually take its address, and the value.
+    /// The variable from which applications usually take its address.
     pub(super) variable: &'static str,
-    pub(super) url: &'static str,
+    /// The starts of its names in schemes and variables. The first name is its usual scheme.
+    pub(super) names: &'static [&'static str],
+    pub(super) port: u16,
+    /// Empty if it needs no login.
+    pub(super) user: &'static str,
+    pub(super) password: &'static str,
+    pub(super) database: &'static str,
     /// The libraries with which applications reach it.
     drivers: &'static [&'static str],
     /// The starts of the names of other variables that may hold its address.
-    prefixes: &'static [&'static str],
+    pub(super) prefixes: &'static [&'static str],
 }
 
-pub(super) static SERVERS: [Server; 4] = [
+pub(super) static SERVERS: [Server; 5] = [
     Server {
         ready_made: &POSTGRES,
         about: "PostgreSQL, with the user and the database `postgres`. It takes any password.",
         variable: "DATABASE_URL",
-        url: "postgresql://postgres@postgres:5432/postgres",
+        names: &["postgresql", "postgres", "pg"],
+        port: 5432,
+        user: "postgres",
+        password: "",
+        database: "postgres",
         drivers: &[
             "psycopg",
             "psycopg2",
@@ -42,6 +52,8 @@ pub(super) static SERVERS: [Server; 4] = [
             "postgresql",
             "pgx",
             "pq",
+            "pgsql",
+            "ext-pdo_pgsql",
         ],
         prefixes: &["DB_", "DATABASE_", "POSTGRES_"],
     },
@@ -49,7 +61,11 @@ pub(super) static SERVERS: [Server; 4] = [
         ready_made: &MYSQL,
         about: "MySQL or MariaDB, with the database `app`, and the user `app` without a password.",
         variable: "DATABASE_URL",
-        url: "mysql://app@mysql:3306/app",
+        names: &["mysql", "maria", "trilogy"],
+        port: 3306,
+        user: "app",
+        password: "",
+        database: "app",
         drivers: &[
             "mysqlclient",
             "pymysql",
@@ -58,14 +74,44 @@ pub(super) static SERVERS: [Server; 4] = [
             "mysql-connector-python",
             "mysql",
             "mysql2",
+            "mysqli",
+            "trilogy",
+            "ext-mysqli",
+            "ext-pdo_mysql",
         ],
         prefixes: &["DB_", "DATABASE_", "MYSQL_"],
+    },
+    Server {
+        ready_made: &MONGODB,
+        about: "MongoDB, as a replica set of one member, without a login.",
+        variable: "MONGODB_URI",
+        names: &["mongodb", "mongo"],
+        port: 27017,
+        user: "",
+        password: "",
+        database: "app",
+        drivers: &[
+            "mongodb",
+            "mongoose",
+            "pymongo",
+            "motor",
+            "mongoengine",
+            "beanie",
+            "mongoid",
+            "mongo-driver",
+            "mongodb/mongodb",
+        ],
+        prefixes: &["MONGO"],
     },
     Server {
         ready_made: &REDIS,
         about: "Redis, which syncs each change. If yours does not, add: server_options = \"--appendfsync everysec\"",
         variable: "REDIS_URL",
-        url: "redis://redis:6379/0",
+        names: &["redis", "valkey"],
+        port: 6379,
+        user: "",
+        password: "",
+        database: "0",
         drivers: &[
             "redis",
             "django-redis",
@@ -84,35 +130,63 @@ pub(super) static SERVERS: [Server; 4] = [
         ready_made: &RABBITMQ,
         about: "RabbitMQ, with the user and the password `guest`. Each of its starts takes many seconds.",
         variable: "AMQP_URL",
-        url: "amqp://guest:guest@rabbitmq:5672",
+        names: &["amqp", "rabbit"],
+        port: 5672,
+        user: "guest",
+        password: "guest",
+        database: "",
         drivers: &["pika", "aio-pika", "amqplib", "bunny", "amqp091-go"],
         prefixes: &["AMQP_", "RABBITMQ_"],
     },
 ];
 
 /// The files that list the direct dependencies of an application.
-const DEPENDENCIES: [&str; 6] =
-    ["requirements.txt", "pyproject.toml", "Pipfile", "package.json", "Gemfile", "go.mod"];
+const DEPENDENCIES: [&str; 8] = [
+    "requirements.txt",
+    "pyproject.toml",
+    "Pipfile",
+    "package.json",
+    "Gemfile",
+    "go.mod",
+    "composer.json",
+    "schema.prisma",
+];
 
-/// The installed servers whose drivers the application depends on. A file of `sqlite` may take the place of one.
+/// Code in PHP that opens a database, with its driver.
+const PHP_CONNECTIONS: [(&str, &str); 5] = [
+    ("new mysqli", "mysqli"),
+    ("mysqli_connect", "mysqli"),
+    ("mysql:host", "mysql"),
+    ("pgsql:host", "pgsql"),
+    ("pg_connect", "pgsql"),
+];
+
+/// The installed servers that `.env` names, or whose drivers the application uses. A file of `sqlite` may take the place of one.
 pub(super) fn used(
     repository: &Repository,
+    variables: &Variables,
     sqlite: Option<&str>,
     notes: &mut Vec<String>,
 ) -> Vec<&'static Server> {
     let lists = DEPENDENCIES.iter().flat_map(|name| {
         repository.folders_with(name).map(move |folder| format!("{folder}{name}"))
     });
+    // Plain PHP lists no dependencies, but its top files open the database.
+    let php =
+        repository.files.iter().filter(|it| it.ends_with(".php") && it.matches('/').count() < 2);
+    let lists = lists.chain(php.filter(|_| !repository.has("artisan")).cloned());
     let lists = Vec::from_iter(lists.map(|file| (dependencies(repository, &file), file)));
     let mut used: Vec<&Server> = Vec::new();
-    for server in &SERVERS {
+    let mut candidates = Vec::from_iter(&SERVERS);
+    // An application may have the drivers of several databases, of which its `.env` chooses one.
+    candidates.sort_by_key(|it| !it.is_sql() || variables.naming(it).is_none());
+    for server in candidates {
         let Server { ready_made: ReadyMade { name, .. }, variable, drivers, .. } = server;
-        let Some((driver, file)) = lists.iter().find_map(|(names, file)| {
-            Some((names.iter().find(|it| drivers.contains(&it.as_str()))?, file))
-        }) else {
-            continue;
-        };
-        let reason = format!("{file} has {driver}");
+        let listed = lists.iter().find_map(|(names, file)| {
+            Some(format!("{file} has {}", names.iter().find(|it| drivers.contains(&it.as_str()))?))
+        });
+        let named = variables.naming(server).map(|it| format!(".env has {it}"));
+        let Some(reason) = listed.or(named) else { continue };
         let sqlite = sqlite.filter(|_| server.is_sql());
         notes.push(match (used.iter().find(|it| it.variable == *variable), server.table()) {
             _ if let Some(file) = sqlite.filter(|_| lacks_drivers(repository, drivers)) => {
@@ -161,30 +235,6 @@ fn lacks_drivers(repository: &Repository, drivers: &[&str]) -> bool {
     !names.is_empty() && !names.iter().any(|name| drivers.iter().any(|it| name.starts_with(it)))
 }
 
-/// Notes on the servers whose addresses the code takes from other variables than those of the draft.
-pub(super) fn other_variables(repository: &Repository, servers: &[&Server]) -> Vec<String> {
-    const CODE: [&str; 7] = [".py", ".js", ".mjs", ".ts", ".rb", ".go", "database.yml"];
-    const LARGEST: usize = 64 << 10;
-    let mut names = BTreeSet::new();
-    let files = repository.files.iter().filter(|file| CODE.iter().any(|end| file.ends_with(end)));
-    for file in files.filter(|_| !servers.is_empty()) {
-        let code = repository.read_start(file, LARGEST);
-        let lines =
-            code.lines().filter(|line| ["env", "Env", "ENV"].iter().any(|it| line.contains(it)));
-        let words =
-            lines.flat_map(|line| line.split(|it: char| !it.is_alphanumeric() && it != '_'));
-        names.extend(words.filter(|word| word.contains('_')).map(str::to_owned));
-    }
-    let unread = servers.iter().filter(|server| !names.contains(server.variable));
-    Vec::from_iter(unread.filter_map(|Server { ready_made: ReadyMade { name, .. }, variable, prefixes, .. }| {
-        let others = names.iter().filter(|it| prefixes.iter().any(|start| it.starts_with(start)));
-        let others = Vec::from_iter(others.take(12).map(String::as_str)).join(", ");
-        (!others.is_empty()).then(|| {
-            format!("your code does not name {variable}; to reach the host {name}, set what it needs of {others} in [env]")
-        })
-    }))
-}
-
 /// Notes on the files of settings that expect a database on the application's own host.
 pub(super) fn local_addresses(repository: &Repository) -> Vec<String> {
     const SETTINGS: [&str; 6] = [".ini", ".cfg", ".conf", ".toml", ".yml", ".yaml"];
@@ -203,15 +253,18 @@ pub(super) fn local_addresses(repository: &Repository) -> Vec<String> {
 /// The words of a list of dependencies, among which are the names of its packages.
 fn dependencies(repository: &Repository, file: &str) -> Vec<String> {
     let text = repository.read(file).to_lowercase();
+    if file.ends_with("wp-config.php") {
+        return vec!["mysqli".to_owned()];
+    } else if file.ends_with(".php") {
+        let used = PHP_CONNECTIONS.iter().filter(|(code, _)| text.contains(code));
+        return used.map(|(_, driver)| (*driver).to_owned()).collect();
+    }
     if let Ok(package) = serde_json::from_str::<serde_json::Value>(&text) {
-        return package["dependencies"]
-            .as_object()
-            .into_iter()
-            .flat_map(|it| it.keys().cloned())
-            .collect();
+        let key = if file.ends_with("composer.json") { "require" } else { "dependencies" };
+        return package[key].as_object().into_iter().flat_map(|it| it.keys().cloned()).collect();
     }
     let is_prose = |line: &str| {
-        ["description", "keywords", "name", "module"].iter().any(|it| line.starts_with(it))
+        ["description", "keywords", "name", "module", "//"].iter().any(|it| line.starts_with(it))
     };
     let lines = text.lines().filter(|line| !is_prose(line) && !line.ends_with("// indirect"));
     let code = lines.filter_map(|line| line.split('#').next());
@@ -225,11 +278,30 @@ impl Server {
         self.variable == "DATABASE_URL"
     }
 
+    pub(super) fn is_database(&self) -> bool {
+        self.is_sql() || self.ready_made.name == MONGODB.name
+    }
+
+    pub(super) fn is(&self, other: &Server) -> bool {
+        self.ready_made.name == other.ready_made.name
+    }
+
+    /// The URL of its node.
+    pub(super) fn url(&self, scheme: &str, database: &str) -> String {
+        let login = match (self.user, self.password) {
+            ("", _) => String::new(),
+            (user, "") => format!("{user}@"),
+            (user, password) => format!("{user}:{password}@"),
+        };
+        let slash = if database.is_empty() { "" } else { "/" };
+        format!("{scheme}://{login}{}:{}{slash}{database}", self.ready_made.name, self.port)
+    }
+
     /// Its table, if it is installed.
     pub(super) fn table(&self) -> Result<String, String> {
         let Server { ready_made: ReadyMade { name, .. }, about, .. } = self;
         self.ready_made
             .check_installed()
-            .map(|_| format!("# {about}\n[nodes.{name}]\nserver = \"{name}\"\n"))
+            .map(|()| format!("# {about}\n[nodes.{name}]\nserver = \"{name}\"\n"))
     }
 }

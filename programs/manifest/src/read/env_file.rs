@@ -17,7 +17,7 @@ const TOO_LARGE: &str = "the variables exceed 128 KiB; give long texts to the no
 type Variables = Vec<(String, String)>;
 
 /// Adds the variables of a file to the earlier ones.
-pub(super) fn read(file: &Path, variables: &mut Variables) -> Result<(), Error> {
+pub(crate) fn read(file: &Path, variables: &mut Variables) -> Result<(), Error> {
     let text = content(file)?;
     // Unlike Compose, the dotenv libraries take a carriage return for the end of a line.
     let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
