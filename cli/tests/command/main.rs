@@ -15,6 +15,7 @@ mod exhaust;
 mod fatal;
 mod findings;
 mod flags;
+mod flow;
 mod golden;
 mod history;
 mod hostile;

@@ -205,3 +205,29 @@ fn compressed_and_streamed_answers_reach_a_private_file_in_a_new_folder() {
         0o600
     );
 }
+
+#[test]
+fn a_suite_becomes_one_recording_for_each_test() {
+    let (folder, application) = (tempfile::tempdir().expect("it is writable"), application());
+    let script = "import http.client, os
+for name in 'Buy a book', '../Sell':
+    link = http.client.HTTPConnection(os.environ['STORMGLASS_URL'][7:])
+    link.request('POST', '/', headers={'X-Stormglass-Test': name, 'Cookie': 'theme=dark'})
+    link.getresponse()";
+    let mut command = command(&application, &folder.path().join("suite.har"));
+    assert!(
+        command
+            .args(["--split", "--", "python3", "-c", script])
+            .output()
+            .expect("it starts")
+            .status
+            .success()
+    );
+    for name in ["suite/buy-a-book.har", "suite/sell.har"] {
+        assert_eq!(entries(&folder.path().join(name)).len(), 1);
+    }
+    assert!(
+        String::from_utf8_lossy(&command.output().expect("it starts").stderr)
+            .contains("suite is in use")
+    );
+}

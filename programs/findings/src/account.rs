@@ -178,6 +178,8 @@ pub struct Residue {
     pub tables: BTreeSet<String>,
     /// The data have too much of a change.
     pub is_surplus: bool,
+    /// Two instances have made the same outside call.
+    pub is_of_two_nodes: bool,
     /// The changed amounts in words.
     pub amounts: Vec<String>,
     /// The new and the updated rows of these tables.

@@ -186,9 +186,9 @@ fn a_flow_that_does_not_replay_names_its_step_and_the_difference() {
         anonymous.contains("step 1 of `buy` (POST /orders) fails without any fault"),
         "{anonymous}"
     );
-    assert!(anonymous.contains("HTTP 401"), "{anonymous}");
+    assert!(anonymous.contains("→ 401") && !anonymous.contains("once = true"), "{anonymous}");
     let once = error(&SIGN_UP.replace("{fresh}", "ann"));
-    assert!(once.contains("HTTP 409") && once.contains("The first replay has passed"), "{once}");
+    assert!(once.contains("→ 409") && once.contains("An earlier replay has passed"), "{once}");
 }
 
 #[test]
@@ -201,6 +201,26 @@ fn wrong_flows_are_refused_with_their_places() {
         ("flow.a = ['/path']", "write a method and a path"),
         ("flow.a = ['GET /{2.id}']", "step 1"),
         ("flow.a = [{ request = 'GET /', stauts = 200 }]", "did you mean `status`?"),
+        ("flow.a = [{ request = 'GET /', values.a = { jsno = 'id' } }]", "unknown field `jsno`"),
+        ("flow.a = [{ request = 'GET /', values.a = {} }]", "the value `a` needs one origin"),
+        (
+            "flow.a = [{ request = 'GET /{a}', values.a.json = 'id' }]",
+            "`{a}` names no earlier step",
+        ),
+        (
+            "flow.a = [{ request = 'GET /', skip = true }, 'GET /{1.id}']",
+            "step 1, which is skipped",
+        ),
+        (
+            "flow.a = [{ request = 'GET /', values.a.secret = 'NO_SUCH' }]",
+            "the secret NO_SUCH is not set",
+        ),
+        (
+            "flow.a = [{ request = 'PUT /', sign = { as = 'svix', secret = '?' } }]",
+            "`whsec_` and base64",
+        ),
+        ("flow.a = [{ request = 'PUT /', json_text = '{' }]", "is no object or list of JSON"),
+        ("flow.a = [{ request = 'PUT /', body = '', base64 = '' }]", "a request has one body"),
         ("flows = ['a.har']\nflow.a = ['GET /']", "another flow is called `a`"),
         (
             "flow.a = ['GET /']\n[checks.work]\ndone = 'GET /'",

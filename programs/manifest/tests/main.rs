@@ -12,6 +12,7 @@ mod checkers;
 mod compose;
 mod deploys;
 mod designs;
+mod detours;
 mod disks;
 mod dns;
 mod drafted_flows;

@@ -87,3 +87,42 @@ fn only_the_flows_with_a_changed_file_are_swept_again() {
     let accepted = kept_sweep(&project.with("stormglass.toml", &accepting));
     assert!(accepted.passed && is_skipped(&accepted) == [false, true], "{accepted}");
 }
+
+/// Sells the 500 seats of two halls. Its second step, if it has one, reads from a replica.
+fn halls(flaw: &str, has_replica: bool) -> Project {
+    let [node, step] = match has_replica {
+        true => ["nodes.replica = { server = 'postgres', replica_of = 'db' }", "'GET /mine'"],
+        false => [""; 2],
+    };
+    let steps = format!("[{{ request = 'PUT /', json = [1, 2] }}, {step}]");
+    let text = manifest(&format!("{flaw} threads"), "'delay', 'clog'", node)
+        .replace("['POST /'], flow.terms = ['GET /']", &steps);
+    let schema = "create table tickets(hall_id int); create table halls(id int, seats int); insert into halls values (1, 500), (2, 500);";
+    tickets(flaw, "").with("stormglass.toml", text).with("schema.sql", schema)
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_races_for_the_last_of_many_seats() {
+    halls("oversells", false)
+        .assert_swept(&["[limit: PUT /]", "halls.seats is enough for one user"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_takes_locks_in_the_other_order() {
+    halls("unsorted", false).assert_swept(&["[race: PUT / gets 500]"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_lets_a_replica_lag() {
+    halls("lags", true).assert_swept(&["[lag: GET /mine gets 404]", "replica-0 lags behind db-0"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn sorted_locks_and_a_second_read_from_the_primary_pass() {
+    let report = halls("none", true).swept();
+    assert!(report.passed, "{report}");
+}

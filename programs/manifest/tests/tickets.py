@@ -1,11 +1,12 @@
 """Sells tickets from PostgreSQL, over its own small driver. The argument names a flaw."""
 
+import _thread
 import socket
 import struct
 import sys
 
 FLAW = sys.argv[1]
-pool = []
+pool, sold = [], []
 
 
 class Refused(Exception):
@@ -22,8 +23,8 @@ def until_ready(link):
             return error
 
 
-def connect():
-    link = socket.create_connection(("db", 5432), timeout=2)
+def connect(host="db"):
+    link = socket.create_connection((host, 5432), timeout=2)
     login = struct.pack("!I", 3 << 16) + b"user\0postgres\0\0"
     link.sendall(struct.pack("!I", len(login) + 4) + login)
     until_ready(link)
@@ -61,15 +62,48 @@ def sell():
     pool.append(link)
 
 
-listener = socket.create_server(("", 80))
-while client := listener.accept()[0]:
+def holds(link, condition):
+    try:
+        ask(link, f"SELECT 1 / ({condition})::int")
+    except Refused:
+        return False
+    return True
+
+
+def reserve(halls):
+    """Takes a seat, after it has locked some halls."""
+    with connect() as link:
+        ask(link, "BEGIN")
+        for hall in [] if FLAW == "oversells" else halls if FLAW == "unsorted" else sorted(halls):
+            try:
+                ask(link, f"UPDATE halls SET seats = seats WHERE id = {hall}")
+            except Refused:
+                return 500
+        if not holds(link, "(SELECT count(*) FROM tickets) < (SELECT min(seats) FROM halls)"):
+            return 409
+        ask(link, "INSERT INTO tickets VALUES (1)")
+        ask(link, "COMMIT")
+    sold.append(1)
+    return 204
+
+
+def show():
+    hosts = ["replica"] if FLAW == "lags" else ["replica", "db"]
+    return 204 if any(holds(connect(it), f"SELECT count(*) >= {len(sold)} FROM tickets") for it in hosts) else 404
+
+
+def serve(client):
     try:
         request = client.recv(999)
-        if request.startswith(b"POST"):
+        status = 204
+        if request.startswith(b"PUT"):
+            status = reserve(request.split(b"[")[1].decode().strip("]").split(",") if b"[" in request else [])
+        elif request.startswith(b"GET /mine"):
+            status = show()
+        elif request.startswith(b"POST"):
             sell()
         elif request:
             open("terms.txt").close()
-        status = 204
     except (Refused, OSError, struct.error):
         status = 503
     try:
@@ -77,3 +111,11 @@ while client := listener.accept()[0]:
     except OSError:
         pass
     client.close()
+
+
+listener = socket.create_server(("", 80))
+while client := listener.accept()[0]:
+    if "threads" in sys.argv:
+        _thread.start_new_thread(serve, (client,))
+    else:
+        serve(client)

@@ -28,6 +28,12 @@ pub enum Event {
         name: &'static str,
         at: u64,
     },
+    /// A client asks for a detour, in JSON, of the first replay of the flow `use`.
+    Detour {
+        client: u32,
+        detour: &'static str,
+        at: u64,
+    },
     /// A call meets the fault that has this name in stories. The calls count from 0.
     Fault {
         node: &'static str,
@@ -97,6 +103,15 @@ impl Project {
             }
             Event::DoubleClick { name, at } => {
                 listed(1, at, json!({ "double_click": true, "number": 1, "type": name }))
+            }
+            Event::Detour { client, detour, at } => {
+                let body = format!(r#"{{"detour":{detour},"number":1,"type":"use"}}"#);
+                sent(
+                    client,
+                    names.node_of(0).expect("it has a client"),
+                    time(at),
+                    json!({ "Listed": body }),
+                )
             }
             Event::Fault { node, name, nth } => {
                 Deviation::Site(SiteFires { node: id(node), site: name.into(), nth })

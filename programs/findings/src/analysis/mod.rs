@@ -78,6 +78,10 @@ impl<'a> Analysis<'a> {
         Analysis { harm, run, control, fault, request, tables }
     }
 
+    fn is_of_two_nodes(&self) -> bool {
+        self.run.residue.as_ref().is_some_and(|it| it.is_of_two_nodes)
+    }
+
     fn hit(&self) -> Option<&'a Act> {
         Some(&self.run.acts[self.fault?.act?])
     }
@@ -113,6 +117,27 @@ impl<'a> Analysis<'a> {
     /// An earlier statement and the culprit.
     fn cited(&self, course: &Course<'a>) -> [Option<Cited<'a>>; 2] {
         match course {
+            _ if self.is_of_two_nodes() => [
+                None,
+                self.run
+                    .acts
+                    .iter()
+                    .rfind(|it| it.is_outside)
+                    .map(|it| (it, "each instance does this")),
+            ],
+            _ if matches!(self.harm, Harm::Lag(_)) => {
+                let work = self.run.acts.iter().filter(|it| {
+                    it.request.is_some_and(|it| {
+                        self.harmed().is_some_and(|own| std::ptr::eq(own, &self.run.requests[it]))
+                    })
+                });
+                [
+                    None,
+                    { work }
+                        .rfind(|it| !it.meaning.reads.is_empty())
+                        .map(|it| (it, "this reads old data")),
+                ]
+            }
             Course::Interruption(it) => it.cited(self),
             Course::Race(it) => it.cited(),
         }

@@ -67,7 +67,7 @@ impl<'a> Analysis<'a> {
     }
 
     /// The request that shows the harm, which need not be the one with the fault.
-    fn harmed(&self) -> Option<&'a Request> {
+    pub(super) fn harmed(&self) -> Option<&'a Request> {
         let mut all = self.run.requests.iter();
         match self.harm {
             Harm::Race(status) | Harm::Lag(status) => {
@@ -105,8 +105,10 @@ impl<'a> Analysis<'a> {
     pub(super) fn faults(&self) -> Vec<String> {
         let Some(first) = self.fault else { return Vec::new() };
         let is_further = |it: &&Fault| {
-            let is_part =
-                matches!(it.kind, FaultKind::Delay | FaultKind::LateAnswer | FaultKind::Silence);
+            let is_part = matches!(
+                it.kind,
+                FaultKind::Delay | FaultKind::LateAnswer | FaultKind::Silence | FaultKind::Lag(_)
+            );
             !is_part && !std::ptr::eq(*it, first)
         };
         let further = match Vec::from_iter(self.run.faults.iter().filter(is_further))[..] {
@@ -191,6 +193,9 @@ impl<'a> Analysis<'a> {
 
     pub(super) fn cure(&self, course: &Course<'a>) -> &'static str {
         let work = match (self.harm, course) {
+            _ if self.is_of_two_nodes() => {
+                return "Let one instance claim the job before the call, with a lock or a lease.";
+            }
             (Harm::Flaw(flaw), _) if let Some(cure) = flaw.cure() => return cure,
             (Harm::Lag(_), _) => return "Read a user's own recent writes from the primary.",
             (Harm::MissingTimeout(..), _) => {
@@ -204,6 +209,13 @@ impl<'a> Analysis<'a> {
             }
             (_, Course::Race(it)) if it.sides.iter().any(|it| it.is_refused()) => {
                 return "Handle the conflict: catch this error, write with an upsert, or lock before the read.";
+            }
+            (_, Course::Race(_))
+                if self.hit().is_some_and(|it| {
+                    matches!(it.meaning.protocol, Protocol::Redis | Protocol::MongoDb)
+                }) =>
+            {
+                return "Change the value with one atomic command, or write only if it is still the one that was read.";
             }
             (_, Course::Race(_)) => {
                 return "Read and write in one statement, or under a lock such as SELECT … FOR UPDATE.";

@@ -23,7 +23,9 @@ impl Witness<'_> {
         let fault = match event {
             Event::Misbehaved { node, site } => self.of_site(cluster, node, site)?,
             Event::Crashed { node, .. } => self.of_crash(cluster, node)?,
-            Event::Fated { from, to, .. } if self.manifest.replicates([from, to]) => {
+            Event::Fated { from, to, .. } | Event::HeldUp { from, to, .. }
+                if self.manifest.replicates([from, to]) =>
+            {
                 self.fault(FaultKind::Lag(self.group(to)), from, None)
             }
             Event::Fated { from, to, message, .. }
@@ -115,7 +117,9 @@ impl Witness<'_> {
                 is_near(it) && it.at >= fault.at && it.ended.is_none_or(|_| it.refusal.is_some())
             });
             let of_node = match fault.kind {
-                FaultKind::Delay | FaultKind::Reset | FaultKind::LostAnswer => None,
+                FaultKind::Delay | FaultKind::Lag(_) | FaultKind::Reset | FaultKind::LostAnswer => {
+                    None
+                }
                 FaultKind::Other(_) => unfinished.or(latest),
                 _ => latest,
             };

@@ -101,6 +101,13 @@ impl Ledger {
         self.tallies.get(&step).copied().unwrap_or_default()
     }
 
+    /// True if a request has failed and may have been sent again, or if a double click has sent one twice.
+    pub(crate) fn has_repetitions(&self) -> bool {
+        !self.errors.is_empty()
+            || !self.doubled.is_empty()
+            || self.tallies.values().any(|it| it.unanswered > 0)
+    }
+
     pub(super) fn tally(&mut self, step: StepId) -> &mut Tally {
         self.tallies.entry(step).or_default()
     }

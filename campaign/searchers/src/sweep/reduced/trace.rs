@@ -217,7 +217,10 @@ fn calls(steps: &[Step], exchanges: &[Exchange]) -> Vec<Item> {
 }
 
 fn files(steps: &[Step], samples: &[bool]) -> impl Iterator<Item = Item> {
-    let path = |it: &'_ Step| (it.id.node, it.meaning.writes.first().cloned().unwrap_or_default());
+    // A file that a later request removes is no temporary one.
+    let path = |it: &'_ Step| {
+        ((it.id.node, it.request), it.meaning.writes.first().cloned().unwrap_or_default())
+    };
     let mut histories = BTreeMap::<_, Vec<Action>>::new();
     let on_files = || steps.iter().enumerate().filter(|(_, it)| it.action.is_on_file());
     on_files().for_each(|(_, it)| histories.entry(path(it)).or_default().push(it.action));

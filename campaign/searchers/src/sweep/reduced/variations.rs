@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
-use stormglass_simulator::internal::steps::{StepFault, Way};
+use stormglass_simulator::internal::steps::{Protocol, StepFault, Way};
 
 use super::Entry;
 use super::plan::Plan;
@@ -95,6 +95,19 @@ impl Use<'_> {
         (0..count).map(|nth| all[nth * (all.len() - 1) / (count - 1).max(1)]).collect()
     }
 
+    /// The delay of the answer to the read before a write to Redis. Requests may share a connection, on which no read
+    /// could pass a late write.
+    fn late_read(&self, write: &Item, items: &[Item]) -> Option<(usize, StepFault)> {
+        let read = items
+            .iter()
+            .rfind(|it| it.position < write.position)
+            .filter(|it| it.kind == Kind::Statement)?;
+        let are_of_redis =
+            [read, write].iter().all(|it| self.step(it).meaning.protocol == Protocol::Redis);
+        let replied = read.exchange.filter(|_| are_of_redis)?.replied;
+        replied.zip(self.fault(replied, Way::Delay(self.step(read).id.node)))
+    }
+
     /// The runs of a use that follows a preparation.
     pub(super) fn last_races(&self, targets: &mut Targets) -> Vec<Entry> {
         let mut plan = Plan::new(self, targets);
@@ -130,16 +143,18 @@ impl Plan<'_> {
         for item in used.places(occasion, items) {
             let faults = match occasion {
                 Occasion::Failure(_) => Vec::from_iter(self.failure(item)),
-                _ => Vec::from_iter(self.stalls(item).into_iter().take(1).map(
-                    |(position, fault)| {
-                        // After a long pause, the run ends later than any other.
-                        let step = &mut used.steps()[position].clone();
-                        step.at = step.at.saturating_sub(
-                            used.trial.variation.and(used.trial.later).unwrap_or_default(),
-                        );
-                        Breaker { step, ..used.breaker(position) }.held(fault, kind)
-                    },
-                )),
+                _ => Vec::from_iter(
+                    used.late_read(item, items).into_iter().chain(self.stalls(item)).take(1).map(
+                        |(position, fault)| {
+                            // After a long pause, the run ends later than any other.
+                            let step = &mut used.steps()[position].clone();
+                            step.at = step.at.saturating_sub(
+                                used.trial.variation.and(used.trial.later).unwrap_or_default(),
+                            );
+                            Breaker { step, ..used.breaker(position) }.held(fault, kind)
+                        },
+                    ),
+                ),
             };
             for fault in faults.into_iter().filter(|it| seen.insert(it.step)) {
                 let mut entry = [Entry::of(

@@ -74,7 +74,8 @@ fn forbid_repetition(footprints: &mut Footprints, step: StepId, logs: &BTreeSet<
 impl Outcome<'_> {
     /// The footprints of which any one may explain the data. There are none if the right data are unknown.
     pub(super) fn footprints(&self) -> Vec<Cow<'_, Footprints>> {
-        let mut own = Cow::Borrowed(&self.studied.footprints);
+        let usual = self.studied.footprints.valid_for(&self.round.ledger);
+        let mut own = usual.clone();
         let Some(trip @ &Trip { flow, .. }) = self.round.ledger.trip.as_ref() else {
             return vec![own];
         };
@@ -101,7 +102,7 @@ impl Outcome<'_> {
                     measure.base +=
                         surplus.iter().find(|it| it.0 == measure.quantity).map_or(0, |it| it.1);
                 }
-                return vec![Cow::Borrowed(&self.studied.footprints), own];
+                return vec![usual, own];
             }
             _ => return Vec::new(),
         }
@@ -195,8 +196,16 @@ impl Outcome<'_> {
                 let fact = format!("{table}.{name} is enough for one user, and two succeed");
                 let have_succeeded =
                     trip.numbers().iter().all(|it| self.round.ledger.whole.contains(&(*flow, *it)));
-                have_succeeded
-                    .then(|| finding(Flaw::OverLimit, &format!("exceeds {table}.{name}"), fact))
+                let uses = self.studied.footprints.of_replay(*flow);
+                let is_updated = uses.iter().any(|it| it.0.owner() == table);
+                let tables =
+                    uses.iter().map(|it| it.0.owner()).filter(|it| !is_updated || it == table);
+                have_succeeded.then(|| {
+                    tables.fold(
+                        finding(Flaw::OverLimit, &format!("exceeds {table}.{name}"), fact),
+                        Finding::in_table,
+                    )
+                })
             }
             (Edge::Repeated(earlier), Detour::Repeats) if trip.open == *step => {
                 let twin =

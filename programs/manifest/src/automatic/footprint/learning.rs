@@ -24,6 +24,8 @@ pub(crate) struct Trials {
     repetitions: BTreeMap<StepId, Census>,
     /// All further changes, each with the steps that have made it.
     tests: Vec<(Ledger, Census)>,
+    /// The same for the steps that have followed a repeated one.
+    after_repetitions: Vec<(Ledger, Census)>,
     /// The columns that steps change in existing rows, as in a [`Change`].
     pub(crate) updated: BTreeSet<Column>,
     filled: BTreeSet<Column>,
@@ -46,6 +48,12 @@ impl Trials {
         }
         self.at_rest.add(&change, self.is_repeating);
         self.firsts.insert(step, change.amounts);
+    }
+
+    /// The same for a step whose replay has sent the earlier steps twice.
+    pub(crate) fn add_after_repetitions(&mut self, step: StepId, change: Change) {
+        self.add_step(step, change);
+        self.after_repetitions.extend(self.tests.pop_if(|_| step.step > 0));
     }
 
     /// Adds some of the columns that a step has changed in existing rows.
@@ -93,8 +101,9 @@ impl Trials {
         counted: &BTreeSet<String>,
     ) -> Footprints {
         let steady = self.quantities().into_iter().filter(|it| !conduct.restless.contains(it));
-        let all =
-            Vec::from_iter(steady.map(|it| self.measure(it, conduct)).filter(|it| self.holds(it)));
+        let all = Vec::from_iter(
+            steady.map(|it| self.measure(it, conduct)).filter(|it| it.fits(&self.tests)),
+        );
         let doubled = all
             .iter()
             .filter_map(|it| Some((*self.doubled.get(&it.quantity)?, it.quantity.clone())));
@@ -164,13 +173,17 @@ impl Trials {
             Quantity::Word(column, _) if !self.updated.contains(column) => Rule::AtLeast,
             _ => Rule::Atomic,
         };
-        Measure { quantity, rule, base: 0, effects }
+        let measure = Measure { quantity, rule, base: 0, effects, bears_repetitions: true };
+        Measure { bears_repetitions: measure.fits(&self.after_repetitions), ..measure }
     }
+}
 
-    fn holds(&self, measure: &Measure) -> bool {
-        let mut changes = measure.effects.iter().flat_map(|it| [it.first, it.again]);
+impl Measure {
+    fn fits(&self, tests: &[(Ledger, Census)]) -> bool {
+        let mut changes = self.effects.iter().flat_map(|it| [it.first, it.again]);
         changes.all(|change| change.unsigned_abs() < LARGEST_CHANGE)
-            && (self.tests.iter())
-                .all(|(steps, it)| measure.allowed(steps).contains(it.amount(&measure.quantity)))
+            && tests
+                .iter()
+                .all(|(steps, it)| self.allowed(steps).contains(it.amount(&self.quantity)))
     }
 }

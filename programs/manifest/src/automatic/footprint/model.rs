@@ -1,5 +1,6 @@
 //! The footprints of all steps, as a study has learned them.
 
+use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,8 @@ pub(crate) struct Measure {
     /// Its amount before the first request.
     pub(super) base: i128,
     pub(super) effects: Vec<Effect>,
+    /// They also hold after a repeated step. The lines of an order do not, if an item gets into its cart twice.
+    pub(super) bears_repetitions: bool,
 }
 
 /// The freedom of a quantity under faults. An answered step must always make its change.
@@ -100,6 +103,15 @@ impl Footprints {
         let census = base.census();
         self.measures.iter_mut().for_each(|it| it.base = census.amount(&it.quantity));
         self.first_signs = self.states.signs(base);
+    }
+
+    /// The footprints that hold for the requests of a ledger.
+    pub(super) fn valid_for(&self, ledger: &Ledger) -> Cow<'_, Footprints> {
+        let mut valid = Cow::Borrowed(self);
+        if ledger.has_repetitions() && self.measures.iter().any(|it| !it.bears_repetitions) {
+            valid.to_mut().measures.retain(|it| it.bears_repetitions);
+        }
+        valid
     }
 
     /// The steps that change any data.

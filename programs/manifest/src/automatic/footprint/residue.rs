@@ -22,6 +22,7 @@ pub(super) fn of(differences: &[Difference<'_>], flows: &Flows) -> Residue {
             first,
             Difference::Amount { is_surplus: true, .. } | Difference::Doubled { .. }
         ),
+        is_of_two_nodes: matches!(first, Difference::Doubled { .. }),
         amounts: differences.iter().flat_map(amounts).collect(),
         rows: Vec::new(),
     }
@@ -35,7 +36,8 @@ impl Footprints {
         snapshot: &Snapshot,
         flows: &Flows,
     ) -> Option<Residue> {
-        let run = Run::new(self, ledger, snapshot);
+        let valid = self.valid_for(ledger);
+        let run = Run::new(&valid, ledger, snapshot);
         if let Verdict::Differs(all) = run.verdict(|_| false) {
             Some(of(&all, flows))
         } else {

@@ -40,8 +40,10 @@ impl Manifest {
         let variables = self.nodes().flat_map(|(_, node)| node.env.iter().chain(&node.secrets.0));
         let named =
             Vec::from_iter(variables.filter_map(|(_, value)| Some(Address::parse(value)?.host)));
-        both.iter()
-            .all(|it| named.contains(&self.host(*it)) || named.contains(&self.group_of(*it).name))
+        self.replicas.get(&both[1]) == Some(&both[0])
+            || both.iter().all(|it| {
+                named.contains(&self.host(*it)) || named.contains(&self.group_of(*it).name)
+            })
     }
 
     /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.

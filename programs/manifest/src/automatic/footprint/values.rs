@@ -35,9 +35,13 @@ pub(crate) struct Values {
     pub(crate) files: BTreeSet<Column>,
 }
 
-/// For each column so far, the files that its texts have named. `None` once a text has named none.
-#[derive(Default)]
-pub(crate) struct References(BTreeMap<Column, Option<BTreeSet<String>>>);
+/// The columns that may name files.
+pub(crate) struct References {
+    /// The names of the files before the first request.
+    old: BTreeSet<String>,
+    /// For each column so far, whether all its texts have named new files.
+    columns: BTreeMap<Column, bool>,
+}
 
 /// Each text of some rows as the name of a file, with its column.
 pub(super) fn names_in(rows: &[Row]) -> impl Iterator<Item = (Column, &str)> {
@@ -53,21 +57,21 @@ pub(super) fn names_in(rows: &[Row]) -> impl Iterator<Item = (Column, &str)> {
 }
 
 impl References {
+    pub(crate) fn beside(old: BTreeSet<String>) -> References {
+        References { old, columns: BTreeMap::new() }
+    }
+
     pub(crate) fn add(&mut self, rows: &[Row], files: &BTreeSet<String>) {
         for (column, name) in names_in(rows) {
-            let named = self.0.entry(column).or_insert(Some(BTreeSet::new()));
-            named.take_if(|_| name.len() < SHORTEST || !files.contains(name));
-            named.iter_mut().for_each(|it| _ = it.insert(name.to_owned()));
+            // Only a name with a digit differs between replays.
+            let is_own = name.len() >= SHORTEST && name.contains(|it: char| it.is_ascii_digit());
+            *self.columns.entry(column).or_insert(true) &=
+                is_own && files.contains(name) && !self.old.contains(name);
         }
     }
 
-    /// The columns that name another file for each replay.
     pub(crate) fn columns(&self) -> BTreeSet<Column> {
-        self.0
-            .iter()
-            .filter(|it| it.1.as_ref().is_some_and(|it| it.len() > 1))
-            .map(|it| it.0.clone())
-            .collect()
+        self.columns.iter().filter(|it| *it.1).map(|it| it.0.clone()).collect()
     }
 }
 

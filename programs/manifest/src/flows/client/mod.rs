@@ -256,6 +256,12 @@ impl Client {
         };
         if let Sequel::Error(reason) = &sequel {
             open.errors += 1;
+            if open.sent > 0 {
+                self.ledger
+                    .errors
+                    .entry((step, open.number))
+                    .or_insert((self.time, reason.clone()));
+            }
             open.first_error.get_or_insert_with(|| self.at(step, reason));
         }
         Ok(match sequel {

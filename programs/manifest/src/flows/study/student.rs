@@ -45,6 +45,7 @@ impl<'s, 'l> Student<'s, 'l> {
     pub(super) fn new(flows: &'s Flows, bench: Bench<'s, 'l>) -> Self {
         let (trials, prompt_trials, changes, refused_repetitions, visits) = Default::default();
         let (forms, marks, read, in_turns, replays) = Default::default();
+        let references = References::beside(bench.file_names());
         Student {
             flows,
             bench,
@@ -53,7 +54,7 @@ impl<'s, 'l> Student<'s, 'l> {
             changes,
             refused_repetitions,
             visits,
-            references: References::default(),
+            references,
             forms,
             marks,
             read,
@@ -251,7 +252,7 @@ impl<'s, 'l> Student<'s, 'l> {
             }
             let change = self.bench.settle(!self.is_read(step))?;
             let has_changed = self.bench.conduct.is_significant(&change);
-            self.trials.add_step(step, change);
+            self.trials.add_after_repetitions(step, change);
             let (is_deletion, answer) = (request.method == "DELETE", self.bench.ask(request)?.ok());
             self.refused_repetitions
                 .extend(answer.iter().filter(|it| it.status / 100 == 4).map(|_| step));

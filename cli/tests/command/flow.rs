@@ -1,0 +1,105 @@
+//! `flow`: a recording is listed, converted and repaired.
+#![cfg(feature = "manifests")]
+#![cfg(all(
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+
+use serde_json::{Value, json};
+
+use crate::manifests::stormglass;
+
+const PASSWORD: &str = "a \"$ecret\" of Annie";
+const MANIFEST: &str = "name = 'club'
+    nodes.web.run = '/usr/bin/python3 club.py'
+    clients = { url = 'http://web', flows = ['join.har'] }";
+
+fn entry(
+    method: &str,
+    path: &str,
+    (header, body): (Option<(&str, &str)>, &str),
+    answer: &str,
+) -> Value {
+    let headers =
+        Vec::from_iter(header.map(|(name, value)| json!({ "name": name, "value": value })));
+    json!({
+        "request": { "method": method, "url": format!("http://localhost{path}"), "headers": headers, "postData": { "text": body } },
+        "response": { "status": 200, "content": { "text": answer } },
+    })
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_recording_that_fails_is_shown_and_one_line_repairs_it() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
+    let account =
+        json!({ "email": "annie@example.com", "password": PASSWORD, "nonce": "406386241d" })
+            .to_string();
+    let upload = "--b\r\nContent-Disposition: form-data; name=\"f\"; filename=\"a.txt\"\r\n\r\n{'\"\n}\r\n--b--\r\n";
+    let entries = [
+        entry("GET", "/", (None, ""), "<script>nonce = '406386241d'</script>"),
+        entry("POST", "/signup", (None, &account), "ok"),
+        entry("GET", &format!("/verify?token={}", "1a".repeat(50)), (None, ""), "ok"),
+        entry("POST", "/code", (None, r#"{"code": "481516"}"#), "ok"),
+        entry(
+            "POST",
+            "/upload",
+            (Some(("Content-Type", "multipart/form-data; boundary=b")), upload),
+            "ok",
+        ),
+        entry("POST", "/action", (Some(("Next-Action", &"70".repeat(21))), "[]"), "ok"),
+        entry("POST", "/hook", (Some(("Stripe-Signature", "t=1,v1=ab")), "{}"), "ok"),
+    ];
+    write("join.har", &json!({ "log": { "entries": entries } }).to_string());
+    write("club.py", include_str!("club.py"));
+    write("stormglass.toml", MANIFEST);
+    let run = |line: &str, code: u8, parts: &[&str]| {
+        let ran = stormglass(folder.path(), line);
+        let all = ran.errors + &ran.out;
+        assert!(
+            ran.code == code
+                && parts.iter().all(|it| all.contains(it))
+                && !all.contains("ecret\\\" of"),
+            "{all}"
+        );
+    };
+    let origins = [
+        "email ← fresh",
+        "nonce = '` in answer 1",
+        "`token` in a mail",
+        "a code of 6 digits in a mail",
+        "the id of `join` in a script",
+    ];
+    run("flow", 1, &origins);
+    let failure = [
+        "step 7 of `join` (POST /hook) fails",
+        "recorded  POST /hook",
+        "→ 403 refused",
+        "web-0:",
+        "sign = ",
+    ];
+    run("run stormglass.toml --seed 0", 2, &failure);
+    run("flow --write", 1, &["join.toml: written", "join.env: has its secrets"]);
+    run("flow --write", 2, &["join.toml: this file exists"]);
+    run("flow --only leave", 2, &["has no flow `leave`"]);
+    assert_eq!(
+        fs::metadata(folder.path().join("join.env")).unwrap().permissions().mode() & 0o77,
+        0
+    );
+
+    let written = fs::read_to_string(folder.path().join("join.toml")).unwrap();
+    assert!(!written.contains("of Annie") && !written.contains("1a1a"), "{written}");
+    write("join.toml", &(written + "sign = { as = 'stripe', secret = 'whsec_test' }\n"));
+    write("stormglass.toml", &(MANIFEST.replace("join.har", "join.toml") + "\nfaults.only = []"));
+    run(
+        "flow",
+        0,
+        &[&origins[..], &["changes members +1", "POST /hook, must take effect once"]].concat(),
+    );
+    run("run stormglass.toml --seed 0", 0, &["passed"]);
+}

@@ -1,0 +1,134 @@
+"""A service of notes on SQLite. The argument names a flaw, or an unusual design. Each race has a window of 0.1 s."""
+
+import contextlib
+import json
+import os
+import socket
+import sqlite3
+import sys
+import threading
+import time
+
+MODE = sys.argv[1]
+db = sqlite3.connect("/tmp/notes.db", isolation_level=None, check_same_thread=False)
+db.row_factory = lambda cursor, row: {it[0]: cell for it, cell in zip(cursor.description, row)}
+db.executescript("""
+    create table if not exists notes (id integer primary key, title, body, state default 'new', stamp default 0,
+                                      credit default 30, token, expires, file);
+    create table if not exists deliveries (event);
+""")
+turn, statement, cache, current = threading.Lock(), threading.Lock(), {}, {}
+
+
+def sql(text, *values):
+    with statement:
+        return db.execute(text, values).fetchall()
+
+
+def load(key):
+    return next(iter(sql("select * from notes where id = ?", key)), None)
+
+
+def save(key, **fields):
+    sql(f"update notes set {', '.join(f'{it} = ?' for it in fields)} where id = ?", *fields.values(), key)
+
+
+@contextlib.contextmanager
+def slowly(key):
+    with contextlib.nullcontext() if MODE == "unlocked" else turn:
+        row = load(key)
+        time.sleep(0.1)
+        yield row
+
+
+def create(_, given):
+    token, name = os.urandom(16).hex(), "/tmp/1" + os.urandom(8).hex()
+    open(name, "w").close()
+    expires = int(time.time()) + 60
+    text = "insert into notes (title, token, file, expires) values (?, ?, ?, ?) returning id, token"
+    return 201, sql(text, given["title"], token, name, expires if "short" in given else None)[0]
+
+
+def show(key, _):
+    if cache.get(key, (0,))[0] < time.time():
+        cache[key] = time.time() + (120 if MODE == "expiring" else 3600), load(key)
+    if not (row := cache[key][1]):
+        return 404, {}
+    return 200 if MODE != "opens" or os.path.exists(row["file"]) else 500, {"title": row["title"]}
+
+
+def change(key, given):
+    cache.pop(key, None)
+    with slowly(key) as row:
+        save(key, **{"title": row["title"], "body": row["body"], **given})
+    if MODE not in ("early", "expiring"):
+        cache.pop(key, None)
+    return 200, {}
+
+
+def own(key, _):
+    current["key"] = key
+    time.sleep(0.1)
+    titles = sql("select title from notes") if MODE == "lists" else []
+    return 200, {"title": load(current["key"] if MODE == "global" else key)["title"], "all": titles}
+
+
+def remove(key, _):
+    if row := load(key):
+        if MODE in ("unlinks", "opens"):
+            os.unlink(row["file"])
+        time.sleep(0.1)
+        sql("delete from notes where id = ?", key)
+        cache.pop(key, None)
+    return 200, {}
+
+
+def spend(key, _):
+    with slowly(key) as row:
+        if row["credit"] < 10:
+            return 402, {}
+        sql("update notes set credit = credit - 10 where id = ?", key)
+    return 200, {}
+
+
+def redeem(key, given):
+    with slowly(key) as row:
+        if row["token"] != given["token"]:
+            return 403, {}
+        save(key, token=(token := os.urandom(16).hex()))
+    return 200, {"token": token}
+
+
+def renew(key, _):
+    """Replaces a token that has expired. Only its first renewal works."""
+    if (row := load(key))["expires"] < time.time():
+        time.sleep(0.1)
+        with turn:
+            if load(key)["token"] != row["token"] and MODE == "unlocked":
+                return 401, {}
+            save(key, token=os.urandom(16).hex(), expires=int(time.time()) + 60)
+    return 200, {}
+
+
+def hook(key, event):
+    is_known = sql("select 1 from deliveries where event = ?", event["id"])
+    sql("insert into deliveries values (?)", event["id"])
+    if not is_known or MODE == "forgets":
+        sql("update notes set credit = credit + 10 where id = ?", key)
+    if not is_known and (load(key)["stamp"] < event["sequence"] or MODE == "trusts"):
+        save(key, state=event["state"], stamp=event["sequence"])
+    return 200, {}
+
+
+def serve(client):
+    with client, contextlib.suppress(OSError, ValueError, IndexError):
+        head, body = client.recv(9999).decode().split("\r\n\r\n")
+        _, action, key = head.split(" ")[1].split("/")
+        status, answer = globals()[action](key, json.loads(body or "{}"))
+        text = json.dumps(answer)
+        client.sendall(f"HTTP/1.0 {status} X\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
+
+
+listener = socket.create_server(("", 80))
+while True:
+    threading.Thread(target=serve, args=listener.accept()[:1]).start()

@@ -1,0 +1,191 @@
+//! Each check of values, limits and events finds its planted flaw, and spares the correct designs that it could accuse.
+
+use crate::Project;
+use crate::written::{Event, request};
+
+const USE: Event = request("use");
+const SHOW: &str = "'GET /show/{1.id}'";
+const RENAME: &str = "{ request = 'POST /change/{1.id}', json.title = 'Final {fresh}' }";
+const CREATE: &str = "{ request = 'POST /create/0', json.title = 'Draft {fresh}' }";
+
+fn service(mode: &str, faults: &str, steps: &[&str]) -> Project {
+    Project::new(&format!(
+        "name = 'notes'
+        nodes.web.run = '/usr/bin/python3 -S detours.py {mode}'
+        faults = {{ only = [{faults}], latency = '500us' }}
+        clients = {{ url = 'http://web', operations = 1, flow.use = [{}] }}",
+        steps.join(", ")
+    ))
+    .with("detours.py", include_str!("detours.py"))
+}
+
+/// Asserts that a run fails in the first of these modes, and passes in the others.
+#[track_caller]
+fn assert_only_first_fails(
+    modes: &[&str],
+    steps: &[&str],
+    events: &[Event],
+    [name, detail]: [&str; 2],
+) {
+    let notes = |mode| service(mode, "'crash'", &[&[CREATE], steps].concat());
+    notes(modes[0]).assert_run_fails(events, name, detail);
+    modes[1..].iter().for_each(|it| notes(it).assert_run_passes(events));
+}
+
+/// A detour that begins within the window of the first slow step.
+const fn beside(detour: &'static str) -> Event {
+    Event::Detour { client: 1, detour, at: 70 }
+}
+
+const fn alone(detour: &'static str) -> Event {
+    Event::Detour { client: 0, detour, at: 0 }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_cache_may_be_stale_only_for_a_time() {
+    let finding = ["[stale: POST /change/{1.id}, namely GET /show/{1.id}]", "still has \"Draft sg"];
+    assert_only_first_fails(
+        &["early", "none", "expiring"],
+        &[RENAME, SHOW],
+        &[USE, beside(r#"{"looks":1}"#)],
+        finding,
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_writes_that_overlap_keep_both_values() {
+    let steps = [RENAME, "{ request = 'POST /change/{1.id}', json.body = 'Text {fresh}' }"];
+    let finding = ["[lost: POST /change/{1.id}, namely notes.title]", "no row has \"Final sg"];
+    assert_only_first_fails(
+        &["unlocked", "none"],
+        &steps,
+        &[USE, beside(r#"{"overtakes":2}"#)],
+        finding,
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_later_of_two_writes_to_one_field_may_be_either() {
+    let steps = [CREATE, RENAME, &RENAME.replace("Final", "Other"), SHOW];
+    let report = service("none", "'delay', 'pause'", &steps).swept();
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_a_shared_list_may_show_the_values_of_others() {
+    let events = [USE, Event::Request { client: 1, name: "use", at: 30 }];
+    assert_only_first_fails(
+        &["global", "none", "lists"],
+        &["'GET /own/{1.id}'"],
+        &events,
+        ["[foreign: GET /own/{1.id}]", "another user"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_user_who_gives_up_leaves_no_row_without_its_file_and_no_broken_page() {
+    let steps = [CREATE, SHOW, "'DELETE /remove/{1.id}'"];
+    let events = [USE, beside(r#"{"gives_up":2}"#), Event::Kill { node: "web-0", at: 80 }];
+    assert_only_first_fails(
+        &["unlinks", "none"],
+        &steps[1..],
+        &events,
+        ["[file: DELETE /remove/{1.id}, namely notes.file]", "does not exist"],
+    );
+    let opens = service("opens", "'crash'", &steps);
+    let text = std::fs::read_to_string(opens.0.path().join("stormglass.toml")).unwrap()
+        + "\nchecks.accept = ['file: *']";
+    opens.with("stormglass.toml", text).assert_run_fails(
+        &events,
+        "[broken: DELETE /remove/{1.id}, ",
+        "status 500",
+    );
+}
+
+fn at_edge(approach: &'static str) -> [Event; 3] {
+    [
+        alone(approach),
+        Event::Detour { client: 0, detour: r#""resumes""#, at: 1_000 },
+        Event::Detour { client: 1, detour: r#""repeats""#, at: 1_050 },
+    ]
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_rest_of_a_balance_is_spent_once() {
+    let events = at_edge(r#"{"approaches":[1,{"repeated":2}]}"#);
+    assert_only_first_fails(
+        &["unlocked", "none"],
+        &["'POST /spend/{1.id}'"],
+        &events,
+        ["[limit: POST /spend/{1.id}]", "succeeds 4 times"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_token_is_redeemed_once_unless_that_yields_nothing() {
+    let steps = [
+        "{ request = 'POST /redeem/{1.id}', json.token = '{1.token}' }",
+        "{ request = 'GET /show/{1.id}', headers.Token = '{2.token}' }",
+    ];
+    let events = at_edge(r#"{"approaches":[1,{"repeated":0}]}"#);
+    assert_only_first_fails(
+        &["unlocked", "none"],
+        &steps,
+        &events,
+        ["[limit: POST /redeem/{1.id}]", "succeeds 2 times"],
+    );
+    service("unlocked", "", &[CREATE, steps[0]]).assert_run_passes(&events);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_waits_until_a_token_expires() {
+    let steps = [&CREATE.replace("json.", "json.short = true, json."), "'GET /renew/{1.id}'"];
+    service("unlocked", "'delay', 'pause'", &steps)
+        .assert_swept(&["[expiry: GET /renew/{1.id}]"]);
+    let report = service("none", "'delay', 'pause'", &steps).swept();
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn events_may_arrive_twice_and_out_of_order() {
+    let steps = [(1, "paid"), (2, "ended")].map(|(nth, state)| {
+        format!("{{ request = 'POST /hook/{{1.id}}', json = {{ id = 'e{nth}-{{fresh}}', type = 'plan.changed', sequence = {nth}, state = '{state}' }} }}")
+    });
+    let steps = steps.each_ref().map(String::as_str);
+    assert_only_first_fails(
+        &["forgets", "none"],
+        &steps,
+        &[alone(r#"{"redelivers":1}"#)],
+        ["[redelivery: POST /hook/{1.id}]", "notes.credit"],
+    );
+    assert_only_first_fails(
+        &["trusts", "none"],
+        &steps,
+        &[alone(r#"{"swaps":[1,2]}"#)],
+        ["[order: POST /hook/{1.id}]", "\"ended\""],
+    );
+}
+
+#[test]
+fn a_detour_that_fits_no_step_does_no_harm() {
+    let notes = service("none", "", &[CREATE, RENAME, SHOW]);
+    for detour in [
+        r#"{"looks":9}"#,
+        r#"{"overtakes":9}"#,
+        r#"{"swaps":[1,9]}"#,
+        r#"{"redelivers":9}"#,
+        r#""resumes""#,
+        r#"{"approaches":[9,{"repeated":255}]}"#,
+    ] {
+        notes.assert_run_passes(&[USE, beside(detour)]);
+    }
+}
