@@ -190,11 +190,14 @@ impl Checkers {
 
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
         cluster.read_notes(node, &mut |notes| {
-            let Some(Notes { finding, unread, with_sqlite, .. }) = notes.downcast_ref() else {
+            let Some(Notes { finding, excused, unread, with_sqlite, .. }) = notes.downcast_ref()
+            else {
                 return;
             };
             self.ended.extend(unread.is_none().then_some(node));
-            let may_be_undone = finding.as_ref().is_some_and(|it| it.property == ONCE)
+            let finding =
+                finding.as_ref().or(excused.as_ref().filter(|_| self.watch.has_only_stalled()));
+            let may_be_undone = finding.is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
             let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
             if let Some(Finding { property, name, companions, detail, calls, .. }) = finding

@@ -10,18 +10,17 @@ import threading
 import time
 
 MODE = sys.argv[1]
-db = sqlite3.connect("/tmp/notes.db", isolation_level=None, check_same_thread=False)
-db.row_factory = lambda cursor, row: {it[0]: cell for it, cell in zip(cursor.description, row)}
-db.executescript("""
-    create table if not exists notes (id integer primary key, title, body, state default 'new', stamp default 0,
-                                      credit default 30, token, expires, file);
+sqlite3.connect("/tmp/notes.db").executescript("""
+    create table if not exists notes (id integer primary key autoincrement, title, body, state default 'new',
+                                      stamp default 0, credit default 30, token, expires, file);
     create table if not exists deliveries (event);
 """)
-turn, statement, cache, current = threading.Lock(), threading.Lock(), {}, {}
+turn, cache, current = threading.Lock(), {}, {}
 
 
 def sql(text, *values):
-    with statement:
+    with contextlib.closing(sqlite3.connect("/tmp/notes.db", isolation_level=None)) as db:
+        db.row_factory = lambda cursor, row: {it[0]: cell for it, cell in zip(cursor.description, row)}
         return db.execute(text, values).fetchall()
 
 
@@ -108,6 +107,24 @@ def renew(key, _):
                 return 401, {}
             save(key, token=os.urandom(16).hex(), expires=int(time.time()) + 60)
     return 200, {}
+
+
+def paste(name, given):
+    """Keeps all texts in one file."""
+    with turn:
+        texts = pasted(None, None)[1] | {name: given["text"]}
+        with open(path := "/tmp/texts" if MODE == "in-place" else "/tmp/next", "w") as file:
+            time.sleep(0.1)
+            json.dump(texts, file)
+        os.rename(path, "/tmp/texts")
+    return 201, {}
+
+
+def pasted(name, _):
+    with open("/tmp/texts", "a+") as file:
+        file.seek(0)
+        texts = json.loads(file.read() or "{}")
+    return (200, texts) if name is None else (200, [texts[name]]) if name in texts else (404, {})
 
 
 def hook(key, event):

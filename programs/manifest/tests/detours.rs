@@ -4,6 +4,7 @@ use crate::Project;
 use crate::written::{Event, request};
 
 const USE: Event = request("use");
+const HOLDS: &str = "'hold at call'";
 const SHOW: &str = "'GET /show/{1.id}'";
 const RENAME: &str = "{ request = 'POST /change/{1.id}', json.title = 'Final {fresh}' }";
 const CREATE: &str = "{ request = 'POST /create/0', json.title = 'Draft {fresh}' }";
@@ -70,8 +71,8 @@ fn two_writes_that_overlap_keep_both_values() {
 #[ignore = "slow"]
 fn the_later_of_two_writes_to_one_field_may_be_either() {
     let steps = [CREATE, RENAME, &RENAME.replace("Final", "Other"), SHOW];
-    let report = service("none", "'delay', 'pause'", &steps).swept();
-    assert!(report.passed, "{report}");
+    let report = service("none", HOLDS, &steps).swept();
+    assert!(report.passed && report.whole_scope().contains("the 3 commits"), "{report}");
 }
 
 #[test]
@@ -105,6 +106,20 @@ fn a_user_who_gives_up_leaves_no_row_without_its_file_and_no_broken_page() {
         "[broken: DELETE /remove/{1.id}, ",
         "status 500",
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_write_keeps_the_values_of_earlier_users() {
+    let steps = [
+        CREATE,
+        "{ request = 'PUT /paste/{fresh}', json.text = 'Text {fresh}' }",
+        "'GET /pasted/{fresh}'",
+    ];
+    service("in-place", "'kill'", &steps)
+        .assert_swept(&["[lost: PUT /paste/{fresh}, ", "an earlier user"]);
+    let report = service("none", "'kill'", &steps).swept();
+    assert!(report.passed, "{report}");
 }
 
 fn at_edge(approach: &'static str) -> [Event; 3] {
@@ -148,9 +163,8 @@ fn a_token_is_redeemed_once_unless_that_yields_nothing() {
 #[ignore = "slow"]
 fn the_sweep_waits_until_a_token_expires() {
     let steps = [&CREATE.replace("json.", "json.short = true, json."), "'GET /renew/{1.id}'"];
-    service("unlocked", "'delay', 'pause'", &steps)
-        .assert_swept(&["[expiry: GET /renew/{1.id}]"]);
-    let report = service("none", "'delay', 'pause'", &steps).swept();
+    service("unlocked", HOLDS, &steps).assert_swept(&["[expiry: GET /renew/{1.id}]"]);
+    let report = service("none", HOLDS, &steps).swept();
     assert!(report.passed, "{report}");
 }
 

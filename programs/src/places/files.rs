@@ -38,6 +38,8 @@ fn change_of(action: &Action) -> Option<FileChange<'_>> {
     let Action::Write(Record::Edit { edit, .. }) = action else { return None };
     match *edit {
         Edit::Write { at, ref data, .. } => Some(FileChange::Write { offset: at, bytes: data }),
+        // The writes to a journal have no path if the same input removes it.
+        Edit::Create { .. } => Some(FileChange::Write { offset: 0, bytes: &[] }),
         Edit::SetLength { length, .. } => Some(FileChange::Truncation { length }),
         Edit::Unlink { .. } => Some(FileChange::Removal),
         _ => None,

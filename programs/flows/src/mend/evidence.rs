@@ -203,7 +203,8 @@ impl<'c> Comparison<'c> {
     ) -> impl Iterator<Item = Sighting> {
         let (text, answered) = (word.text(), self.replayed.last().map_or(0, Vec::len));
         let may_be_made = (is_id(text) || text.len() >= 3 && !text.contains(char::is_whitespace))
-            && !is_password_key(word.slot.name());
+            && !is_password_key(word.slot.name())
+            && (!text.starts_with('/') || is_distinctive(text));
         (0..spot.step.min(answered) * usize::from(may_be_made)).flat_map(move |step| {
             let varies = |it: &str| it == text || is_id(it) || shows(it, &self.flow.plan.typed);
             let subject = || self.recording.exchanges[step].subject(&varies);
@@ -244,9 +245,7 @@ impl<'c> Comparison<'c> {
         let mut values = self.evidence.replays.iter().zip(&self.replayed).rev().map(take);
         let value = values.next()??;
         // `/login` in place of `/home` is no new value, since each replay gets it.
-        let is_made = recorded.contains(|it: char| it.is_ascii_digit())
-            && is_id(recorded)
-            && !recorded.starts_with('/')
+        let is_made = recorded.contains(|it: char| it.is_ascii_digit()) && is_id(recorded)
             || is_distinctive(recorded)
             || value == recorded
             || value.len() == recorded.len() && values.flatten().any(|it| it != value);

@@ -54,8 +54,9 @@ pub(super) fn alike(mail: &Document, recorded: &str) -> Vec<Locator> {
         }
         length => it.len().abs_diff(length) <= length / 8 && is_id(it),
     };
+    // With its `#`, a colour has another length than a code.
     let is_inner =
-        |it: char| it.is_ascii_alphanumeric() || "-_".contains(it) || recorded.contains(it);
+        |it: char| it.is_ascii_alphanumeric() || "-_#".contains(it) || recorded.contains(it);
     let words = mail.text.split(|it| !is_inner(it)).filter(is_alike);
     let place = |word: &str| {
         let linked = locator::offers(mail, word, &|| None, &is_id).into_iter().map(|it| it.locator);

@@ -16,6 +16,8 @@ use crate::flows::{Attempt, Ledger, Refusal};
 
 /// No usual timeout of a lock or a pool is shorter.
 const SHORTEST_TIMEOUT: Duration = Duration::from_secs(1);
+/// Nor is any usual timeout of a call.
+const BRIEF: Duration = Duration::from_millis(250);
 
 /// The faults of a run so far, as far as they are one stall.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,11 +45,16 @@ impl Stall {
     }
 
     /// Notes the end of a connection between servers, whose last data was sent at the time `used`.
-    pub(super) fn note_close(&mut self, used: Time, now: Time) {
-        if matches!(*self, Stall::One { begins, ends, .. } if used == begins && begins < now && now < ends)
+    pub(super) fn note_close(&mut self, [one, other]: [NodeId; 2], used: Time, now: Time) {
+        if matches!(*self, Stall::One { begins, ends, link } if link.is_none_or(|it| it.contains(&one) && it.contains(&other)) && used == begins && begins < now && now < ends)
         {
             *self = Stall::Worse;
         }
+    }
+
+    /// True if it is too short for any usual timeout.
+    pub(super) fn is_brief(self) -> bool {
+        matches!(self, Stall::One { begins, ends, link: Some(_) } if ends < begins + BRIEF)
     }
 
     /// True if a refusal may be a timeout, the lack of data that the stall holds up, or the effect of another fault.

@@ -184,7 +184,7 @@ impl Watch {
 
     fn follow_server(&mut self, manifest: &Manifest, change: Change<'_>, before: &Connection) {
         if matches!(change, Change::Left | Change::Aborted | Change::Dropped) {
-            self.faults.stall.note_close(before.used, self.now);
+            self.faults.stall.note_close([before.dialer, before.service], before.used, self.now);
         }
         if before.state == State::InTransaction {
             self.seen.extend(self.overdue(manifest, before));
@@ -216,6 +216,11 @@ impl Watch {
 
     fn is_of_server(&self, connection: &Connection) -> bool {
         self.clients.as_ref().is_some_and(|it| connection.dialer.0 < it.start)
+    }
+
+    /// True if the only fault of the run has delayed one message briefly. That is no reason to give up any work.
+    pub(crate) fn has_only_stalled(&self) -> bool {
+        self.faults.stall.is_brief()
     }
 
     /// The facts of the fault-free run that the checkers of seeds need. Checkers that only warn add nothing to logs.

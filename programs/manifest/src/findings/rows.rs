@@ -23,8 +23,9 @@ impl Witness<'_> {
     pub(super) fn residue(&self, cluster: &Cluster<Node>) -> Option<Residue> {
         let (mut residue, mut written) = (None, Vec::new());
         cluster.read_notes(self.manifest.data_checker()?, &mut |notes| {
-            if let Some(Notes { finding: Some(finding), snapshots: [base, last], .. }) =
+            if let Some(Notes { finding, excused, snapshots: [base, last], .. }) =
                 notes.downcast_ref()
+                && let Some(finding) = finding.as_ref().or(excused.as_ref())
             {
                 (residue, written) = (finding.residue.clone(), last.since(base, base).written);
             }

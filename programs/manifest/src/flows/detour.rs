@@ -77,6 +77,8 @@ pub(crate) fn with_note(request: &Request, note: &str) -> Option<Request> {
 #[derive(Default, Serialize, Deserialize)]
 pub(crate) struct Detours {
     pub(crate) pages: Vec<Page>,
+    /// A read, with the texts of a whole replay that it still shows after many other replays.
+    pub(crate) lasting: Option<(usize, BTreeSet<Sign>)>,
     pub(crate) orders: Vec<Order>,
     /// The steps that must take effect once, each with the tables that log its deliveries.
     pub(crate) events: Vec<(usize, BTreeSet<String>)>,
@@ -138,6 +140,8 @@ pub(crate) struct Trip {
     pub(crate) detours: Vec<Detour>,
     /// The replay after its latest answer.
     pub(crate) replay: Replay,
+    /// The whole replay of the user before.
+    pub(crate) earlier: Option<Replay>,
     /// The step that was open when the latest detour began.
     pub(crate) open: usize,
     /// The answers to its steps since the first detour, and those to the further requests of its user.

@@ -144,16 +144,17 @@ impl Plan<'_> {
             let faults = match occasion {
                 Occasion::Failure(_) => Vec::from_iter(self.failure(item)),
                 _ => Vec::from_iter(
-                    used.late_read(item, items).into_iter().chain(self.stalls(item)).take(1).map(
-                        |(position, fault)| {
+                    used.late_read(item, items)
+                        .map_or_else(|| self.stalls(item), |it| vec![it])
+                        .into_iter()
+                        .map(|(position, fault)| {
                             // After a long pause, the run ends later than any other.
                             let step = &mut used.steps()[position].clone();
                             step.at = step.at.saturating_sub(
                                 used.trial.variation.and(used.trial.later).unwrap_or_default(),
                             );
                             Breaker { step, ..used.breaker(position) }.held(fault, kind)
-                        },
-                    ),
+                        }),
                 ),
             };
             for fault in faults.into_iter().filter(|it| seen.insert(it.step)) {

@@ -15,7 +15,7 @@ use stormglass_stores::Address;
 
 use super::HONEST;
 use super::census::Quantity;
-use super::detours::{Outcome, pages_of};
+use super::detours::{Outcome, reads_of};
 use super::difference::Difference;
 use super::finding::Finding;
 use super::outcomes::Run;
@@ -48,6 +48,8 @@ const LEAD: Duration = Duration::from_secs(1);
 #[derive(Default)]
 pub(crate) struct Notes {
     pub(crate) finding: Option<Finding>,
+    /// The missing work of answered steps that a recorded failure excuses, although no request has failed.
+    pub(crate) excused: Option<Finding>,
     pub(crate) extent: Extent,
     /// The names of the findings and the quantities that the manifest has accepted.
     pub(crate) accepted: Vec<String>,
@@ -133,13 +135,9 @@ impl Checker {
             .files
             .first()
             .and_then(|_| file_names(peers, &self.servers, self.outside));
-        let unread = ledger.trip.iter().flat_map(|trip| {
-            let all = pages_of(&self.studied, trip)
-                .into_iter()
-                .filter_map(|it| Some((it.read, trip.replay.at(it.read)?)));
-            all.map(|(step, it)| {
-                (step, Exchange::new(self.flows.request(0, &it), self.begins + TIMEOUT))
-            })
+        let reads = ledger.trip.iter().flat_map(|trip| reads_of(&self.studied, trip));
+        let unread = reads.map(|(step, it)| {
+            ((it.number(), step), Exchange::new(self.flows.request(0, &it), self.begins + TIMEOUT))
         });
         Ok(Round { unread: unread.collect(), ledger, snapshot, files, left, ..Round::default() })
     }
@@ -168,6 +166,7 @@ impl Checker {
             runs.iter().map(|run| run.verdict(|it| self.automatic.accepts(&it.name(flows))));
         let verdict =
             verdicts.min_by_key(|it| matches!(it, Verdict::Differs(_))).unwrap_or(Verdict::Fits);
+        self.notes.excused = None;
         match &verdict {
             Verdict::Differs(differences) => {
                 all.push(outcome.renamed(self.describe(differences, ledger)))
@@ -176,7 +175,14 @@ impl Checker {
                 self.notes.accepted.extend(differences.iter().map(|it| it.name(flows)))
             }
             Verdict::GivenUp(tables) => {
-                tables.iter().for_each(|it| self.notes.extent.leave_out_failed(it))
+                tables.iter().for_each(|it| self.notes.extent.leave_out_failed(it));
+                let strict =
+                    runs[0].verdict_beside(&[], |it| self.automatic.accepts(&it.name(flows)));
+                if let (Verdict::Differs(all), false, None) =
+                    (strict, ledger.has_repetitions(), &ledger.trip)
+                {
+                    self.notes.excused = Some(self.describe(&all, ledger));
+                }
             }
             Verdict::Fits => {}
         }

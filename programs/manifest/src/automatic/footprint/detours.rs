@@ -42,7 +42,7 @@ fn order_of<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Order> {
 }
 
 /// The pages that the user of a detour reads after the faults.
-pub(super) fn pages_of<'s>(studied: &'s Studied, trip: &Trip) -> Vec<&'s Page> {
+fn pages_of<'s>(studied: &'s Studied, trip: &Trip) -> Vec<&'s Page> {
     let (known, last) = (&studied.detours[trip.flow], trip.last_write());
     match order_of(studied, trip).is_some_and(|it| it.has_usual_values)
         && trip.replay.step().is_none()
@@ -55,6 +55,18 @@ pub(super) fn pages_of<'s>(studied: &'s Studied, trip: &Trip) -> Vec<&'s Page> {
             .filter(|it| Some(it.write) == last && trip.open <= it.write)
             .collect(),
     }
+}
+
+/// The replays that read those pages, and the page of the user before, each with its step.
+pub(super) fn reads_of(studied: &Studied, trip: &Trip) -> Vec<(usize, Replay)> {
+    let lasting = studied.detours[trip.flow]
+        .lasting
+        .as_ref()
+        .filter(|_| matches!(trip.detours[..], [Detour::GivesUp(_)]));
+    let own = pages_of(studied, trip).into_iter().map(|it| (it.read, &trip.replay));
+    own.chain(lasting.map(|it| it.0).zip(trip.earlier.as_ref()))
+        .filter_map(|(step, it)| Some((step, it.at(step)?)))
+        .collect()
 }
 
 /// Allows the repetition of a step only a further row in its `logs`, and a count of 1. If it repeats its whole work, it has no log.
@@ -145,7 +157,7 @@ impl Outcome<'_> {
         let Some(trip) = &self.round.ledger.trip else { return Vec::new() };
         let pages =
             pages_of(self.studied, trip).into_iter().filter_map(|it| self.of_page(trip, it));
-        pages.chain(self.of_edge(trip)).collect()
+        pages.chain(self.of_earlier_user(trip)).chain(self.of_edge(trip)).collect()
     }
 
     fn of_page(&self, trip @ Trip { flow, replay, .. }: &Trip, page: &Page) -> Option<Finding> {
@@ -155,8 +167,11 @@ impl Outcome<'_> {
             && trip.answers[0].iter().any(|it| it.status >= 300);
         let is_written =
             trip.after(page.write).is_some() && !is_unseen && !self.has_open_work(|_| true);
-        let (flaw, sign) =
-            flaw_of_page(page, &replay.signs(self.round.pages.get(&page.read)?), is_written)?;
+        let (flaw, sign) = flaw_of_page(
+            page,
+            &replay.signs(self.round.pages.get(&(replay.number(), page.read))?),
+            is_written,
+        )?;
         let (read, sign) = (
             self.flows.operation(read),
             match sign {
@@ -180,6 +195,34 @@ impl Outcome<'_> {
             ),
         };
         Some(Finding::of(flaw, (self.flows, write), &read, harm, vec![fact]))
+    }
+
+    /// A restart may end a session, so a page that depends on a cookie does not count.
+    fn of_earlier_user(&self, trip @ &Trip { flow, .. }: &Trip) -> Option<Finding> {
+        let ((read, texts), earlier) =
+            self.studied.detours[flow].lasting.as_ref().zip(trip.earlier.as_ref())?;
+        let has_cookie =
+            self.flows.request(0, &earlier.at(*read)?).headers.iter().any(|it| it.0 == "Cookie");
+        let answer = self
+            .round
+            .pages
+            .get(&(earlier.number(), *read))
+            .filter(|it| !has_cookie && [200, 404].contains(&it.status))?;
+        let Sign::Text(nth) = *texts.difference(&earlier.signs(answer)).next()? else {
+            return None;
+        };
+        let (read, at) = (
+            self.flows.operation(StepId { flow, step: *read }),
+            (self.flows, StepId { flow, step: trip.open }),
+        );
+        let fact = format!("{read} no longer has {:?}", earlier.texts().get(nth)?.1);
+        Some(Finding::of(
+            Flaw::Lost,
+            at,
+            &read,
+            "loses the data of an earlier user".to_owned(),
+            vec![fact],
+        ))
     }
 
     fn of_edge(&self, trip @ Trip { flow, detours, answers, .. }: &Trip) -> Option<Finding> {

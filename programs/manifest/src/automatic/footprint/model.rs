@@ -22,6 +22,8 @@ pub(crate) struct Footprints {
     pub(super) calls: BTreeSet<String>,
     /// The calls that two nodes make for one step, even without faults.
     pub(crate) doubled: Vec<(StepId, Quantity)>,
+    /// The steps that are events of a provider.
+    pub(crate) events: BTreeSet<StepId>,
 }
 
 /// A quantity, and the changes that steps make to it.

@@ -1,5 +1,6 @@
 //! The outcomes that the requests of a run may rightly have had, as choices beside the footprints of the answered ones.
 
+use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use super::census::{Census, Quantity};
@@ -123,6 +124,7 @@ impl<'r> Run<'r> {
                     Span::up_to(effect.first) * (it.quantity.is_call() && effect.again == 0).into()
                 }));
             }
+            all.extend(self.open_intent(step));
             for table in &work.tables {
                 let Signs { unfinished, unusual, .. } = self.signs_of(table);
                 all.push(self.choice(step, doubts.min(unfinished), |_, it| Span::up_to(it.first)));
@@ -139,10 +141,49 @@ impl<'r> Run<'r> {
         all
     }
 
+    /// A step may note its intent in a row, make a call that its repetition does not repeat, and then complete that row.
+    /// If it fails between these commits, the row shows that.
+    fn open_intent(&self, step: StepId) -> Option<Choice> {
+        let call = self
+            .calls_of(step)
+            .filter(|it| it.is_atomic())
+            .map(|it| it.effect(step))
+            .find(|it| it.again == 0)?;
+        let own = || {
+            self.footprints
+                .measures
+                .iter()
+                .filter(|it| it.is_atomic() && it.effect(step).first != 0)
+        };
+        let is_completed = |table| {
+            own().any(|it| {
+                it.quantity.owner() == table
+                    && (call.stage + 1..u32::MAX).contains(&it.effect(step).stage)
+            })
+        };
+        own().find(|it| it.effect(step).stage < call.stage && is_completed(it.quantity.owner()))?;
+        let is_resumable = own().all(|it| it.effect(step).again == 0);
+        Some(self.choice(
+            step,
+            self.ledger.of(step).unanswered * u32::from(is_resumable),
+            |it, effect| match effect.stage.cmp(&call.stage) {
+                Ordering::Less if it.is_atomic() => Span::of(effect.first),
+                Ordering::Equal => Span::up_to(effect.first),
+                _ => Span::of(0),
+            },
+        ))
+    }
+
     /// The work that may have ended in a recorded failure.
     pub(super) fn given_up(&self) -> Vec<GivenUp<'_>> {
         let mut all = Vec::new();
         for (step, work) in self.works() {
+            // A provider takes the success of its second delivery for the end of the event.
+            let is_redelivered = self.ledger.errors.keys().any(|it| it.0 == step)
+                && self.ledger.of(step).unanswered == 0;
+            if self.footprints.events.contains(&step) && is_redelivered && !work.has_background {
+                continue;
+            }
             for (table, signs) in &self.signs {
                 let times = signs.failed * u32::from(work.tables.contains(table))
                     + signs.strange * u32::from(work.has_background);

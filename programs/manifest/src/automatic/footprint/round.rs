@@ -17,13 +17,13 @@ pub(super) struct Round {
     pub(super) snapshot: Snapshot,
     /// The names of all files and objects, if rows name any and all nodes are up.
     pub(super) files: Option<BTreeSet<String>>,
-    /// The answers by the positions of their steps.
-    pub(super) pages: BTreeMap<usize, Response>,
+    /// The answers by the number of their replay and the position of their step.
+    pub(super) pages: BTreeMap<(u64, usize), Response>,
     /// The servers that it has yet to read, the current one last.
     pub(super) left: Vec<Address>,
     pub(super) session: Option<Session>,
     /// The same for pages.
-    pub(super) unread: Vec<(usize, Exchange)>,
+    pub(super) unread: Vec<((u64, usize), Exchange)>,
 }
 
 impl Round {

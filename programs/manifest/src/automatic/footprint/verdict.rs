@@ -37,11 +37,19 @@ fn with<'c>(
 impl Run<'_> {
     /// `accepts` says whether the manifest accepts a difference.
     pub(super) fn verdict(&self, accepts: impl Fn(&Difference<'_>) -> bool) -> Verdict<'_> {
+        self.verdict_beside(&self.given_up(), accepts)
+    }
+
+    /// The same, if only this work may have been given up.
+    pub(super) fn verdict_beside<'s>(
+        &'s self,
+        given_up: &[GivenUp<'s>],
+        accepts: impl Fn(&Difference<'_>) -> bool,
+    ) -> Verdict<'s> {
         let (rest, mut right) = (&self.rest(), self.usual_choices());
         if explains(&Vec::from_iter(&right), rest) {
             return Verdict::Fits;
         }
-        let given_up = self.given_up();
         right.extend(given_up.iter().flat_map(|it| self.choices_of(it)));
         let right = &Vec::from_iter(&right);
         if explains(right, rest) {

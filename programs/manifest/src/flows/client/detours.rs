@@ -26,6 +26,8 @@ pub(super) struct Errands {
     is_begun: bool,
     /// The replay that has stopped at an edge.
     parked: Option<Replay>,
+    /// The latest replay whose steps have all succeeded at once.
+    pub(super) earlier: Option<Replay>,
     /// The limit that must get its seeded number back.
     lowered: Option<Limit>,
     /// The answers that wait for the end of all this.
@@ -101,6 +103,11 @@ impl Client {
         let (step, (detours, answers, open, is_unprepared)) =
             (replay.step().unwrap_or(0), Default::default());
         let trip = self.ledger.trip.get_or_insert(Trip {
+            earlier: self
+                .errands
+                .earlier
+                .take()
+                .filter(|it| it.flow().name() == replay.flow().name()),
             flow,
             detours,
             replay: replay.clone(),

@@ -164,6 +164,8 @@ impl Client {
             return end;
         }
         self.ledger.whole.extend((!open.has_news).then_some((open.flow, open.number)));
+        self.errands.earlier =
+            (!open.has_news && open.first_error.is_none()).then(|| open.replay.clone());
         let late = |Text(error)| Answer::Answered(Text(format!("ok, after a retry of {error}")));
         Some(Some(open.first_error.take().map_or(Answer::Done, late)))
     }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_flows::Progress;
+use stormglass_flows::{Once, Progress};
 
 use super::pages::MOST_WRITES;
 use super::student::Student;
@@ -28,6 +28,9 @@ impl Student<'_, '_> {
             }
         }
         for step in self.steps(flow).filter(|it| replay.flow().steps()[it.step].once().is_some()) {
+            studied.footprints.events.extend(
+                (replay.flow().steps()[step.step].once() == Some(Once::Event)).then_some(step),
+            );
             let Some(mut again) = replay.at(step.step) else { continue };
             let request = self.bench.request(&mut again)?;
             let visits = self.visits.iter().filter(|it| it.step == step);

@@ -139,6 +139,7 @@ impl Student<'_, '_> {
         if reads.is_empty() || self.in_turns.has_failure {
             return Ok(());
         }
+        studied.detours[flow].lasting = self.lasting(StepId { flow, step: reads[0] })?;
         // A message that appears only once is missing from the second reading.
         let [one, other] =
             [self.sights(flow, (&reads, writes), 1)?, self.sights(flow, (&reads, writes), 2)?];
@@ -177,6 +178,21 @@ impl Student<'_, '_> {
             });
         }
         Ok(())
+    }
+
+    /// The texts that a page of the very first user still shows, unless it lists the items of others.
+    fn lasting(&mut self, read: StepId) -> Result<Option<(usize, BTreeSet<Sign>)>, String> {
+        let seen = &self.bench.seen;
+        let Some(first) =
+            seen.whole_replay(&self.read[read.flow]).filter(|_| !seen.shared.contains(&read))
+        else {
+            return Ok(None);
+        };
+        let usual = seen.own.get(&read).cloned().unwrap_or_default();
+        Ok(self
+            .look(&first, read.step)?
+            .map(|it| (read.step, &it & &usual))
+            .filter(|it| !it.1.is_empty()))
     }
 
     fn sights(
