@@ -97,6 +97,7 @@ pub(crate) fn plan(recording: &Recording, documents: &[Document], reading: &Read
         if reading.0.contains(&Mend::AnySuccess(index)) {
             (step.expected.status, step.expected.redirect) = (None, None);
         }
+        step.expected.is_polled |= reading.0.contains(&Mend::Poll(index));
         binder.plan.steps.push(step);
     }
     if !reading.0.contains(&Mend::NoAuthorization) {

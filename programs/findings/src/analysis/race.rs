@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use super::words::answer;
 use super::{Analysis, Cited};
-use crate::Harm;
 use crate::account::{Act, FaultKind, Request, is_same_table};
 use crate::finding::{LaneEntry, Lanes, Role};
+use crate::{Flaw, Harm};
 
 pub(super) struct Race<'a> {
     /// The stalled request, and its rival.
@@ -103,7 +103,7 @@ impl<'a> Race<'a> {
             let status = it.request.answer.as_ref().and_then(|it| it.status);
             (
                 status.map(Harm::Race).as_ref() != Some(analysis.harm),
-                it.write.is_none(),
+                it.write.is_none() && *analysis.harm != Harm::Flaw(Flaw::Foreign),
                 it.request.label != first.label,
             )
         })?;

@@ -42,6 +42,8 @@ pub(crate) enum Mend {
     NoAuthorization,
     /// This read may redirect or not, as a page does that welcomes its first visitor.
     AnySuccess(usize),
+    /// This read is repeated until it fits. The user had paused before it, and a replay does not.
+    Poll(usize),
     Fresh(Spot),
     Keep(Spot),
     /// The value comes from this place. An answer is that of `step`.
@@ -171,11 +173,17 @@ impl Flow {
                 difference,
                 Some(Difference::Status { given: ..400, .. } | Difference::Redirect { .. })
             );
-            let is_visit = is_success && self.steps()[*step].is_read() && self.recording.is_some();
-            let lenient = Vec::from_iter(is_visit.then(|| vec![Mend::AnySuccess(*step)]));
+            let is_read = self.steps()[*step].is_read() && self.recording.is_some();
+            let lenient =
+                Vec::from_iter((is_success && is_read).then(|| vec![Mend::AnySuccess(*step)]));
+            let may_come = matches!(
+                difference,
+                Some(Difference::Status { given: 404, .. } | Difference::Missing { .. })
+            );
+            let patient = Vec::from_iter((may_come && is_read).then(|| vec![Mend::Poll(*step)]));
             all.extend(match evidence.has_passed {
-                true => [taken, fresh, unbound, lenient, digits, kept].concat(),
-                false => [taken, digits, kept, unbound, fresh].concat(),
+                true => [taken, patient, fresh, unbound, lenient, digits, kept].concat(),
+                false => [taken, patient, digits, kept, unbound, fresh].concat(),
             });
         }
         let mut readings = Vec::new();

@@ -149,6 +149,15 @@ fn a_page_may_welcome_only_its_first_visitor() {
 }
 
 #[test]
+fn a_page_may_appear_only_after_a_moment() {
+    let flow = recorded(&[("GET /news", "200")]);
+    assert!(matches!(
+        mended(&flow, &evidence(&flow, &[&["404"]]), 0).gets("404"),
+        Progress::Again(_)
+    ));
+}
+
+#[test]
 fn links_and_codes_come_from_the_replay_s_own_mail() {
     for (request, mail) in [
         ("GET /verify?token=$", "Open http://localhost/verify?next=1&amp;token=$."),

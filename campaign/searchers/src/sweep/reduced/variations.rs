@@ -68,6 +68,22 @@ impl Use<'_> {
         })
     }
 
+    /// The work for a step. The wiretap loses track of a request that sleeps, so all work of its node until its answer counts.
+    fn work_of(&self, items: &[Item]) -> Vec<Item> {
+        let exchange = items.iter().find(|it| it.kind == Kind::Request).and_then(|it| it.exchange);
+        let Some((received, replied)) = exchange.and_then(|it| it.received.zip(it.replied)) else {
+            return items.to_vec();
+        };
+        let is_meanwhile = |it: &&Item| {
+            self.job(it) == Job::Background(self.steps()[received].id.node)
+                && (received..replied).contains(&it.position)
+        };
+        let mut all =
+            Vec::from_iter(items.iter().chain(self.items.iter().filter(is_meanwhile)).copied());
+        all.sort_by_key(|it| it.position);
+        all
+    }
+
     /// The items of one step at which an occasion has its faults.
     fn places<'i>(&self, occasion: Occasion, items: &'i [Item]) -> Vec<&'i Item> {
         let (mut has_read, mut has_effect, mut written) = (false, false, BTreeSet::new());
@@ -140,6 +156,7 @@ impl Plan<'_> {
     fn add_variation(&mut self, nth: u32, items: &[Item]) {
         let (used, mut seen) = (self.used, BTreeSet::new());
         let Variation { kind, occasion, .. } = used.system.workload.variations[nth as usize];
+        let items = &used.work_of(items);
         for item in used.places(occasion, items) {
             let faults = match occasion {
                 Occasion::Failure(_) => Vec::from_iter(self.failure(item)),

@@ -9,7 +9,7 @@ use stormglass_simulator::internal::{CounterKind, ScopePart};
 
 use super::bench::Bench;
 use crate::Manifest;
-use crate::automatic::footprint::census::Quantity;
+use crate::automatic::footprint::census::{Column, Quantity};
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::model::{Footprints, Measure, Rule};
 use crate::gaps::warn;
@@ -136,6 +136,12 @@ impl Extent {
 
     pub(super) fn leave_out_late_work(&mut self) {
         self.left_out.insert("late background work".to_owned(), Reason::LateWork);
+    }
+
+    /// Notes that the texts of a column are compared, although no count of them is.
+    pub(super) fn add_texts(&mut self, column: &Column) {
+        let name = Quantity::Filled(column.clone()).place();
+        self.left_out.retain(|own, it| *own != name || !matches!(it, Reason::Irregular));
     }
 
     pub(super) fn leave_out_detours(&mut self) {

@@ -1,0 +1,1 @@
+-- This service keeps its data in a file, and has no database.
