@@ -28,6 +28,13 @@ impl Inbox {
                 message.split(|it: char| !it.is_alphanumeric() && !"@._+-".contains(it));
             self.addresses.iter().any(|it| message.contains(it)) || !words.any(is_foreign)
         };
-        all.iter().skip(self.earlier.unwrap_or(0)).rev().map(|it| &**it).filter(is_own).collect()
+        let mut own = Vec::from_iter(
+            all.iter().skip(self.earlier.unwrap_or(0)).rev().map(|it| &**it).filter(is_own),
+        );
+        // The addresses of other flows look like those of seeded users.
+        own.sort_by_cached_key(|message| {
+            !self.addresses.iter().any(|it| message.to_lowercase().contains(it))
+        });
+        own
     }
 }

@@ -14,7 +14,7 @@ use crate::replay::Request;
 use crate::scripts::is_built;
 use crate::source::{Channel, Source};
 use crate::template::{Piece, Place, Slot};
-use crate::words::{is_distinctive, is_email, is_id_key, is_password_key, mentions};
+use crate::words::{is_distinctive, is_email, is_id_key, is_number, is_password_key, mentions};
 use crate::{header, url};
 
 /// A value of a request that differs between replays, or that looks as if it should.
@@ -65,6 +65,11 @@ fn is_unexplained(Slot { value, pieces, key, place, .. }: &Slot) -> bool {
         && *place != Place::Referer
 }
 
+fn is_fixed_id(slot: &Slot) -> bool {
+    let is_reference = slot.place == Place::Path || is_id_key(slot.name());
+    slot.pieces.is_empty() && is_reference && is_number(&slot.value) && slot.value != "0"
+}
+
 impl Flow {
     /// The origins of the values of a step.
     pub fn origins(&self, step: usize) -> Vec<Origin> {
@@ -86,17 +91,15 @@ impl Flow {
                 && !is_id_key(name)
             {
                 let origin = Origin {
-                    value: "settings".to_owned(),
+                    value: "its switches".to_owned(),
                     from: format!("the form in answer {}", step + 1),
                 };
                 all.extend(seen.insert(origin.clone()).then_some(origin));
                 continue;
             }
-            let own = slot
-                .pieces
-                .iter()
-                .filter_map(words)
-                .chain(is_unexplained(slot).then(|| "as recorded".to_owned()));
+            let own = slot.pieces.iter().filter_map(words).chain(
+                (is_unexplained(slot) || is_fixed_id(slot)).then(|| "as recorded".to_owned()),
+            );
             all.extend(
                 own.map(|from| Origin { value: name_of(slot), from })
                     .filter(|it| seen.insert(it.clone())),

@@ -69,18 +69,30 @@ impl fmt::Display for Obstacle {
     }
 }
 
+/// The entries of the prefetches that are the only request for a page before the user goes on from it.
+fn opened_prefetches(all: &[Exchange]) -> BTreeSet<usize> {
+    let (mut waiting, mut opened, mut shown) = (BTreeMap::new(), BTreeSet::new(), None);
+    for exchange in all {
+        let page = header(&exchange.headers, "referer").map(url::path);
+        opened.extend(page.and_then(|it| waiting.remove(it)));
+        let path = url::path(&exchange.target);
+        if exchange.is_prefetch() {
+            // A page may link to itself.
+            waiting.extend((page.or(shown) != Some(path)).then_some((path, exchange.entry)));
+        } else if exchange.is_read() {
+            waiting.remove(path);
+            shown = Some(path);
+        }
+    }
+    opened
+}
+
 /// The exchanges that are steps, and the requests that are dropped.
 fn select(mut all: Vec<Exchange>) -> Result<(Vec<Exchange>, Vec<Dropped>), Error> {
     all.retain(|it| !is_incidental(it));
-    // A prefetch stays if it is the only request for a page that the user has then opened.
-    let path = |link: &str| url::path(link).to_owned();
-    let mut opened =
-        BTreeSet::from_iter(all.iter().filter_map(|it| header(&it.headers, "referer")).map(path));
-    all.iter()
-        .filter(|it| it.is_read() && !it.is_prefetch())
-        .for_each(|it| _ = opened.remove(&path(&it.target)));
+    let opened = opened_prefetches(&all);
     let obstacle = |it: &Exchange| {
-        (it.is_prefetch() && !opened.contains(&path(&it.target)))
+        (it.is_prefetch() && !opened.contains(&it.entry))
             .then_some(Obstacle::Prefetch)
             .or(obstacle(it))
     };

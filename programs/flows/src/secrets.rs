@@ -43,6 +43,15 @@ fn is_secret(name: &str, value: &str) -> bool {
         || is_token && value.len() >= 8 && !csrf::is_key(name)
 }
 
+/// The named strings inside one value, such as a query of GraphQL, or JSON in the field of a form.
+fn inner_fields(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    text.match_indices(':').filter_map(|(at, _)| {
+        let (value, _) = text[at + 1..].trim_start().strip_prefix('"')?.split_once('"')?;
+        let before = text[..at].trim_end_matches(['"', ' ']);
+        Some((before.rsplit(|it: char| !it.is_alphanumeric() && it != '_').next()?, value))
+    })
+}
+
 /// Calls `note` with the kind of place, the name and the value of each secret.
 fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     for (name, value) in url::parameters(&exchange.target) {
@@ -55,8 +64,11 @@ fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
         note("the header", name, value);
     }
     let slots = exchange.body.iter().flat_map(|body| body.slots());
-    for slot in slots.filter(|it| is_secret(it.name(), &it.value)) {
-        note("the field", slot.name(), &slot.value);
+    for slot in slots {
+        let fields = [(slot.name(), &*slot.value)].into_iter().chain(inner_fields(&slot.value));
+        fields
+            .filter(|(name, value)| is_secret(name, value))
+            .for_each(|(name, value)| note("the field", name, value));
     }
     let mut jar = Jar::default();
     jar.update(&exchange.target, &exchange.answer_headers);
@@ -99,7 +111,17 @@ pub fn secret_values(exchanges: &Exchanges) -> BTreeSet<String> {
                 value.split_once(' ').filter(|_| mentions(name, &["authorization"])).map(|it| it.1);
             let login =
                 token.and_then(|it| String::from_utf8(BASE64_STANDARD.decode(it).ok()?).ok());
-            all.extend(login.and_then(|it| Some(it.split_once(':')?.1.to_owned())));
+            if let Some((user, password)) = login.as_ref().and_then(|it| it.split_once(':')) {
+                // Some providers take a key as the user.
+                all.extend(
+                    [user]
+                        .into_iter()
+                        .filter(|it| looks_random(it))
+                        .chain([password])
+                        .map(str::to_owned),
+                );
+            }
+            all.insert(url::decode(token.unwrap_or(value)));
             let own = slots.iter().filter(|it| it.value == value);
             all.extend(
                 own.map(|it| String::from_utf8_lossy(&it.recorded).trim_matches('"').to_owned()),

@@ -60,6 +60,7 @@ pub(crate) fn typed_values(
                 Place::Header if mentions(&slot.key, &["idempotency", "requestid"]) => {
                     Some(Freshness::Name)
                 }
+                Place::Header if is_uuid(value) => Some(Freshness::Possible),
                 // The client chooses the name of what it creates.
                 Place::Path if is_name && exchange.method != "POST" && !slot.key.is_empty() => {
                     match (exchange.status, exchange.method.as_str()) {
@@ -140,8 +141,9 @@ fn account(slot: &Slot, step: &Step, target: &str, status: u16) -> Option<bool> 
 }
 
 fn needs(slot: &Slot) -> Option<Freshness> {
-    const NAMES: [&str; 12] = [
+    const NAMES: [&str; 13] = [
         "name",
+        "caption",
         "title",
         "slug",
         "username",

@@ -19,16 +19,18 @@ pub(crate) fn of(exchanges: &[Exchange]) -> Vec<usize> {
             cookies::sent(headers).filter_map(|(name, it)| setters.get(&(name.into(), it.into())));
         let owners =
             Vec::from_iter(known.map(|all| BTreeSet::from_iter(all.iter().map(|it| users[*it]))));
+        // The answer for a static file may have renewed a cookie.
+        let is_renewed = |user: &usize| {
+            let own = jars[*user].sent_to(target);
+            owners.is_empty()
+                && cookies::sent(headers).any(|(name, _)| own.iter().any(|it| it.0 == name))
+        };
         let fits = |user: &usize| match owners.is_empty() {
-            // The answer for a static file may have renewed a cookie.
-            true => {
-                let own = jars[*user].sent_to(target);
-                own.is_empty()
-                    || cookies::sent(headers).any(|(name, _)| own.iter().any(|it| it.0 == name))
-            }
+            true => jars[*user].sent_to(target).is_empty(),
             false => owners.iter().all(|it| it.contains(user)),
         };
-        let user = users.iter().copied().rfind(fits).unwrap_or_else(|| {
+        let user = users.iter().copied().rfind(is_renewed).or(users.iter().copied().rfind(fits));
+        let user = user.unwrap_or_else(|| {
             // The parallel first requests of one browser have looked like several users.
             let merged = BTreeSet::from_iter(owners.iter().filter_map(|it| it.last().copied()));
             let first = merged.first().copied().unwrap_or(jars.len());

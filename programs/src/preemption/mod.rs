@@ -14,8 +14,8 @@ use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, Preemptio
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
 use stormglass_simulator::internal::Anchor;
-use stormglass_simulator::internal::strategy::PlacePlan;
 use stormglass_simulator::internal::strategy::places::Aiming;
+use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
 
 pub(crate) use self::tables::Tables;
 
@@ -27,6 +27,8 @@ const FAMILIES: [[&Point; 2]; 2] = [
 
 /// The holds that last to the end of the fault phase end so much earlier on each further node.
 const STAGGER: Duration = Duration::from_micros(1_100);
+/// The longest hold after a user's long pause.
+const LATE_HOLD: Duration = Duration::from_secs(1);
 
 /// The key of the place that a name in a log has. `None` if it names no preemption.
 pub(crate) fn place_of(name: &str) -> Option<u64> {
@@ -100,7 +102,12 @@ impl Preemptor {
             self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
         }
         if let Some((_, Some(plan))) = &self.planned {
-            let until = now + self.limits.until.saturating_sub(elapsed + STAGGER * self.node.0);
+            // In the extension of a seed, a hold only gives way, as its logs expect. Only a run of the sweep lasts longer.
+            let until = now
+                + match elapsed > self.limits.until + LONGEST_EXTENSION {
+                    true => LATE_HOLD,
+                    false => self.limits.until.saturating_sub(elapsed + STAGGER * self.node.0),
+                };
             kernel.begin_preemptions(plan.clone(), sites.passes(self.node), until);
             self.is_active = true;
         }

@@ -41,7 +41,7 @@ pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::{MILLISECOND, leaves_room, whole_millis};
-use self::timing::LONGEST_EXTENSION;
+pub use self::timing::LONGEST_EXTENSION;
 use crate::{Deviation, Settings};
 
 /// The rules by which the seeds of a scenario choose their faults.

@@ -22,7 +22,7 @@ const SEEDS_PER_START: &str = "seeds per start";
 const UNLEARNED: &str = "seeds per start, without a learned plan";
 
 /// The longest extension.
-pub(crate) const LONGEST_EXTENSION: Duration = Duration::from_secs(180);
+pub const LONGEST_EXTENSION: Duration = Duration::from_secs(180);
 
 /// The values of these knobs in one run.
 #[derive(Clone, Copy, Default)]

@@ -190,8 +190,14 @@ impl<'c> Comparison<'c> {
         let has_kind = noun(word.key).is_some_and(|it| offer.nouns.contains(&it));
         let is_linked = matches!(offer.locator, Locator::Parameter { .. })
             && letters(&offer.key) == letters(word.key);
+        // A bare `id` has no kind. It names the user's item if the answer lists that.
+        let is_own_item = || {
+            ["id", "ids"].contains(&&*letters(word.key))
+                && shows(self.recorded[step].text, &self.flow.plan.typed)
+        };
         is_linked
-            || is_id_key(&offer.key) && (has_kind || is_reference && is_new && !word.is_whole())
+            || is_id_key(&offer.key)
+                && (has_kind || is_reference && is_new && !word.is_whole() || is_own_item())
     }
 
     /// The places of a value in earlier answers that count, the earliest first.

@@ -104,9 +104,16 @@ impl Replay {
     }
 
     /// Its cookies and the values that it has taken, as far as they are long enough for tokens.
-    pub fn credentials(&self) -> BTreeSet<&str> {
-        let cookies =
-            self.browsers.iter().flat_map(|it| it.jar.all()).filter(|it| !csrf::is_key(it.0));
+    ///
+    /// A cookie that it has had `earlier` does not count, since some frameworks encrypt a session anew for each answer.
+    pub fn credentials_since(&self, earlier: Option<&Replay>) -> BTreeSet<&str> {
+        let old = earlier.iter().flat_map(|it| &it.browsers).flat_map(|it| it.jar.all());
+        let old = BTreeSet::from_iter(old.map(|it| it.0));
+        let cookies = self
+            .browsers
+            .iter()
+            .flat_map(|it| it.jar.all())
+            .filter(|it| !csrf::is_key(it.0) && !old.contains(it.0));
         let all = cookies.map(|it| it.1).chain(self.taken.values().map(|it| &*it.value));
         all.filter(|it| it.len() >= SHORTEST_TOKEN).collect()
     }

@@ -155,10 +155,11 @@ impl Converter<'_> {
     fn split(&self, piece: &Piece, slot: &Slot) -> Vec<(Piece, bool)> {
         let Piece::Text(text) = piece else { return vec![(piece.clone(), true)] };
         let is_password = is_password_key(slot.name()) || slot.encoding == Encoding::Base64;
-        let secrets = self
-            .secrets
-            .iter()
-            .filter(|it| it.len() >= LONG || is_password && !it.is_empty() && text.ends_with(*it));
+        let secrets = self.secrets.iter().filter(|it| {
+            it.len() >= LONG
+                || !it.is_empty()
+                    && (is_password && text.ends_with(*it) || text.contains(&format!("\"{it}\"")))
+        });
         let braced =
             parts(text).filter(|it| is_built_in(it.1.1)).map(|it| format!("{{{}}}", it.1.1));
         let hidden = BTreeSet::from_iter(secrets.cloned().chain(braced));

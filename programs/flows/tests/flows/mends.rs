@@ -242,3 +242,22 @@ fn a_suspicion_needs_evidence() {
     assert_eq!(flow.first_deviation(&evidence), Some((0, "its redirect has `?error=`".into())));
     assert_eq!(flow.suspicion(&evidence, 401), Some((0, Suspicion::Unexplained("t".into()))));
 }
+
+#[test]
+fn a_bare_id_follows_the_item_that_the_user_has_named() {
+    let list = |rows: &[(u8, &str)]| {
+        let rows = rows.iter().map(|(id, name)| format!(r#"<li data-id="{id}">{name}</li>"#));
+        format!("200 || <ul>{}</ul>", String::from_iter(rows))
+    };
+    let flow = recorded(&[
+        ("POST /add || name=Radio", "200"),
+        ("GET /list", &list(&[(1, "Radio")])),
+        ("GET /item?id=1", "200"),
+    ]);
+    assert_eq!(flow.origins(2)[0].from, "as recorded");
+    let own = |id| list(&[(1, "Other"), (id, "<0>")]);
+    mended(&flow, &evidence(&flow, &[&["200", &own(2), "200"]]), 0)
+        .sends(&[], "200")
+        .sends(&[], &own(5))
+        .sends(&["/item?id=5 "], "200");
+}

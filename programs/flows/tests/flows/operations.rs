@@ -50,10 +50,13 @@ fn a_prefetch_is_a_step_only_if_its_page_was_used() {
         ("GET /about?_rsc=1 | Next-Router-Prefetch: 1", "200"),
         ("GET /new | X-Sec-Purpose: prefetch", "200"),
         ("POST /items | Referer: https://localhost:3000/new", "201"),
+        ("GET /new", "200"),
+        ("GET /new | X-Sec-Purpose: prefetch | Referer: https://localhost:3000/new", "200"),
+        ("POST /more | Referer: https://localhost:3000/new", "201"),
     ]);
     assert_eq!(
         Vec::from_iter(flow.steps().iter().map(|it| it.label())),
-        ["GET /new", "POST /items"]
+        ["GET /new", "POST /items", "GET /new", "POST /more"]
     );
     assert_eq!(flow.dropped()[0].obstacle, Obstacle::Prefetch);
 }

@@ -62,3 +62,14 @@ fn named_tests_get_the_login_that_they_share() {
     ]);
     assert_eq!(all, [("a note".to_owned(), vec![1, 2]), ("task".to_owned(), vec![1, 3])]);
 }
+
+#[test]
+fn a_renewed_cookie_does_not_pass_to_a_caller_without_cookies() {
+    let flow = recorded(&[
+        ("POST /login", "200 | Set-Cookie: session=1"),
+        ("POST /hook", "200"),
+        ("GET /favicon.ico | Cookie: session=1", "200 | Set-Cookie: session=2"),
+        ("POST /notes | Cookie: session=2", "200"),
+    ]);
+    assert_eq!(Vec::from_iter(flow.steps().iter().map(|it| it.user())), [0, 1, 0]);
+}

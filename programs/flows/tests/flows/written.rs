@@ -117,3 +117,20 @@ fn a_converted_recording_sends_the_same_requests() {
         [&mut old, &mut new].into_iter().for_each(|it| _ = it.sends(&[], answer));
     }
 }
+
+#[test]
+fn a_converted_recording_has_no_encoded_or_nested_secret() {
+    let exchanges = [
+        ("GET /a | Cookie: sid=s%3Aq7w8e9r0t1y2u3i4", "200"),
+        // `key_z1x2c3v4b5n6m7:`
+        ("GET /b | Authorization: Basic a2V5X3oxeDJjM3Y0YjVuNm03Og==", "200"),
+        (r#"POST /graphql || {"query": "mutation { login(password: \"hunt3r\") { id } }"}"#, "200"),
+    ];
+    let file = crate::har(&exchanges.map(|it| crate::entry(it.0, it.1)));
+    let secrets = stormglass_flows::secret_values(&stormglass_flows::Exchanges::of(
+        stormglass_http::har::read(&file).unwrap(),
+    ));
+    let converted = recorded(&exchanges).converted(&Vec::from_iter(secrets));
+    let text = converted.expect("it is recorded").to_string();
+    assert!(["q7w8e9", "z1x2c3", "a2V5X3", "hunt3r"].iter().all(|it| !text.contains(it)), "{text}");
+}

@@ -48,7 +48,7 @@ pub(super) struct Errors {
     /// Number of the open operations of clients.
     in_flight: u32,
     /// The latest time at which several were open.
-    crowded: Option<Time>,
+    pub(super) crowded: Option<Time>,
     races: Races,
     /// The first error of overlapping replays. Only its client can tell whether it is a race, so it waits for their end.
     undecided: Option<Finding>,

@@ -218,9 +218,10 @@ impl Watch {
         self.clients.as_ref().is_some_and(|it| connection.dialer.0 < it.start)
     }
 
-    /// True if the only fault of the run has delayed one message briefly. That is no reason to give up any work.
+    /// True if the only fault of the run has delayed one message briefly. That is no reason to give up any work, as a
+    /// conflict with another user would be.
     pub(crate) fn has_only_stalled(&self) -> bool {
-        self.faults.stall.is_brief()
+        self.faults.stall.is_brief() && self.errors.crowded.is_none()
     }
 
     /// The facts of the fault-free run that the checkers of seeds need. Checkers that only warn add nothing to logs.

@@ -35,7 +35,7 @@ pub struct StepView {
     pub once: bool,
     /// The origins of its values.
     pub values: Vec<Origin>,
-    /// Its changes of the data that runs compare.
+    /// Its changes of the data that runs compare, and the other tables that it writes.
     pub changes: Vec<String>,
 }
 

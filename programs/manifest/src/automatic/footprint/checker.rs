@@ -186,7 +186,9 @@ impl Checker {
             }
             Verdict::Fits => {}
         }
-        all.extend(outcome.missing_files());
+        if !matches!(verdict, Verdict::Accepted(_)) {
+            all.extend(outcome.missing_files(&self.automatic));
+        }
         if matches!(verdict, Verdict::Fits) {
             all.extend(outcome.of_detour().into_iter().chain(outcome.lost_values(&self.automatic)));
         }

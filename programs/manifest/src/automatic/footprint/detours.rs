@@ -12,7 +12,7 @@ use super::finding::Finding;
 use super::model::{Footprints, Measure, Rule};
 use super::round::Round;
 use super::snapshot::Snapshot;
-use super::values::{flaw_of_page, names_in};
+use super::values::{flaw_of_page, is_own, names_in};
 use crate::automatic::Automatic;
 use crate::flows::detour::{Detour, Edge, Order, Page, Trip};
 use crate::flows::study::Studied;
@@ -69,10 +69,13 @@ pub(super) fn reads_of(studied: &Studied, trip: &Trip) -> Vec<(usize, Replay)> {
         .collect()
 }
 
-/// Allows the repetition of a step only a further row in its `logs`, and a count of 1. If it repeats its whole work, it has no log.
+/// Allows the repetition of a step only a further row in its `logs`, and a count of 1. If it repeats its whole work, it has no log,
+/// unless it is an event that is only logged.
 fn forbid_repetition(footprints: &mut Footprints, step: StepId, logs: &BTreeSet<String>) {
     let repeats = |it: &Measure| it.effect(step).again == it.effect(step).first;
-    let is_blind = footprints.measures.iter().filter(|it| it.is_atomic()).all(repeats);
+    let is_work = |it: &Measure| it.effect(step).first != 0 && !logs.contains(it.quantity.owner());
+    let has_work = !footprints.events.contains(&step) || footprints.measures.iter().any(is_work);
+    let is_blind = has_work && footprints.measures.iter().filter(|it| it.is_atomic()).all(repeats);
     for measure in footprints.measures.iter_mut().filter(|it| it.is_atomic()) {
         let is_log = logs.contains(measure.quantity.owner())
             || measure.quantity.is_sum() && measure.effect(step).again == ONE;
@@ -81,6 +84,12 @@ fn forbid_repetition(footprints: &mut Footprints, step: StepId, logs: &BTreeSet<
             measure.rule = if measure.quantity.is_call() { Rule::Exact } else { measure.rule };
         }
     }
+}
+
+/// True if the manifest accepts any difference of a column, or of the rows of its table.
+fn is_accepted(automatic: &Automatic, column: &Column) -> bool {
+    let quantity = Quantity::Filled(column.clone());
+    quantity.rows().iter().chain([&quantity]).any(|it| automatic.accepts(&it.name()))
 }
 
 impl Outcome<'_> {
@@ -254,8 +263,10 @@ impl Outcome<'_> {
                 let twin =
                     answers[1].iter().map_while(|it| it.success.as_ref()).nth((*earlier).into())?;
                 // A link that only confirms an address may work twice.
-                let is_harmful =
-                    trip.after(*step)?.credentials() != twin.credentials() || *earlier > 0;
+                let before = trip.after(step.checked_sub(1)?);
+                let is_harmful = trip.after(*step)?.credentials_since(before)
+                    != twin.credentials_since(before)
+                    || *earlier > 0;
                 let fact = format!(
                     "it succeeds {} times, and in turns request {0} is refused",
                     earlier + 2
@@ -304,15 +315,9 @@ impl Outcome<'_> {
         {
             let replay = Replay::new(self.read[flow].clone(), number);
             for (nth, column) in self.studied.values.lost(flow, &replay, snapshot) {
-                let (quantity, (step, text)) =
-                    (Quantity::Filled(column), replay.texts().swap_remove(nth));
-                if quantity
-                    .rows()
-                    .iter()
-                    .chain([&quantity])
-                    .all(|it| !automatic.accepts(&it.name()))
-                    && !self.has_open_work(|_| true)
-                {
+                if !is_accepted(automatic, &column) && !self.has_open_work(|_| true) {
+                    let (quantity, (step, text)) =
+                        (Quantity::Filled(column), replay.texts().swap_remove(nth));
                     let (place, at) = (quantity.place(), (self.flows, StepId { flow, step }));
                     let (harm, fact) = (
                         format!("loses a value of {place}"),
@@ -329,7 +334,7 @@ impl Outcome<'_> {
     }
 
     /// The rows of the run that name a missing file. A row in a passing or failed state may do so.
-    pub(super) fn missing_files(&self) -> Vec<Finding> {
+    pub(super) fn missing_files(&self, automatic: &Automatic) -> Vec<Finding> {
         let (Round { files: Some(files), snapshot, ledger, .. }, footprints) =
             (self.round, &self.studied.footprints)
         else {
@@ -337,7 +342,10 @@ impl Outcome<'_> {
         };
         let rows = snapshot.since(self.base, self.base).written;
         let missing = names_in(&rows).filter(|(column, name)| {
-            self.studied.values.files.contains(column) && !files.contains(*name)
+            self.studied.values.files.contains(column)
+                && is_own(name)
+                && !files.contains(*name)
+                && !is_accepted(automatic, column)
         });
         let finding = |(Column { table, name }, file): (Column, &str)| {
             let writers =

@@ -151,18 +151,28 @@ impl Footprints {
 
     /// The footprint of a step in words, without the states of its new rows.
     pub(crate) fn changes_of(&self, step: StepId) -> impl Iterator<Item = String> {
-        self.measures.iter().filter_map(move |it @ Measure { quantity, rule, .. }| {
-            let change =
-                Some(it.effect(step).first).filter(|it| *it != 0).map(|it| quantity.change(it))?;
-            match quantity {
-                Quantity::Word(..) if *rule == Rule::AtLeast => None,
-                Quantity::Word(_, word) => {
-                    Some(format!("{} = {word:?} {change}", quantity.place()))
+        let is_counted = move |table: &str| {
+            self.measures
+                .iter()
+                .any(|it| it.quantity.owner() == table && it.effect(step).first != 0)
+        };
+        let written = self.works.iter().filter(move |it| it.0 == step).flat_map(|it| &it.1.tables);
+        let others = written.filter(move |it| !is_counted(it)).cloned();
+        let counted =
+            self.measures.iter().filter_map(move |it @ Measure { quantity, rule, .. }| {
+                let change = Some(it.effect(step).first)
+                    .filter(|it| *it != 0)
+                    .map(|it| quantity.change(it))?;
+                match quantity {
+                    Quantity::Word(..) if *rule == Rule::AtLeast => None,
+                    Quantity::Word(_, word) => {
+                        Some(format!("{} = {word:?} {change}", quantity.place()))
+                    }
+                    Quantity::Filled(_) => Some(format!("{} set {change}", quantity.place())),
+                    _ => Some(format!("{} {change}", quantity.place())),
                 }
-                Quantity::Filled(_) => Some(format!("{} set {change}", quantity.place())),
-                _ => Some(format!("{} {change}", quantity.place())),
-            }
-        })
+            });
+        counted.chain(others)
     }
 
     /// The signs of faults that have appeared in each table since then.

@@ -156,6 +156,10 @@ impl Change {
 }
 
 impl Row {
+    pub(crate) fn has_json(&self) -> bool {
+        self.cells.values().any(|it| matches!(it, Cell::Text(text) if text.starts_with("{\"")))
+    }
+
     /// True if a cell contains one of these texts.
     pub(crate) fn has_any(&self, texts: &[String]) -> bool {
         self.cells

@@ -16,7 +16,7 @@ use stormglass_stores::{
 
 use super::snapshot::Snapshot;
 use crate::Manifest;
-use crate::manifest::Role;
+use crate::manifest::{Node, Role};
 
 /// The smallest page of SQLite. The size of each database is a multiple of it.
 const SMALLEST_PAGE: u64 = 512;
@@ -35,15 +35,23 @@ pub(crate) struct Stores {
 }
 
 impl Manifest {
-    /// True if two nodes are databases, so that the messages between them are replication.
+    /// True if the messages between two nodes are replication. Without `replica_of`, one node must name both as databases
+    /// on the same port, and they must name none themselves, as a pooler does.
     pub(crate) fn replicates(&self, both: [NodeId; 2]) -> bool {
-        let variables = self.nodes().flat_map(|(_, node)| node.env.iter().chain(&node.secrets.0));
-        let named =
-            Vec::from_iter(variables.filter_map(|(_, value)| Some(Address::parse(value)?.host)));
+        let port = |node: &Node, of: NodeId| {
+            let mut named =
+                node.env.iter().chain(&node.secrets.0).filter_map(|it| Address::parse(&it.1));
+            Some(
+                named
+                    .find(|it| it.host == self.host(of) || it.host == self.group_of(of).name)?
+                    .port,
+            )
+        };
+        let names_both =
+            |node: &Node| port(node, both[0]).is_some_and(|it| port(node, both[1]) == Some(it));
+        let is_pooler = |nth: usize| port(self.node(both[nth]).1, both[1 - nth]).is_some();
         self.replicas.get(&both[1]) == Some(&both[0])
-            || both.iter().all(|it| {
-                named.contains(&self.host(*it)) || named.contains(&self.group_of(*it).name)
-            })
+            || self.nodes().any(|it| names_both(it.1)) && !is_pooler(0) && !is_pooler(1)
     }
 
     /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.

@@ -56,6 +56,11 @@ pub(super) fn names_in(rows: &[Row]) -> impl Iterator<Item = (Column, &str)> {
     })
 }
 
+/// Only a name with a digit differs between replays. Any other may be a fallback, such as `default.png`.
+pub(super) fn is_own(name: &str) -> bool {
+    name.len() >= SHORTEST && name.contains(|it: char| it.is_ascii_digit())
+}
+
 impl References {
     pub(crate) fn beside(old: BTreeSet<String>) -> References {
         References { old, columns: BTreeMap::new() }
@@ -63,10 +68,8 @@ impl References {
 
     pub(crate) fn add(&mut self, rows: &[Row], files: &BTreeSet<String>) {
         for (column, name) in names_in(rows) {
-            // Only a name with a digit differs between replays.
-            let is_own = name.len() >= SHORTEST && name.contains(|it: char| it.is_ascii_digit());
             *self.columns.entry(column).or_insert(true) &=
-                is_own && files.contains(name) && !self.old.contains(name);
+                is_own(name) && files.contains(name) && !self.old.contains(name);
         }
     }
 

@@ -243,19 +243,21 @@ impl Client {
             Err(Failure::NotSent(_)) => None,
             Err(failure) => Some(failure.to_string()),
         };
-        if let Some(text) = error {
-            self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
-        }
         let sequel = match ended {
-            Ok(response) => self.read(open, step, &response, sent),
-            Err(Failure::TimedOut) => return Err(None),
-            Err(Failure::Broken(reason)) => Sequel::Error(reason),
+            Ok(response) => Some(self.read(open, step, &response, sent)),
+            Err(Failure::TimedOut) => None,
+            Err(Failure::Broken(reason)) => Some(Sequel::Error(reason)),
             Err(Failure::NotSent(reason)) => {
                 open.sent -= 1;
                 *self.attempts(step, open.sent) -= 1;
-                Sequel::Error(reason)
+                Some(Sequel::Error(reason))
             }
         };
+        // A recording may expect a refusal.
+        if let Some(text) = error.filter(|_| !matches!(sequel, Some(Sequel::NextStep))) {
+            self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
+        }
+        let Some(sequel) = sequel else { return Err(None) };
         if let Sequel::Error(reason) = &sequel {
             open.errors += 1;
             if open.sent > 0 {
@@ -326,6 +328,7 @@ impl Client {
         // A retry may rightly get another answer, and a crash may cut one that has no length.
         let is_usual = !self.has_changed_order(open);
         let is_comparable = is_usual
+            && self.ledger.trip.iter().all(|it| it.detours != [Detour::Reversed])
             && !is_retry
             && !may_be_cut
             && !matches!(progress, Progress::Again(_) | Progress::Differs(Difference::Error(_)));

@@ -82,6 +82,16 @@ struct Watch {
 }
 
 impl<'s, 'l> Bench<'s, 'l> {
+    /// True if a command of the user judges runs. It would notice a lowered limit.
+    pub(super) fn has_own_checks(&self) -> bool {
+        self.manifest
+            .groups
+            .iter()
+            .filter(|it| matches!(it.role, Role::Anytime | Role::Finally))
+            .flat_map(|it| &it.nodes)
+            .any(|it| !it.run.words.is_empty())
+    }
+
     pub(super) fn new(
         manifest: &'s Manifest,
         flows: &'s Flows,

@@ -50,7 +50,7 @@ fn advice(number: usize, suspicion: Suspicion) -> String {
         ),
         Suspicion::Unexplained(name) => format!(
             "Step {number} sends `{name}` as recorded, although it looks random. If the application makes that value, \
-             give its origin in `values` of the written form."
+             give its origin in `values` of the written form. A value that a script computes cannot be replayed."
         ),
         Suspicion::NoAccount => format!(
             "Step {number} logs in to an account that the flow has not made. If it is missing, add it in a node with `once = true`."

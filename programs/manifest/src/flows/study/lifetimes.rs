@@ -5,6 +5,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
+use stormglass_simulator::internal::strategy::LONGEST_EXTENSION;
 use stormglass_stores::Cell;
 
 use super::Studied;
@@ -19,6 +20,8 @@ use crate::flows::detour::Edge;
 const LIFETIMES: RangeInclusive<u64> = 20..=20 * 60;
 /// The seconds by which a pause is longer.
 const MARGIN: u64 = 35;
+/// No thread can be held between the usual end of the fault phase and that of its longest extension.
+const SHORTEST_PAUSE: u64 = LONGEST_EXTENSION.as_secs();
 
 /// The seconds since 1970 of a time in a cell or a text, in the usual forms.
 fn time_in(text: &str) -> Option<u64> {
@@ -81,14 +84,14 @@ impl Student<'_, '_> {
             else {
                 continue;
             };
-            seconds = seconds.max(lifetime + MARGIN);
+            seconds = seconds.max(lifetime.max(SHORTEST_PAUSE) + MARGIN);
             paused.extend(self.after(flow, next.step)?.map(|it| (next, it)));
         }
         self.bench.sleep(Duration::from_secs(seconds))?;
         for (StepId { flow, step }, mut replay) in paused {
-            if self.bench.step(&mut replay)?.is_ok()
-                && let Some(mut again) = replay.at(step)
-                && self.bench.finish(&mut again)?.is_none()
+            // A twin has the old cookies, which a rotation rightly refuses.
+            if self.bench.step(&mut replay.clone())?.is_ok()
+                && self.bench.finish(&mut replay)?.is_none()
             {
                 studied.detours[flow].edges.push((step, Edge::Expired(seconds as u32)));
             }

@@ -34,8 +34,16 @@ impl Student<'_, '_> {
             let Some(mut again) = replay.at(step.step) else { continue };
             let request = self.bench.request(&mut again)?;
             let visits = self.visits.iter().filter(|it| it.step == step);
-            let logs =
-                visits.flat_map(|it| it.rows.iter().filter(|row| row.has_any(it.key.as_slice())));
+            // Without an id, a log shows by its copy of the body.
+            let logs = visits.flat_map(|it| {
+                let body = String::from_utf8_lossy(&it.request.body).into_owned();
+                let marks = Vec::from_iter(
+                    it.key.clone().into_iter().chain((!body.is_empty()).then_some(body)),
+                );
+                it.rows
+                    .iter()
+                    .filter(move |row| row.has_any(&marks) || it.key.is_none() && row.has_json())
+            });
             let logs = BTreeSet::from_iter(logs.map(|it| it.table.clone()));
             // An error of the server may be its way to refuse a duplicate.
             if self.bench.ask(request)?.is_ok_and(|it| it.status < INTERNAL_ERROR) {

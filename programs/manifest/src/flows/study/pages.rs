@@ -65,10 +65,10 @@ impl Seen {
     }
 
     /// See [`Values::private`]. Where users share data, any page may list them in a state that no trial has had.
+    /// A page without own texts may be a public list from a cache.
     pub(super) fn private(&self, are_data_shared: bool) -> Vec<(StepId, BTreeSet<Sign>)> {
-        let is_open = !self.shared.is_empty();
         let all = self.own.iter().filter(|(step, own)| {
-            !(are_data_shared || self.shared.contains(step) || is_open && own.is_empty())
+            !(are_data_shared || self.shared.contains(step) || own.is_empty())
         });
         all.map(|(step, own)| (*step, own.clone())).collect()
     }

@@ -142,7 +142,8 @@ impl<'s, 'l> Student<'s, 'l> {
         self.bench.awaits_late_work = false;
         all.clone().try_for_each(|flow| self.repeat_steps(flow, studied))?;
         self.outlast_tokens(studied)?;
-        all.into_iter().try_for_each(|flow| self.lower_limits(flow, studied))
+        let may_change_data = !self.bench.has_own_checks();
+        all.filter(|_| may_change_data).try_for_each(|flow| self.lower_limits(flow, studied))
     }
 
     /// Begins a replay of the reading that works.
