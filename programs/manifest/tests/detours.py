@@ -143,6 +143,8 @@ def serve(client):
         _, action, key = head.split(" ")[1].split("/")
         status, answer = globals()[action](key, json.loads(body or "{}"))
         text = json.dumps(answer)
+        if MODE == "logs":
+            threading.Timer(0.5, sql, ["insert into deliveries values (?)", f"/{action}/{key}"]).start()
         client.sendall(f"HTTP/1.0 {status} X\r\nContent-Length: {len(text)}\r\n\r\n{text}".encode())
 
 

@@ -203,3 +203,13 @@ fn a_detour_that_fits_no_step_does_no_harm() {
         notes.assert_run_passes(&[USE, beside(detour)]);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_access_log_may_lose_its_buffer() {
+    let report = service("logs", "'crash'", &[CREATE, SHOW]).swept();
+    assert!(
+        report.passed && report.whole_scope().contains("they log each request: deliveries"),
+        "{report}"
+    );
+}

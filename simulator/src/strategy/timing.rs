@@ -21,7 +21,9 @@ const SEEDS_PER_START: &str = "seeds per start";
 /// The same for a log that was made without a learned plan. Its run is not [prompt](Strategy::is_prompt).
 const UNLEARNED: &str = "seeds per start, without a learned plan";
 
-/// The longest extension.
+/// The longest extension of any run. The sweep needs it to outlast a token.
+const LONGEST_PAUSE: Duration = Duration::from_secs(30 * 60);
+/// The longest extension of a seed.
 pub const LONGEST_EXTENSION: Duration = Duration::from_secs(180);
 
 /// The values of these knobs in one run.
@@ -59,7 +61,7 @@ impl<R> Deviation<R> {
     /// The time by which a list lengthens the fault phase.
     #[doc(hidden)]
     pub fn extension(all: &[Self]) -> Duration {
-        Duration::from_millis(value_of(EXTENSION, all).unwrap_or(0)).min(LONGEST_EXTENSION)
+        Duration::from_millis(value_of(EXTENSION, all).unwrap_or(0)).min(LONGEST_PAUSE)
     }
 
     /// The end of the fault phase in the run of a list.

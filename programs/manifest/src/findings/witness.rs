@@ -195,7 +195,9 @@ impl<'m> Witness<'m> {
             effects.iter().filter(|it| is_of_kernel(it)).count();
         match self.manifest.node(node).0 {
             Role::Client => steps.iter().for_each(|it| _ = self.add_request(cluster, node, it)),
-            Role::Server => steps.into_iter().for_each(|it| _ = self.add_step(cluster, node, it)),
+            Role::Server => {
+                without_journals(steps).for_each(|it| _ = self.add_step(cluster, node, it))
+            }
             Role::Outside => _ = self.add_call(cluster, node),
             _ => {}
         }
@@ -378,4 +380,16 @@ impl stormglass_simulator::internal::Witness<Node> for Witness<'_> {
         self.account.residue = self.residue(cluster);
         serde_json::to_string(&(&self.account, &self.studied)).expect("plain data can be encoded")
     }
+}
+
+/// Leaves out the operations on files within a commit of SQLite. Its journal has lost its name by the end of the input.
+fn without_journals(steps: Vec<NotedStep>) -> impl Iterator<Item = NotedStep> {
+    let mut is_within = false;
+    steps.into_iter().filter(move |NotedStep { meaning, message, .. }| {
+        let is_of_sqlite = meaning.protocol == Protocol::Sqlite;
+        if is_of_sqlite || message.is_some() {
+            is_within = is_of_sqlite && meaning.change != Change::Durable;
+        }
+        is_of_sqlite || !is_within
+    })
 }

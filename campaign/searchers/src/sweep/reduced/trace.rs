@@ -224,9 +224,15 @@ fn files(steps: &[Step], samples: &[bool]) -> impl Iterator<Item = Item> {
     let mut histories = BTreeMap::<_, Vec<Action>>::new();
     let on_files = || steps.iter().enumerate().filter(|(_, it)| it.action.is_on_file());
     on_files().for_each(|(_, it)| histories.entry(path(it)).or_default().push(it.action));
+    // SQLite syncs the folder of its journal.
+    let of_sqlite = on_files().filter(|it| it.1.meaning.protocol == Protocol::Sqlite);
+    let folders = BTreeSet::from_iter(
+        of_sqlite.filter_map(|it| Some(it.1.meaning.writes.first()?.rsplit_once('/')?.0)),
+    );
     on_files().filter_map(move |(position, step)| {
         let own @ (_, name) = &path(step);
         let is_temporary = name.is_empty()
+            || folders.contains(&**name)
             || matches!(histories[own][..], [Action::ChangesFile, .., Action::RemovesFile]);
         let kind = match (step.meaning.protocol, step.meaning.change) {
             (Protocol::Sqlite, Change::Durable) => Kind::EmbeddedCommit,

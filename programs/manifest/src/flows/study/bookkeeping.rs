@@ -79,6 +79,24 @@ impl Student<'_, '_> {
         tables
     }
 
+    /// The tables that get a row with the path of each request, even of a read. Servers commonly buffer such rows.
+    pub(super) fn access_logs(&self) -> BTreeSet<String> {
+        let tables = |is_read: bool| {
+            let visits = self.visits.iter().filter(|it| self.is_read(it.step) == is_read);
+            BTreeSet::from_iter(visits.flat_map(|Visit { request, rows, .. }| {
+                let path = request
+                    .url
+                    .target
+                    .split('?')
+                    .next()
+                    .filter(|it| it.len() > 1)
+                    .map(str::to_owned);
+                rows.iter().filter(move |it| it.has_any(path.as_slice())).map(|it| it.table.clone())
+            }))
+        };
+        &tables(true) & &tables(false)
+    }
+
     /// Repeats each step that changes data, also with an empty body. The changes of a repeated read or of a refused
     /// request only count attempts.
     pub(super) fn with_refusals(&mut self, flow: usize) -> Result<(), String> {

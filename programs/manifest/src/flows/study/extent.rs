@@ -39,6 +39,7 @@ pub(super) enum Reason {
     Restless,
     Irregular,
     Bookkeeping,
+    AccessLog,
     Accepted,
 }
 
@@ -67,6 +68,7 @@ impl fmt::Display for Reason {
             Reason::Restless => "they change without any request",
             Reason::Irregular => "no count or sum of them changes equally in all replays",
             Reason::Bookkeeping => "they count attempts or hold tokens",
+            Reason::AccessLog => "they log each request",
             Reason::Accepted => "`checks.accept` names them",
         })
     }
@@ -76,6 +78,10 @@ impl Extent {
     /// Two releases may rightly differ.
     pub(super) fn with_old_side() -> Extent {
         Extent { nothing: Some(Nothing::OldSide), ..Extent::default() }
+    }
+
+    pub(super) fn leave_out_access_logs(&mut self, tables: BTreeSet<String>) {
+        self.left_out.extend(tables.into_iter().map(|it| (it, Reason::AccessLog)));
     }
 
     pub(super) fn of(bench: &Bench<'_, '_>, trials: &Trials, footprints: &Footprints) -> Extent {

@@ -91,16 +91,19 @@ impl<'s, 'l> Student<'s, 'l> {
         self.with_interruptions()?;
         let has_late_work = self.has_late_work()?;
         let late = if has_late_work { self.late_trials()? } else { None };
-        let values = self.stored_values()?;
+        let (mut values, logs) = (self.stored_values()?, self.access_logs());
+        values.kept.iter_mut().for_each(|it| it.retain(|it| !logs.contains(&it.1.table)));
         // No run sends such requests, so a server that they end is no finding.
         all().try_for_each(|flow| self.with_refusals(flow)).ok();
 
         let (trials, survey) = (late.as_ref().unwrap_or(&self.trials), &self.bench.survey);
-        let footprints =
+        let mut footprints =
             trials.footprints(&self.bench.conduct, &survey.base, &survey.stores.counted);
+        footprints.measures.retain(|it| !logs.contains(it.quantity.owner()));
         let (mut extent, stores) =
             (Extent::of(&self.bench, trials, &footprints), survey.stores.clone());
         values.kept.iter().flatten().for_each(|it| extent.add_texts(&it.1));
+        extent.leave_out_access_logs(logs);
         extent.leave_out_repeated(self.bench.repeated_calls(), trials);
         if has_late_work && late.is_none() {
             extent.leave_out_late_work();
