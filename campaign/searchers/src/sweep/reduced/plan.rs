@@ -92,6 +92,7 @@ impl<'p> Plan<'p> {
                 _ => {
                     self.add_effect(item, (job, effects), count);
                     self.add_lag(item);
+                    self.add_late_commit(item, items);
                 }
             }
             used.place(item, &mut self.entries[earlier..]);
@@ -254,6 +255,20 @@ impl<'p> Plan<'p> {
             }
         };
         places.into_iter().filter_map(|it| Some((it, fitting(&steps[it]).find(is_hold)?))).collect()
+    }
+
+    /// Delays a commit whose transaction has written to another store, so that a worker may get its job before the data.
+    fn add_late_commit(&mut self, commit: &Item, items: &[Item]) -> Option<()> {
+        let (used, own) = (self.used, self.used.trial.request?);
+        let transaction =
+            used.step(commit).meaning.transaction.filter(|_| commit.kind == Kind::Commit)?;
+        let within =
+            items.iter().skip_while(|it| used.step(it).meaning.transaction != Some(transaction));
+        within.take_while(|it| it.position < commit.position).find(|it| it.kind == Kind::Write)?;
+        let (position, fault) = self.stalls(commit).pop()?;
+        let (fault, target) = (used.breaker(position).held(fault, own), self.target(position));
+        self.entries.push(Entry::of(used.run((fault, Sequel::Nothing), &target)));
+        Some(())
     }
 
     /// Stalls an item beside each request that conflicts with it. A write that `relies` on a read predicts a race.

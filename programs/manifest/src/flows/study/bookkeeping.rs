@@ -81,20 +81,22 @@ impl Student<'_, '_> {
 
     /// The tables that get a row with the path of each request, even of a read. Servers commonly buffer such rows.
     pub(super) fn access_logs(&self) -> BTreeSet<String> {
-        let tables = |is_read: bool| {
+        let [reads, writes] = [true, false].map(|is_read| {
             let visits = self.visits.iter().filter(|it| self.is_read(it.step) == is_read);
-            BTreeSet::from_iter(visits.flat_map(|Visit { request, rows, .. }| {
-                let path = request
-                    .url
-                    .target
-                    .split('?')
-                    .next()
-                    .filter(|it| it.len() > 1)
-                    .map(str::to_owned);
-                rows.iter().filter(move |it| it.has_any(path.as_slice())).map(|it| it.table.clone())
-            }))
+            let paths = visits.filter_map(|it| it.request.url.target.split('?').next());
+            BTreeSet::from_iter(paths.filter(|it| it.len() > 1))
+        });
+        let names = |row: &Row, paths: &BTreeSet<&str>| {
+            row.cells.values().any(|cell| {
+                matches!(cell, Cell::Text(text) if text.split([' ', '?', '"']).any(|it| paths.contains(it)))
+            })
         };
-        &tables(true) & &tables(false)
+        let (base, writes) = (&self.bench.survey.base, &writes - &reads);
+        let rows = self.bench.latest.since(base, base).written;
+        let (of_writes, others): (Vec<_>, Vec<_>) = rows.iter().partition(|it| names(it, &writes));
+        let tables = BTreeSet::from_iter(of_writes.iter().map(|it| &it.table));
+        let of_reads = others.iter().filter(|it| tables.contains(&it.table) && names(it, &reads));
+        of_reads.map(|it| it.table.clone()).collect()
     }
 
     /// Repeats each step that changes data, also with an empty body. The changes of a repeated read or of a refused
