@@ -193,7 +193,12 @@ impl<'c> Comparison<'c> {
         // A bare `id` has no kind. It names the user's item if the answer lists that.
         let is_own_item = || {
             ["id", "ids"].contains(&&*letters(word.key))
-                && shows(self.recorded[step].text, &self.flow.plan.typed)
+                && self
+                    .flow
+                    .plan
+                    .typed
+                    .iter()
+                    .any(|it| self.recorded[step].occurrences(it).next().is_some())
         };
         is_linked
             || is_id_key(&offer.key)

@@ -36,7 +36,7 @@ pub(crate) struct Stores {
 
 impl Manifest {
     /// True if the messages between two nodes are replication. Without `replica_of`, one node must name both as databases
-    /// on the same port, and they must name none themselves, as a pooler does.
+    /// on the same port, and neither may name only the other, as a pooler does.
     pub(crate) fn replicates(&self, both: [NodeId; 2]) -> bool {
         let port = |node: &Node, of: NodeId| {
             let mut named =
@@ -49,7 +49,10 @@ impl Manifest {
         };
         let names_both =
             |node: &Node| port(node, both[0]).is_some_and(|it| port(node, both[1]) == Some(it));
-        let is_pooler = |nth: usize| port(self.node(both[nth]).1, both[1 - nth]).is_some();
+        let is_pooler = |nth: usize| {
+            let node = self.node(both[nth]).1;
+            port(node, both[1 - nth]).is_some() && !names_both(node)
+        };
         self.replicas.get(&both[1]) == Some(&both[0])
             || self.nodes().any(|it| names_both(it.1)) && !is_pooler(0) && !is_pooler(1)
     }
