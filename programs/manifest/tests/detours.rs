@@ -213,3 +213,14 @@ fn an_access_log_may_lose_its_buffer() {
         "{report}"
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_id_in_a_path_is_no_token_although_a_header_repeats_it() {
+    let holds_tokens = |key: &str| {
+        let step =
+            format!("{{ request = 'DELETE /remove/{key}', headers.X-Route = '{{1.token}}' }}");
+        service("none", "'crash'", &[CREATE, &step]).swept().whole_scope().contains("hold tokens")
+    };
+    assert_eq!(["0", "{1.token}"].map(holds_tokens), [true, false]);
+}

@@ -47,6 +47,13 @@ impl Student<'_, '_> {
         let of_request = |it: &Visit| {
             credentials(&it.request.headers, |name| !["referer", "if-match"].contains(&name))
         };
+        // A header may repeat the id of an item, as the state of a router does.
+        let is_in_path = |text: &str| {
+            self.visits
+                .iter()
+                .filter_map(|it| it.request.url.target.split('?').next())
+                .any(|it| it.contains(text))
+        };
         let (sent, mut tables) =
             (Vec::from_iter(self.visits.iter().map(of_request)), BTreeSet::new());
         for (position, Visit { step, request, answer, rows, typed, .. }) in
@@ -58,6 +65,7 @@ impl Student<'_, '_> {
             );
             let is_token = |text: &str| {
                 text.len() >= SHORTEST_TOKEN
+                    && !is_in_path(text)
                     && ![&*sent[position], &body, &request.url.target]
                         .iter()
                         .any(|it| it.contains(text))
