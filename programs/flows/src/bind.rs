@@ -26,6 +26,8 @@ pub(crate) struct Plan {
     pub sources: Vec<Source>,
     /// The recorded values that are fresh in a replay.
     pub typed: Vec<String>,
+    /// For each skipped step, the position of the next one that is sent.
+    pub skipped: Vec<usize>,
 }
 
 impl Plan {

@@ -95,6 +95,11 @@ impl Flow {
         &self.plan.steps
     }
 
+    /// The number of the step at a position. Steps count from 1, and skipped ones count, too.
+    pub fn number(&self, step: usize) -> usize {
+        step + 1 + self.plan.skipped.partition_point(|it| *it <= step)
+    }
+
     /// The places of passwords and tokens in the file, also in entries that are no steps.
     pub fn secrets(&self) -> &[Secret] {
         &self.secrets

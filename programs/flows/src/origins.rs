@@ -79,7 +79,7 @@ impl Flow {
             Piece::Time => Some("the time".to_owned()),
             Piece::Csrf => Some("the latest CSRF token".to_owned()),
             Piece::Cookie { name, .. } => Some(format!("the cookie `{name}`")),
-            Piece::Taken(source) => Some(self.plan.sources[*source].describe()),
+            Piece::Taken(source) => Some(self.plan.sources[*source].describe(self)),
         };
         let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
         for slot in self.steps()[step].slots().filter(|it| it.place != Place::Referer) {
@@ -92,7 +92,7 @@ impl Flow {
             {
                 let origin = Origin {
                     value: "its switches".to_owned(),
-                    from: format!("the form in answer {}", step + 1),
+                    from: format!("the form in answer {}", self.number(*step)),
                 };
                 all.extend(seen.insert(origin.clone()).then_some(origin));
                 continue;

@@ -150,10 +150,10 @@ impl Source {
         Source { choice, ..Source::first(Channel::Answer, steps, locator, value) }
     }
 
-    pub(crate) fn describe(&self) -> String {
+    pub(crate) fn describe(&self, flow: &crate::Flow) -> String {
         let place = self.locator.describe();
         match self.channel {
-            Channel::Answer => format!("{place} in answer {}", self.step + 1),
+            Channel::Answer => format!("{place} in answer {}", flow.number(self.step)),
             Channel::Mail => format!("{place} in a mail"),
             Channel::Script => format!("{place} in a script"),
         }

@@ -88,6 +88,18 @@ fn only_the_flows_with_a_changed_file_are_swept_again() {
     assert!(accepted.passed && is_skipped(&accepted) == [false, true], "{accepted}");
 }
 
+#[test]
+#[ignore = "slow"]
+fn the_first_steps_of_two_flows_are_swept_once_if_they_are_equal() {
+    let runs = |steps: &str| {
+        let text = manifest("none", "'connection reset'", "").replace("'GET /'", steps);
+        let report = tickets("none", "").with("stormglass.toml", text).swept();
+        report.scope().sweep.filter(|it| it.complete).expect("the sweep ends").runs
+    };
+    let [shared, apart] = ["'POST /', 'GET /'", "'GET /', 'POST /'"].map(runs);
+    assert!(shared < apart, "{shared} and {apart} runs");
+}
+
 /// Sells the 500 seats of two halls. Its second step, if it has one, reads from a replica.
 fn halls(flaw: &str, has_replica: bool) -> Project {
     let [node, step] = match has_replica {

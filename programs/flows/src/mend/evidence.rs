@@ -92,7 +92,11 @@ impl<'c> Comparison<'c> {
             });
             fitting.map(|((it, text), _)| Document::of(&it.headers, text)).collect()
         };
-        let mail = evidence.replays.last().into_iter().flat_map(|it| it.0.own_mail(&evidence.mail));
+        let mail = evidence
+            .replays
+            .last()
+            .into_iter()
+            .flat_map(|it| it.0.own_mail(&evidence.mail, &Default::default()));
         let (replayed, mail) = (
             evidence.replays.iter().zip(texts).map(documents).collect(),
             mail.map(Document::of_mail).collect(),

@@ -153,7 +153,7 @@ impl Flow {
             vec![Vec::from_iter(built.chain(comparison.iter().flat_map(Comparison::certain)))];
         if let Some((step, difference)) = &evidence.failure {
             let needy = if let Some(Difference::Missing { needed_by, .. }) = difference {
-                needed_by - 1
+                (0..*needed_by).find(|it| self.number(*it) == *needed_by).unwrap_or(*step)
             } else {
                 *step
             };

@@ -109,12 +109,24 @@ impl Replay {
         Some(&self.taken.get(&source)?.value)
     }
 
-    pub(crate) fn own_mail<'m>(&self, all: &'m [Arc<str>]) -> Vec<&'m str> {
-        self.inbox.own(all, &self.flow.plan.typed)
+    pub(crate) fn own_mail<'m>(
+        &self,
+        all: &'m [Arc<str>],
+        fresh: &BTreeSet<String>,
+    ) -> Vec<&'m str> {
+        let own = self.fresh_values();
+        let others = fresh.iter().filter(|it| !own.contains(it)).map(|it| it.to_lowercase());
+        self.inbox.own(all, &self.flow.plan.typed, &Vec::from_iter(others))
     }
 
-    /// Takes the seconds since 1970 and all mail so far, before each request. [`Progress::Next`] means that it can be sent.
-    pub fn prepare(&mut self, clock: &mut dyn FnMut() -> u64, mail: &[Arc<str>]) -> Progress {
+    /// Takes the seconds since 1970, all mail and the fresh values of all replays so far, before each request.
+    /// [`Progress::Next`] means that it can be sent.
+    pub fn prepare(
+        &mut self,
+        clock: &mut dyn FnMut() -> u64,
+        mail: &[Arc<str>],
+        fresh: &BTreeSet<String>,
+    ) -> Progress {
         let step = self.flow.steps().get(self.step);
         if step.is_some_and(|it| it.signature.is_some() || it.pieces().any(|it| *it == Piece::Time))
         {
@@ -124,7 +136,7 @@ impl Replay {
         let sources = &Arc::clone(&self.flow).plan.sources;
         while let Some(index) = self.lacking(self.step) {
             let source = &sources[index];
-            let unknown = Difference::Unknown(source.describe());
+            let unknown = Difference::Unknown(source.describe(&self.flow));
             if source.channel != Channel::Mail {
                 return Progress::Differs(unknown);
             }
@@ -134,7 +146,7 @@ impl Replay {
                     sources[*nth].locator == source.locator && it.value == new.value
                 })
             };
-            let mut own = self.own_mail(mail).into_iter();
+            let mut own = self.own_mail(mail, fresh).into_iter();
             match own
                 .find_map(|it| source.take(&Document::of_mail(it), self.draw, &[]))
                 .filter(|it| !is_used(it))
@@ -350,7 +362,8 @@ impl Replay {
         {
             let old = self.old.get(&index).map_or(&[][..], Vec::as_slice);
             let found = source.take(document, self.draw, old).ok_or_else(|| {
-                let (value, needed_by) = (source.locator.describe(), source.needed_by + 1);
+                let (value, needed_by) =
+                    (source.locator.describe(), self.flow.number(source.needed_by));
                 Difference::Missing { value, needed_by }
             })?;
             taken.push((index, found));

@@ -197,7 +197,8 @@ impl Converter<'_> {
             Piece::Text(text) if self.secrets.contains(text) => {
                 let variable = format!("FLOW_{}_{name}", self.flow.name())
                     .replace(|it: char| !it.is_ascii_alphanumeric(), "_")
-                    .to_ascii_uppercase();
+                    .to_ascii_uppercase()
+                    .replacen("FLOW_FLOW_", "FLOW_", 1);
                 self.converted.secrets.push((variable.clone(), text.clone()));
                 Definition::with(|it| it.secret = Some(variable))
             }

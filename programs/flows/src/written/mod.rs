@@ -51,7 +51,7 @@ pub struct WrittenStep {
     pub name: Option<String>,
     /// Any name for its user.
     pub user: String,
-    /// It is not sent, but placeholders count it.
+    /// It is not sent, but placeholders and reports count it.
     pub skip: bool,
     /// Whether it must take effect once, unless its request shows that.
     pub event: Option<bool>,
@@ -70,7 +70,9 @@ pub(crate) fn plan(steps: Vec<WrittenStep>) -> Result<Plan, Error> {
         let request = format!("{} {}", written.method, written.path);
         let wrong = |problem| Error(format!("step {number} ({}): {problem}", request.trim()));
         scope.begin_step(&written).map_err(wrong)?;
-        if !written.skip {
+        if written.skip {
+            scope.plan.skipped.push(scope.plan.steps.len());
+        } else {
             let count = users.len();
             let user = *users.entry(written.user.clone()).or_insert(count);
             let step = step(written, &mut scope).map_err(wrong)?;

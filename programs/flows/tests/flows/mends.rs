@@ -181,12 +181,18 @@ fn links_and_codes_come_from_the_replay_s_own_mail() {
             to(&own, "77778888"),
             to("third@example.org", "99990000"),
         ];
-        user.0.prepare(&mut || 0, &all[..1]);
+        user.0.prepare(&mut || 0, &all[..1], &[].into());
         assert!(
-            matches!(user.sends(&[], "200").0.prepare(&mut || 0, &all[..2]), Progress::Again(_)),
+            matches!(
+                user.sends(&[], "200").0.prepare(&mut || 0, &all[..2], &[].into()),
+                Progress::Again(_)
+            ),
             "{request}"
         );
-        assert_eq!(user.0.prepare(&mut || 0, &all), Progress::Next);
+        let of_other_flow = [all[0].clone(), to("bob7@b.test", "55556666")];
+        let progress = user.0.prepare(&mut || 0, &of_other_flow, &["Bob7".to_owned()].into());
+        assert!(matches!(progress, Progress::Again(_)), "{request}");
+        assert_eq!(user.0.prepare(&mut || 0, &all, &[].into()), Progress::Next);
         user.sends(&["77778888"], "200");
     }
 }

@@ -137,7 +137,7 @@ fn signatures_follow_their_providers() {
             ..WrittenStep::default()
         };
         let mut user = User::of(&Flow::written("test", vec![step]).unwrap());
-        user.0.prepare(&mut || 99, &[]);
+        user.0.prepare(&mut || 99, &[], &[].into());
         assert_eq!(user.request().contains(": old"), scheme != "stripe");
         user.sends(&[expected], "200");
     }

@@ -134,3 +134,19 @@ fn a_converted_recording_has_no_encoded_or_nested_secret() {
     let text = converted.expect("it is recorded").to_string();
     assert!(["q7w8e9", "z1x2c3", "a2V5X3", "hunt3r"].iter().all(|it| !text.contains(it)), "{text}");
 }
+
+#[test]
+fn the_steps_after_a_skipped_one_keep_their_numbers() {
+    let skipped = WrittenStep { skip: true, ..step("GET /", None) };
+    let steps = vec![skipped.clone(), step("POST /a", None), skipped, step("GET /{2.id}", None)];
+    let flow = Flow::written("test", steps).expect("it is valid");
+    assert_eq!(flow.origins(1)[0].from, "`id` in answer 2");
+    assert_eq!(User::of(&flow).difference("200"), "the answer lacks `id`, which step 4 needs");
+}
+
+#[test]
+fn the_variable_of_a_secret_has_its_prefix_once() {
+    let file = crate::har(&[crate::entry("POST /login || password=hunter22", "200")]);
+    let converted = Flow::from_har("flow", &file).unwrap().converted(&["hunter22".to_owned()]);
+    assert_eq!(converted.expect("it is recorded").secrets[0].0, "FLOW_PASSWORD");
+}

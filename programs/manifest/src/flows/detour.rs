@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use stormglass_flows::{Replay, Sign};
+use stormglass_flows::{Replay, Sign, Step};
 use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
 
 use super::study::Studied;
@@ -181,6 +181,42 @@ impl Trip {
     }
 }
 
+/// The detours of one run, with their step and their occasion.
+type Planned = (usize, Occasion, Vec<Detour>);
+
+fn stage(steps: &[Step], step: usize) -> Stage {
+    Stage {
+        writes: steps[..step].iter().filter(|it| !it.is_safe()).count(),
+        is_write: !steps[step].is_safe(),
+    }
+}
+
+/// The detours at the writes that have pages.
+fn around_pages(pages: &[Page], steps: &[Step]) -> Vec<Planned> {
+    let mut all = Vec::new();
+    for write in BTreeSet::from_iter(pages.iter().map(|it| it.write)) {
+        let changed = || {
+            pages
+                .iter()
+                .filter(|it| it.write == write && it.statuses.0.is_some() && !it.new.is_empty())
+        };
+        all.push((write, Occasion::Failure(stage(steps, write)), vec![Detour::GivesUp(write)]));
+        all.extend(
+            changed()
+                .next()
+                .map(|_| (write, Occasion::Stall(stage(steps, write)), vec![Detour::Looks(write)])),
+        );
+        let earlier = (0..write)
+            .rev()
+            .take_while(|it| steps[*it].is_query())
+            .find(|it| changed().any(|page| steps[page.read].label() == steps[*it].label()));
+        all.extend(earlier.map(|read| {
+            (write, Occasion::Stall(stage(steps, read)), vec![Detour::Overtakes(write)])
+        }));
+    }
+    all
+}
+
 impl Studied {
     pub(super) fn variations(&self, flows: &Flows) -> Vec<Variation> {
         (0..self.detours.len()).flat_map(|flow| self.variations_of(flows, flow)).collect()
@@ -189,34 +225,8 @@ impl Studied {
     fn variations_of(&self, flows: &Flows, flow: usize) -> Vec<Variation> {
         let (Detours { pages, orders, events, is_reversible, edges, .. }, steps) =
             (&self.detours[flow], flows.listed[flow].steps());
-        let is_write = |step: usize| !steps[step].is_safe();
-        let stage = |step| Stage {
-            writes: (0..step).filter(|it| is_write(*it)).count(),
-            is_write: is_write(step),
-        };
-        let mut all = Vec::new();
-        for write in BTreeSet::from_iter(pages.iter().map(|it| it.write)) {
-            let changed = || {
-                pages
-                    .iter()
-                    .filter(|it| it.write == write && it.statuses.0.is_some() && !it.new.is_empty())
-            };
-            all.push((write, Occasion::Failure(stage(write)), vec![Detour::GivesUp(write)]));
-            all.extend(
-                changed()
-                    .next()
-                    .map(|_| (write, Occasion::Stall(stage(write)), vec![Detour::Looks(write)])),
-            );
-            let earlier = (0..write)
-                .rev()
-                .take_while(|it| steps[*it].is_query())
-                .find(|it| changed().any(|page| steps[page.read].label() == steps[*it].label()));
-            all.extend(
-                earlier.map(|read| {
-                    (write, Occasion::Stall(stage(read)), vec![Detour::Overtakes(write)])
-                }),
-            );
-        }
+        let stage = |step| stage(steps, step);
+        let mut all = around_pages(pages, steps);
         for &Order { first, second, .. } in orders {
             all.push((first, Occasion::Stall(stage(first)), vec![Detour::Overtakes(second)]));
             let are_events = [first, second]
@@ -250,7 +260,7 @@ impl Studied {
                 vec![Detour::Approaches(*step, edge.clone()), Detour::Resumes, rival],
             ));
         }
-        let variation = |(step, occasion, detours): (usize, Occasion, Vec<Detour>)| {
+        let variation = |(step, occasion, detours): Planned| {
             let notes = detours.iter().map(|it| serde_json::json!(it).to_string()).collect();
             Variation {
                 kind: flow as u32,

@@ -65,10 +65,14 @@ impl Flows {
         self.step(id).label()
     }
 
+    pub(crate) fn number(&self, id: StepId) -> usize {
+        self.listed[id.flow].number(id.step)
+    }
+
     pub(crate) fn describe(&self, id: StepId) -> String {
         format!(
             "step {} of `{}` ({})",
-            id.step + 1,
+            self.number(id),
             self.listed[id.flow].name(),
             self.operation(id)
         )

@@ -25,9 +25,9 @@ pub struct FlowView {
 }
 
 /// One step.
-#[derive(Serialize)]
+#[derive(Default, Serialize)]
 pub struct StepView {
-    /// Its method, its route and its operation.
+    /// Its method, its route and its operation, or `skipped`.
     pub request: String,
     /// The number of its user, from 1.
     pub user: usize,
@@ -55,9 +55,15 @@ fn view(flows: &Flows, studied: &Studied, flow: usize, read: &Flow) -> FlowView 
             .map(|it| masked(&it))
             .collect(),
     };
+    let mut steps = Vec::new();
+    for it in read.steps().iter().enumerate() {
+        let skipped = || StepView { request: "skipped".to_owned(), user: 1, ..StepView::default() };
+        steps.resize_with(read.number(it.0) - 1, skipped);
+        steps.push(step(it));
+    }
     FlowView {
         name: read.name().to_owned(),
-        steps: read.steps().iter().enumerate().map(step).collect(),
+        steps,
         dropped: read
             .dropped()
             .iter()

@@ -192,12 +192,7 @@ fn of_tables(
     folder: PathBuf,
     images: Images,
 ) -> Result<Manifest, Error> {
-    let top = Value::root(tables).table(&[KEYS, &names(options::TOP)].concat())?;
-    if let Some(key) = top.get("compose").or(top.get("profiles")) {
-        return Err(key.error(
-            "this key belongs in a stormglass.toml that names its Compose files with `compose`",
-        ));
-    }
+    let top = top(tables)?;
     let name = top.require("name", "name = \"orders\" as the first line")?;
     let servers = servers(&top)?;
     let clients = top.read("clients", |table| table.table(&node::keys(CLIENT_KEYS)))?;
@@ -257,8 +252,7 @@ fn of_tables(
     deploy::complete(&mut manifest, &top, &servers)?;
     faults::choose_procedures(&mut manifest.operators.platform, faults)?;
     set_up.map(|it| it.complete(&mut manifest, &servers, faults)).transpose()?;
-    let has_flows = manifest.flows.is_some();
-    outside::complete(&mut manifest, &top, has_flows)?;
+    outside::complete(&mut manifest, &top)?;
     Ok(Manifest { named_files: manifest.checksums(), ..manifest })
 }
 
@@ -290,6 +284,16 @@ pub(crate) fn check_name(name: &str) -> Result<&str, String> {
         false => Err(format!(
             "write a name that begins with a letter, and has at most {LONGEST_NAME} of a-z, 0-9, - and _"
         )),
+    }
+}
+
+fn top(tables: &Tree) -> Result<Table<'_>, Error> {
+    let top = Value::root(tables).table(&[KEYS, &names(options::TOP)].concat())?;
+    match top.get("compose").or(top.get("profiles")) {
+        Some(key) => Err(key.error(
+            "this key belongs in a stormglass.toml that names its Compose files with `compose`",
+        )),
+        None => Ok(top),
     }
 }
 

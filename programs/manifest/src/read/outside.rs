@@ -10,14 +10,14 @@ use crate::{Error, Manifest};
 const KEYS: &[&str] = &["answers", "recordings", "accept"];
 const ANSWER_KEYS: &[&str] = &["status", "json", "text", "headers"];
 
-/// Adds the outside world to a manifest that has all other nodes. `is_usual` counts if the key `outside` is missing.
-pub(super) fn complete(manifest: &mut Manifest, top: &Table, is_usual: bool) -> Result<(), Error> {
+/// Adds the outside world to a manifest that has all other nodes. Flows have it by default.
+pub(super) fn complete(manifest: &mut Manifest, top: &Table) -> Result<(), Error> {
     let (mut config, mut recordings) = (Config::default(), Vec::new());
     let value = top.get("outside");
     let Some(table) = value.filter(|it| it.is_table()) else {
         let switch =
             |it: &Value| it.boolean().map_err(|_| it.error("write true, false or a table"));
-        if value.map_or(Ok(is_usual), switch)? {
+        if value.map_or(Ok(manifest.flows.is_some()), switch)? {
             manifest.turn_outside_on(config, recordings);
         }
         return Ok(());

@@ -227,10 +227,10 @@ impl Checker {
             detail += &format!(". Attempts have failed at {}", times.join(", "));
             calls.splice(..0, self.check);
         } else if let Some(((step, _), (_, error))) = errors.first() {
-            detail += &format!(". An attempt of step {} has failed: {error}", step.step + 1);
+            detail += &format!(". An attempt of step {} has failed: {error}", flows.number(*step));
         }
         if let Some(step) = ledger.doubled.values().find(|it| steps.contains(it)) {
-            detail += &format!(". A double click has sent step {} twice", step.step + 1);
+            detail += &format!(". A double click has sent step {} twice", flows.number(*step));
         }
         Finding {
             property: first.property(),

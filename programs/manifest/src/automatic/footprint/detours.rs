@@ -340,7 +340,7 @@ impl Outcome<'_> {
         else {
             return Vec::new();
         };
-        let rows = snapshot.since(self.base, self.base).written;
+        let rows = snapshot.written_since(self.base);
         let missing = names_in(&rows).filter(|(column, name)| {
             self.studied.values.files.contains(column)
                 && is_own(name)

@@ -83,6 +83,11 @@ impl Snapshot {
         census
     }
 
+    /// The rows that are new or changed since the data before the first request.
+    pub(crate) fn written_since(&self, base: &Snapshot) -> Vec<Row> {
+        self.since(base, base).written
+    }
+
     /// The changes since an earlier snapshot. `base` has the stores that the earlier one has not known yet.
     pub(crate) fn since(&self, earlier: &Snapshot, base: &Snapshot) -> Change {
         let calls = self.calls.get(earlier.calls.len()..).unwrap_or_default();

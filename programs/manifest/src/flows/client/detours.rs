@@ -73,9 +73,9 @@ fn remark(text: &str) -> Answer {
 }
 
 impl Client {
-    /// Takes a request with a detour. `new` is the replay that it would begin without one.
-    pub(super) fn take_detour(&mut self, mut new: Open, detour: Detour) {
-        let (flow, known) = (new.flow, self.studied.detours.get(new.flow));
+    /// The replay that takes a detour, unless it has ended or another replay has taken one.
+    fn replay_for(&mut self, new: &Open, detour: &Detour) -> Option<Replay> {
+        let flow = new.flow;
         let open = self
             .open
             .iter()
@@ -93,8 +93,13 @@ impl Client {
             .trip
             .as_ref()
             .is_none_or(|it| (it.flow, it.replay.number()) == (flow, new.number));
-        let (Some(replay), Some(known)) = (own.filter(|it| is_first && it.step().is_some()), known)
-        else {
+        own.filter(|it| is_first && it.step().is_some())
+    }
+
+    /// Takes a request with a detour. `new` is the replay that it would begin without one.
+    pub(super) fn take_detour(&mut self, mut new: Open, detour: Detour) {
+        let (flow, own) = (new.flow, self.replay_for(&new, &detour));
+        let (Some(replay), Some(known)) = (own, self.studied.detours.get(flow)) else {
             return self
                 .errands
                 .answers
@@ -292,7 +297,7 @@ impl Client {
     fn begin_errand(&mut self, kernel: &mut Kernel, deadline: Time) -> Option<Current> {
         Some(match self.errands.left.pop_front()? {
             Errand::Send(mut replay) => {
-                replay.prepare(&mut || unix_time(kernel), &self.mail);
+                replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1);
                 self.ledger.latest = Some((
                     StepId { flow: self.ledger.trip.as_ref()?.flow, step: replay.step()? },
                     replay.number(),

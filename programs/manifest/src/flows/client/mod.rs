@@ -133,7 +133,8 @@ impl Client {
                         Turn::Moved => continue,
                         Turn::Stop(end) => return end,
                     }
-                    match open.replay.prepare(&mut || unix_time(kernel), &self.mail) {
+                    match open.replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1)
+                    {
                         Progress::Next => {}
                         Progress::Again(pause) => {
                             open.state = State::WaitsUntil(now + pause);
@@ -183,7 +184,7 @@ impl Client {
         while let (Some(step), &Ok(time)) =
             (open.replay.step().map(|step| StepId { flow, step }), &pause)
         {
-            if open.replay.prepare(clock, &[]) != Progress::Next {
+            if open.replay.prepare(clock, &[], &self.fresh.1) != Progress::Next {
                 return (false, self.ledger);
             }
             let ended = send(time, step, self.begin_attempt(&mut open, step));
@@ -292,7 +293,7 @@ impl Client {
     }
 
     fn at(&self, step: StepId, problem: &dyn std::fmt::Display) -> Text {
-        Text(format!("step {}, {}: {problem}", step.step + 1, self.flows.label(step)))
+        Text(format!("step {}, {}: {problem}", self.flows.number(step), self.flows.label(step)))
     }
 
     /// Counts a step as answered, unless its answer or the page after its redirect may report an error.

@@ -71,6 +71,8 @@ pub(super) struct Bench<'s, 'l> {
     pub(super) awaits_late_work: bool,
     watch: Option<Watch>,
     pub(super) seen: Seen,
+    /// The fresh values of all replays so far.
+    fresh: BTreeSet<String>,
 }
 
 /// The commits of a step so far.
@@ -113,6 +115,7 @@ impl<'s, 'l> Bench<'s, 'l> {
             awaits_late_work: false,
             watch: None,
             seen: Seen::default(),
+            fresh: BTreeSet::new(),
         })
     }
 
@@ -184,9 +187,10 @@ impl<'s, 'l> Bench<'s, 'l> {
 
     /// Waits for the mail that the current step needs. Returns the reason if it cannot be sent.
     fn prepare(&mut self, replay: &mut Replay) -> Result<Option<Difference>, String> {
+        self.fresh.extend(replay.fresh_values());
         loop {
             let mail = self.mail();
-            match replay.prepare(&mut || unix_time(self.laboratory.kernel()), &mail) {
+            match replay.prepare(&mut || unix_time(self.laboratory.kernel()), &mail, &self.fresh) {
                 Progress::Next => return Ok(None),
                 Progress::Again(pause) => self.sleep(pause)?,
                 Progress::Differs(difference) => return Ok(Some(difference)),

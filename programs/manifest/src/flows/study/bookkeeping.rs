@@ -30,6 +30,12 @@ pub(super) struct Visit {
     pub(super) typed: Vec<String>,
 }
 
+impl Visit {
+    fn path(&self) -> &str {
+        url::split_query(&self.request.url.target).0
+    }
+}
+
 /// The values of some headers, and the hashes of their tokens.
 fn credentials(headers: &Headers, counts: impl Fn(&str) -> bool) -> String {
     let values =
@@ -48,12 +54,8 @@ impl Student<'_, '_> {
             credentials(&it.request.headers, |name| !["referer", "if-match"].contains(&name))
         };
         // A header may repeat the id of an item, as the state of a router does.
-        let is_in_path = |text: &str| {
-            self.visits
-                .iter()
-                .filter_map(|it| it.request.url.target.split('?').next())
-                .any(|it| it.contains(text))
-        };
+        let is_in_path =
+            |text: &str| self.visits.iter().map(Visit::path).any(|it| it.contains(text));
         let (sent, mut tables) =
             (Vec::from_iter(self.visits.iter().map(of_request)), BTreeSet::new());
         for (position, Visit { step, request, answer, rows, typed, .. }) in
@@ -91,7 +93,7 @@ impl Student<'_, '_> {
     pub(super) fn access_logs(&self) -> BTreeSet<String> {
         let [reads, writes] = [true, false].map(|is_read| {
             let visits = self.visits.iter().filter(|it| self.is_read(it.step) == is_read);
-            let paths = visits.filter_map(|it| it.request.url.target.split('?').next());
+            let paths = visits.map(Visit::path);
             BTreeSet::from_iter(paths.filter(|it| it.len() > 1))
         });
         let names = |row: &Row, paths: &BTreeSet<&str>| {
@@ -99,8 +101,8 @@ impl Student<'_, '_> {
                 matches!(cell, Cell::Text(text) if text.split([' ', '?', '"']).any(|it| paths.contains(it)))
             })
         };
-        let (base, writes) = (&self.bench.survey.base, &writes - &reads);
-        let rows = self.bench.latest.since(base, base).written;
+        let writes = &writes - &reads;
+        let rows = self.bench.latest.written_since(&self.bench.survey.base);
         let (of_writes, others): (Vec<_>, Vec<_>) = rows.iter().partition(|it| names(it, &writes));
         let tables = BTreeSet::from_iter(of_writes.iter().map(|it| &it.table));
         let of_reads = others.iter().filter(|it| tables.contains(&it.table) && names(it, &reads));

@@ -129,7 +129,7 @@ impl Student<'_, '_> {
         );
         text += output;
         let suspicion = stuck.answer.as_ref().and_then(|it| read.suspicion(evidence, it.status));
-        text.extend(suspicion.map(|(step, it)| format!("\n{}", advice(step + 1, it))));
+        text.extend(suspicion.map(|(step, it)| format!("\n{}", advice(read.number(step), it))));
         text += match read.recorded_host() {
             Some(_) => {
                 "\n`stormglass flow` lists all steps. With --write, it turns the recording into a file that you can edit."

@@ -96,10 +96,7 @@ impl Student<'_, '_> {
             });
             kept.push(places);
         }
-        self.references.add(
-            &bench.latest.since(&bench.survey.base, &bench.survey.base).written,
-            &bench.file_names(),
-        );
+        self.references.add(&bench.latest.written_since(&bench.survey.base), &bench.file_names());
         Ok(Values {
             kept,
             files: self.references.columns(),
