@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::path::Path;
+use std::process::Command;
 use std::rc::Rc;
 
 use stormglass_host::internal::Sites;
@@ -132,4 +133,23 @@ fn a_computation_takes_the_same_time_in_each_run() {
     let program = Compiled::new("computation", &[]);
     let [first, second] = [(); 2].map(|()| output(program.start(0, &["print the time"])));
     assert_eq!(first, second);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_program_of_go_has_the_same_sites_without_its_symbols() {
+    let folder = tempfile::tempdir().unwrap();
+    let source = "package main; import \"sync\"; var lock sync.Mutex; func main() { lock.Lock(); lock.Unlock() }";
+    std::fs::write(folder.path().join("a.go"), source).unwrap();
+    let [named, stripped] = ["-ldflags=-w", "-ldflags=-s -w"].map(|flags| {
+        let built = Command::new("go").args(["build", flags, "a.go"]).current_dir(&folder).status();
+        assert!(built.unwrap().success());
+        let path = folder.path().join("a");
+        let sites = Sites::find(&path, false);
+        let all = [0, 1 << 63].map(|from| sites.sample(from, [Some(2), None, Some(2)])).concat();
+        let is_of_main = |place: &_| sites.name(&path, *place).unwrap().function == "main.main";
+        Vec::from_iter(all.iter().map(|it| it.place).filter(is_of_main).map(|it| it.key()))
+    });
+    assert!(!named.is_empty());
+    assert_eq!(named, stripped);
 }

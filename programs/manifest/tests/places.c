@@ -160,6 +160,34 @@ static void race(void) {
     }
 }
 
+static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
+static long balances[2];
+
+static void book(long first, long second) {
+    pthread_mutex_lock(&lock);
+    balances[0] += first;
+    balances[1] += second;
+    pthread_mutex_unlock(&lock);
+}
+
+static void *audit(void *unused) {
+    for (;; usleep(70000)) {
+        pthread_mutex_lock(&lock);
+        assert(balances[0] + balances[1] == 0);
+        pthread_mutex_unlock(&lock);
+    }
+}
+
+/* Releases its lock in the middle of a transfer, without a system call. */
+static void transfer(void) {
+    pthread_t auditor;
+    pthread_create(&auditor, 0, audit, 0);
+    for (;; usleep(50000)) {
+        book(-1, is_repaired);
+        book(0, !is_repaired);
+    }
+}
+
 /* Prints a line in two parts, which ends after a second. */
 static void lead(void) {
     fputs("became ", stderr);
@@ -178,6 +206,7 @@ int main(int count, char **words) {
     RUN(shop);
     RUN(alarm_clock);
     RUN(race);
+    RUN(transfer);
     RUN(lead);
     for (;;) sleep(1);
 }

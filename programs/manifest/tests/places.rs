@@ -10,11 +10,15 @@ use crate::Project;
 
 /// A server that runs a program of `places.c`, with further dotted keys.
 fn project(program: &str, keys: &str) -> Project {
+    compiled("-static", program, keys)
+}
+
+/// The same with another option of the compiler.
+fn compiled(option: &str, program: &str, keys: &str) -> Project {
     let start = "name = \"test\"\nfaults.lasts = \"10s\"\nnodes.db.restart = true";
     let project = Project::new(&format!("{start}\nnodes.db.run = \"./places {program}\"\n{keys}"));
     let file = project.0.path().join("places");
-    let built =
-        Command::new("cc").args(["-static", "-s", "tests/places.c", "-o"]).arg(file).status();
+    let built = Command::new("cc").args([option, "-s", "tests/places.c", "-o"]).arg(file).status();
     assert!(built.expect("there is a C compiler").success());
     project
 }
@@ -98,6 +102,23 @@ fn the_threads_of_a_client_race() {
     let keys = r#"clients = { run = "./places race", requests = [{ type = "add" }], operations = 10 }
         faults.only = ["give way at call"]"#;
     assert_found(&project("idle", keys), 100, &["count == 2", "gives way"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stripped_program_is_held_between_its_locks() {
+    let keys = "faults.only = ['hold in code']";
+    for option in
+        ["-fplt", "-static"].into_iter().chain(cfg!(target_arch = "x86_64").then_some("-fno-plt"))
+    {
+        assert_found(
+            &compiled(option, "transfer", keys),
+            200,
+            &["balances", "in the function at 0x"],
+        );
+    }
+    let repaired = search(&compiled("-fplt", "transfer repaired", keys), 20);
+    assert!(repaired.passed, "{repaired}");
 }
 
 #[test]

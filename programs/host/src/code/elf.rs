@@ -71,7 +71,7 @@ pub(crate) struct Section {
     name: u32,
     pub(crate) address: u64,
     pub(crate) offset: u64,
-    size: u64,
+    pub(crate) size: u64,
 }
 
 /// Size of a program header.
@@ -129,6 +129,14 @@ impl Elf {
 
     /// The first section whose name ends like this.
     pub(crate) fn section(&self, ending: &[u8]) -> Option<Section> {
+        self.find_section(&|name| name.ends_with(ending))
+    }
+
+    pub(crate) fn section_named(&self, name: &[u8]) -> Option<Section> {
+        self.find_section(&|own| own == name)
+    }
+
+    fn find_section(&self, fits: &dyn Fn(&[u8]) -> bool) -> Option<Section> {
         let table: u64 = self.content.get(40)?;
         let [size, count, names]: [u16; 3] = self.content.get(58)?;
         let table = Content::Bytes(self.content.read(table, u64::from(count) * u64::from(size))?);
@@ -138,8 +146,7 @@ impl Elf {
             Some(Section { name, address, offset, size })
         };
         let names = self.read(&header(names)?)?;
-        let is_meant =
-            |it: &Section| name_at(&names, it.name).is_some_and(|name| name.ends_with(ending));
+        let is_meant = |it: &Section| name_at(&names, it.name).is_some_and(fits);
         (0..count).filter_map(header).find(is_meant)
     }
 
@@ -157,8 +164,16 @@ impl Elf {
 
     /// The full symbol table, unless the file is stripped.
     pub(crate) fn symbols(&self) -> Option<Symbols> {
-        let table = self.read(&self.section(b".symtab")?)?;
-        let names = self.section(b".strtab")?;
+        self.symbols_in(b".symtab", b".strtab")
+    }
+
+    /// The symbols that it exports or imports.
+    pub(crate) fn dynamic_symbols(&self) -> Option<Symbols> {
+        self.symbols_in(b".dynsym", b".dynstr")
+    }
+
+    fn symbols_in(&self, table: &[u8], names: &[u8]) -> Option<Symbols> {
+        let (table, names) = (self.read(&self.section(table)?)?, self.section(names)?);
         Some(Symbols { table, names: self.read(&names)?, offset: names.offset })
     }
 

@@ -15,8 +15,10 @@ struct Table<'e> {
     quantum: u64,
     /// The counts and the offsets in its header.
     words: [u64; 8],
-    /// The offset of the list of functions.
+    /// The offsets of the list of functions, of their records, and of their names.
     entries: u64,
+    records: u64,
+    names: u64,
     /// Since Go 1.18, entries are offsets from this start of the code.
     text: Option<u64>,
 }
@@ -25,16 +27,17 @@ impl<'e> Table<'e> {
     fn of(elf: &'e Elf) -> Option<Self> {
         let offset = elf.section(b".gopclntab")?.offset;
         let (version, sizes, words): (u32, u32, [u64; 8]) = elf.content.get(offset)?;
-        let (entries, text) = match version {
-            0xffff_fffb => (16, None),
-            0xffff_fffa => (words[6], None),
-            0xffff_fff0 | 0xffff_fff1 if words[2] == 0 => {
-                (words[7], Some(elf.section(b".text")?.address))
+        let (entries, records, names, text) = match version {
+            0xffff_fffb => (16, 0, 0, None),
+            0xffff_fffa => (words[6], words[6], words[2], None),
+            0xffff_fff0 | 0xffff_fff1 => {
+                let text = if words[2] == 0 { elf.section(b".text")?.address } else { words[2] };
+                (words[7], words[7], words[3], Some(text))
             }
-            0xffff_fff0 | 0xffff_fff1 => (words[7], Some(words[2])),
             _ => return None,
         };
-        Some(Table { elf, offset, quantum: sizes.to_le_bytes()[2].into(), words, entries, text })
+        let quantum = sizes.to_le_bytes()[2].into();
+        Some(Table { elf, offset, quantum, words, entries, records, names, text })
     }
 
     /// The position in the file of an item of a list.
@@ -42,17 +45,29 @@ impl<'e> Table<'e> {
         self.offset.checked_add(list)?.checked_add(index.checked_mul(size)?)
     }
 
+    /// The start of a function, and the offset of its record.
+    fn entry(&self, index: u64) -> Option<[u64; 2]> {
+        let content = &self.elf.content;
+        let Some(text) = self.text else { return content.get(self.at(self.entries, index, 16)?) };
+        let [start, record]: [u32; 2] = content.get(self.at(self.entries, index, 8)?)?;
+        Some([text.checked_add(start.into())?, record.into()])
+    }
+
+    fn addresses(&self, index: u64) -> Option<Range<u64>> {
+        Some(self.entry(index)?[0]..self.entry(index + 1)?[0])
+    }
+
+    /// The position in the file of the name of a function. In its record, the name follows the start.
+    fn name(&self, index: u64) -> Option<u64> {
+        let within = self.entry(index)?[1].checked_add(if self.text.is_some() { 4 } else { 8 })?;
+        let name: u32 = self.elf.content.get(self.at(self.records, within, 1)?)?;
+        self.at(self.names, name.into(), 1)
+    }
+
     /// The index and the addresses of the function around an address.
     fn find(&self, address: u64) -> Option<(u64, Range<u64>)> {
-        let content = &self.elf.content;
-        let start = |index| match self.text {
-            Some(text) => {
-                text.checked_add(content.get::<u32>(self.at(self.entries, index, 8)?)?.into())
-            }
-            None => content.get(self.at(self.entries, index, 16)?),
-        };
-        let index = search(self.words[0], address, start)?;
-        Some((index, start(index)?..start(index + 1)?)).filter(|it| it.1.contains(&address))
+        let index = search(self.words[0], address, |index| Some(self.entry(index)?[0]))?;
+        Some((index, self.addresses(index)?)).filter(|it| it.1.contains(&address))
     }
 
     /// The value at a distance from the start of a function. Its program has pairs of a change and a length.
@@ -71,6 +86,12 @@ impl<'e> Table<'e> {
             }
         }
     }
+}
+
+/// All functions in ascending order, each with the position of its name in the file.
+pub(super) fn functions(elf: &Elf) -> Option<Vec<(Range<u64>, u64)>> {
+    let table = Table::of(elf)?;
+    (0..table.words[0]).map(|index| table.addresses(index).zip(table.name(index))).collect()
 }
 
 /// The function around an address.

@@ -7,3 +7,4 @@ mod names;
 pub(crate) mod scan;
 pub(crate) mod sites;
 pub(crate) mod source;
+mod stripped;

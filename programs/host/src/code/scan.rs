@@ -83,23 +83,45 @@ pub(super) fn search(count: u64, address: u64, start: impl Fn(u64) -> Option<u64
     low.checked_sub(1)
 }
 
-/// The function around an address, by the sorted table in `.eh_frame_hdr`.
+/// The sorted table of functions in `.eh_frame_hdr`.
+struct Sorted<'e> {
+    elf: &'e Elf,
+    header: &'e Segment,
+    count: u64,
+}
+
+impl Sorted<'_> {
+    fn of(elf: &Elf) -> Option<Sorted<'_>> {
+        let header = elf.of_kind(libc::PT_GNU_EH_FRAME).next()?;
+        let (encodings, _, count): ([u8; 4], u32, u32) = elf.content.get(header.offset)?;
+        // All linkers use offsets of four bytes.
+        (encodings == [1, 0x1b, 0x03, 0x3b]).then_some(Sorted { elf, header, count: count.into() })
+    }
+
+    /// The addresses of a function and of its description.
+    fn entry(&self, index: u64) -> Option<[u64; 2]> {
+        let offsets: [i32; 2] = self.elf.content.get(self.header.offset + 12 + 8 * index)?;
+        Some(offsets.map(|offset| self.header.address.wrapping_add_signed(offset.into())))
+    }
+
+    fn function(&self, index: u64) -> Option<Range<u64>> {
+        let [start, description] = self.entry(index)?;
+        let [_, _, _, length]: [u32; 4] = self.elf.content.get(self.elf.offset_of(description)?)?;
+        Some(start..start.checked_add(length.into())?)
+    }
+}
+
+/// The function around an address, by the sorted table.
 fn unwound_function(elf: &Elf, address: u64) -> Option<Range<u64>> {
-    let header = elf.of_kind(libc::PT_GNU_EH_FRAME).next()?;
-    // All linkers use these encodings: offsets of four bytes.
-    let ([1, 0x1b, 0x03, 0x3b], _, count) =
-        elf.content.get::<([u8; 4], u32, u32)>(header.offset)?
-    else {
-        return None;
-    };
-    let entry = |index: u64| {
-        let offsets: [i32; 2] = elf.content.get(header.offset + 12 + 8 * index)?;
-        Some(offsets.map(|offset| header.address.wrapping_add_signed(offset.into())))
-    };
-    let [start, description] =
-        entry(search(count.into(), address, |index| Some(entry(index)?[0]))?)?;
-    let [_, _, _, length]: [u32; 4] = elf.content.get(elf.offset_of(description)?)?;
-    Some(start..start.checked_add(length.into())?).filter(|function| function.contains(&address))
+    let table = Sorted::of(elf)?;
+    let index = search(table.count, address, |index| Some(table.entry(index)?[0]))?;
+    table.function(index).filter(|function| function.contains(&address))
+}
+
+/// All functions that the tables for unwinding describe.
+pub(super) fn unwound_functions(elf: &Elf) -> Option<Vec<Range<u64>>> {
+    let Some(table) = Sorted::of(elf) else { return listed_functions(elf) };
+    (0..table.count).map(|index| table.function(index)).collect()
 }
 
 /// All functions in `.eh_frame`, if it has no sorted table. Static executables often lack that.

@@ -11,10 +11,13 @@ use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_machine::internal::{hash_of_name, mix};
 
 use super::elf::{Content, Elf, Symbols};
-use super::names::{LastName, Origin, is_pause, is_surely_excluded, name_of, synchronizes};
+use super::names::{
+    Function, Functions, Label, LastName, Origin, is_pause, is_surely_excluded, synchronizes,
+};
+use super::stripped;
 use crate::processor::sites::sites_in;
 
-/// An encoded site: the key of its place, its address, the offset of its symbol, and its [`Numbers`]. A seed reads
+/// An encoded site: the key of its place, its address, the label of its function, and its [`Numbers`]. A seed reads
 /// thousands, often without optimisation, so it decodes only the words that it needs.
 type Site = [[u8; 8]; 4];
 
@@ -55,7 +58,7 @@ const MANY: u64 = 8192;
 pub struct Sites(pub Vec<u8>);
 
 impl Sites {
-    /// Decodes the functions in the symbol table of a file. `is_shared` is true if it also has the simulator.
+    /// Decodes the functions of a file. `is_shared` is true if it also has the simulator.
     pub fn find(path: &Path, is_shared: bool) -> Sites {
         let elf = Content::open(path).and_then(Elf::parse);
         let sites = elf.and_then(|elf| find(&elf, is_shared)).unwrap_or_default();
@@ -108,10 +111,9 @@ impl Sites {
 
     /// The name of a place in this file.
     pub fn name(&self, path: &Path, place: PreemptionPoint) -> Option<SiteName> {
-        let site @ [_, _, symbol, _] = self.of_place(place).next()?;
+        let site @ [_, _, label, _] = self.of_place(place).next()?;
         let Numbers { position, count, class, .. } = Numbers::of(site);
-        let (function, _) =
-            name_of(&Content::open(path)?.symbol_name(u64::from_le_bytes(*symbol))?, false);
+        let (function, _) = Label::decode(*label).name(&Content::open(path)?)?;
         Some(SiteName { function, is_atomic: class == ATOMIC, position, count })
     }
 }
@@ -152,18 +154,7 @@ fn place(function: u64, is_atomic: bool, position: u16, count: u16) -> Preemptio
     PreemptionPoint::instruction(mix(function ^ mix(numbers)))
 }
 
-/// A function that may have sites.
-struct Function {
-    addresses: Range<u64>,
-    /// The offset of its name in the file.
-    symbol: u64,
-    /// The hash of its name.
-    hash: u64,
-    origin: Origin,
-}
-
-/// The functions that may have sites, and the addresses of those that synchronize threads.
-fn functions(symbols: &Symbols, is_shared: bool) -> (Vec<Function>, Vec<u64>) {
+fn functions(symbols: &Symbols, is_shared: bool) -> Functions {
     let all = symbols.functions();
     let (mut functions, mut synchronizing, mut end) = (Vec::new(), Vec::new(), 0);
     let mut names = LastName::default();
@@ -182,30 +173,43 @@ fn functions(symbols: &Symbols, is_shared: bool) -> (Vec<Function>, Vec<u64>) {
         let (origin, name, symbol) = named.max().expect("a function has a symbol");
         synchronizing.extend(synchronizes(&name).then_some(addresses.start));
         if origin != Origin::Excluded || is_pause(&name) {
-            functions.push(Function { addresses, symbol, hash: hash_of_name(&name), origin });
+            functions.push(Function::new(addresses, Label::Symbol(symbol), &name, origin));
         }
     }
-    (functions, synchronizing)
+    Functions { all: functions, synchronizing }
 }
 
 fn find(elf: &Elf, is_shared: bool) -> Option<Vec<Site>> {
-    let (functions, synchronizing) = functions(&elf.symbols()?, is_shared);
+    match elf.symbols() {
+        Some(symbols) => sites_of(elf, functions(&symbols, is_shared)),
+        // Only names tell the simulator's own code from that of a test.
+        None if is_shared => None,
+        // Shells and most other tools have neither locks nor atomic operations, since their processes share no memory.
+        None => sites_of(elf, stripped::functions(elf)?)
+            .filter(|all| all.iter().any(|site| Numbers::of(site).class == ATOMIC)),
+    }
+}
+
+fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Vec<Site>> {
     let writable = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_W != 0);
     // The table of imported functions lies before the statics.
     let constants =
         elf.of_kind(libc::PT_GNU_RELRO).map(|it| it.address.saturating_add(it.memory_size));
     let statics = constants.max().or(writable.map(|segment| segment.address).min())?;
     let mut sites = Vec::new();
-    for Function { addresses: Range { start, end }, symbol, hash, origin } in functions {
-        let code = elf.offset_of(start).and_then(|offset| elf.content.read(offset, end - start));
+    for Function { addresses: Range { start, end }, label, hash, origin } in all {
+        let code = elf
+            .offset_of(start)
+            .and_then(|offset| elf.content.read(offset, end.checked_sub(start)?));
         let (plain, callees) = match origin {
             Origin::Program => (PROGRAM, &synchronizing[..]),
+            Origin::Unknown => (RUNTIME, &synchronizing[..]),
             _ => (RUNTIME, &[][..]),
         };
         let [pauses, found @ ..] = sites_in(&code.unwrap_or_default(), start, statics, callees);
         let mut add = |place: PreemptionPoint, address: u64, numbers: Numbers| {
             let key = place.key().to_le_bytes();
-            sites.push([key, address.to_le_bytes(), symbol.to_le_bytes(), numbers.encode()]);
+            sites.push([key, address.to_le_bytes(), label.encode(), numbers.encode()]);
         };
         for (address, length) in pauses {
             add(

@@ -131,8 +131,7 @@ row::families! {
     /// Before or after a system call, a thread waits until all others of its node do.
     Timing GIVE_WAY_AT_CALL: FaultFamily = FaultFamily::new("a thread gives way at a call", []);
 
-    /// Between two instructions, a thread waits until all others of its node do. This needs the symbols of the
-    /// executable.
+    /// Between two instructions, a thread waits until all others of its node do.
     Timing GIVE_WAY_IN_CODE: FaultFamily = FaultFamily::new("a thread gives way in its code", []);
 
     /// Before or after a system call, a thread stands still for up to 1 s.

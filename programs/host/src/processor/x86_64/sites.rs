@@ -19,7 +19,11 @@ pub(crate) fn sites_in(
         match instruction.mnemonic() {
             Mnemonic::INVALID => return Default::default(),
             Mnemonic::Call => {
-                match synchronizing.binary_search(&instruction.near_branch_target()) {
+                let target = match instruction.is_ip_rel_memory_operand() {
+                    true => instruction.ip_rel_memory_address(),
+                    false => instruction.near_branch_target(),
+                };
+                match synchronizing.binary_search(&target) {
                     Ok(_) => atomic.extend(before_call.take()),
                     Err(_) => plain.extend(before_call.take()),
                 }

@@ -1,0 +1,74 @@
+//! The functions of an executable without a symbol table, from the tables that it needs when it runs.
+//!
+//! Go's table names all functions. In other languages, the tables for unwinding have their addresses, and only exported
+//! and imported functions have names.
+
+use std::collections::BTreeMap;
+
+use stormglass_kernel::calls::Value;
+
+use super::elf::{Content, Elf};
+use super::names::{Function, Functions, Label, Origin, is_lock_of_c, name_of, synchronizes};
+use super::{go, scan};
+
+/// The size of an entry of the procedure linkage table.
+const STUB: u64 = 16;
+/// The size of a relocation.
+const RELOCATION: usize = 24;
+
+pub(super) fn functions(elf: &Elf) -> Option<Functions> {
+    of_go(elf).or_else(|| unwound(elf))
+}
+
+fn of_go(elf: &Elf) -> Option<Functions> {
+    let mut functions = Functions::default();
+    for (addresses, offset) in go::functions(elf)? {
+        let (name, origin) = name_of(&elf.content.symbol_name(offset)?, false);
+        functions.synchronizing.extend(synchronizes(&name).then_some(addresses.start));
+        functions.all.push(Function::new(addresses, Label::Symbol(offset), &name, origin));
+    }
+    Some(functions)
+}
+
+fn unwound(elf: &Elf) -> Option<Functions> {
+    let exported = elf.dynamic_symbols().into_iter().flat_map(|symbols| {
+        let all = symbols.functions().into_iter();
+        all.map(move |(it, symbol)| (it.start, Label::Symbol(symbols.offset_of(symbol))))
+    });
+    let (exported, text) = (BTreeMap::from_iter(exported), elf.section(b".text")?);
+    let mut all = Vec::new();
+    for addresses in scan::unwound_functions(elf)? {
+        let start = addresses.start;
+        let label = exported.get(&start).copied().unwrap_or(Label::Address(start));
+        let (name, origin) = label.name(&elf.content)?;
+        if origin != Origin::Excluded && start.wrapping_sub(text.address) < text.size {
+            all.push(Function::new(addresses, label, &name, Origin::Unknown));
+        }
+    }
+    Some(Functions { all, synchronizing: imported_locks(elf).unwrap_or_default() })
+}
+
+/// The stubs and the slots through which the code calls the locks of the C library, in ascending order.
+fn imported_locks(elf: &Elf) -> Option<Vec<u64>> {
+    let (symbols, names) = (elf.section(b".dynsym")?, elf.section(b".dynstr")?);
+    let symbols = Content::Bytes(elf.read(&symbols)?);
+    let is_lock = |symbol: u32| {
+        let name = symbols.get::<u32>(24 * u64::from(symbol)).filter(|it| *it != 0);
+        let name =
+            name.and_then(|it| elf.content.symbol_name(names.offset.checked_add(it.into())?));
+        name.is_some_and(|it| is_lock_of_c(&it))
+    };
+    let slots = |section: &[u8]| {
+        let bytes = elf.section(section).and_then(|it| elf.read(&it)).unwrap_or_default();
+        let all = bytes.chunks_exact(RELOCATION).map(<(u64, u32, u32, u64)>::decode);
+        BTreeMap::from_iter(all.map(|(slot, _, symbol, _)| (slot, is_lock(symbol))))
+    };
+    let mut all = slots(b".rela.dyn");
+    // The stubs have the order of their slots. A header, whose size depends on the processor, may precede them.
+    if let Some(stubs) = elf.section_named(b".plt.sec").or_else(|| elf.section_named(b".plt")) {
+        let end = stubs.address.wrapping_add(stubs.size);
+        let from_last = (1..).map(|nth| end.wrapping_sub(nth * STUB));
+        all.extend(from_last.zip(slots(b".rela.plt").into_values().rev()));
+    }
+    Some(all.into_iter().filter_map(|(address, is_lock)| is_lock.then_some(address)).collect())
+}
