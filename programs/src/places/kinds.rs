@@ -99,17 +99,27 @@ pub(super) enum MessageKind<'a> {
     Binary(&'static str, usize),
 }
 
+/// True if bytes begin a message in text. The length of an HTTP chunk does not, nor do a few letters among binary data.
+fn begins_text(head: &[u8]) -> bool {
+    let mut lines = head.trim_ascii_start().split_inclusive(|it| *it == b'\n');
+    let line = lines.next().unwrap_or_default();
+    let is_digit = |it: &u8| matches!(it, b'0'..=b'9' | b'a'..=b'f');
+    let is_length = line.strip_suffix(b"\r\n").is_some_and(|it| it.iter().all(is_digit));
+    // The head may end within a character.
+    let is_valid = str::from_utf8(line).err().is_none_or(|it| it.error_len().is_none());
+    let is_printable = |it: &u8| !it.is_ascii_control() || it.is_ascii_whitespace();
+    is_valid && !is_length && line.strip_suffix(b"\0").unwrap_or(line).iter().all(is_printable)
+}
+
 impl MessageKind<'_> {
     pub(super) fn of(packet: &Packet) -> Option<MessageKind<'_>> {
         let (Segment::Data { bytes, .. } | Segment::Datagram(bytes)) = &packet.segment else {
             return None;
         };
         let (name, head) = (packet.kind, &bytes[..bytes.len().min(HEAD)]);
-        let is_text =
-            head.iter().take(4).all(|it| it.is_ascii_graphic() || it.is_ascii_whitespace());
         Some(match is_unclassified(name) {
             false => MessageKind::Named(name),
-            true if is_text => {
+            true if begins_text(head) => {
                 MessageKind::Text(name, Words(head, 1 + usize::from(head.starts_with(b"{"))))
             }
             true => MessageKind::Binary(name, bytes.len().next_power_of_two()),
@@ -123,6 +133,21 @@ impl fmt::Display for MessageKind<'_> {
             MessageKind::Named(name) => out.write_str(name),
             MessageKind::Text(name, words) => write!(out, "{words} {name}"),
             MessageKind::Binary(name, size) => write!(out, "up to {size} bytes {name}"),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::begins_text;
+
+    #[test]
+    fn fragments_of_a_stream_are_no_text() {
+        for text in [&b"add 5\r\n"[..], b"set key 3\r\n\x01\xff", b"{\"name\":\"Zo\xc3", b"pay\0"] {
+            assert!(begins_text(text), "{}", text.escape_ascii());
+        }
+        for fragment in [&b"ce\r\nkey"[..], b"\r\n1a\r\nkey", b"wxyz\x08\x01", b"wxyz\xff\xfe"] {
+            assert!(!begins_text(fragment), "{}", fragment.escape_ascii());
         }
     }
 }
