@@ -38,7 +38,7 @@ SEARCH = [*CAMPAIGN, "--shrink-runs", "0", "--seeds", "1", "--json", "--out", ".
 BEGINS = re.compile(r": begins on 1 thread")
 LISTED = re.compile(r": sweeps \d+ ")
 # Each poll reads the PSS, which walks all page tables.
-POLL_SECONDS = 1
+POLL_SECONDS = 3
 # After five real minutes, a sweep of flows gives its turn to the seed, which would count as the cost of the sample's runs.
 SAMPLE_REAL_SECONDS = 290
 
@@ -260,4 +260,6 @@ def main() -> bool:
 if __name__ == "__main__":
     # This also ends the running campaign.
     signal.signal(signal.SIGTERM, signal.default_int_handler)
+    # A background job ignores Ctrl-C, and its campaigns would then ignore the end of their samples.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     sys.exit(0 if main() else 1)
