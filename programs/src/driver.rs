@@ -146,6 +146,11 @@ where
         Vec::new()
     }
 
+    /// The same for the commands that its seeds run at random moments.
+    fn operators(&self) -> Vec<(u32, NodeId, Q)> {
+        Vec::new()
+    }
+
     /// Adds to the counters at the end of a run.
     fn count(&self, ghost: &C, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters);
 

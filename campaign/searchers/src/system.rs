@@ -5,7 +5,9 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::Settings;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::strategy::{Profile, Strategy, Workload, affordable_extension};
+use stormglass_simulator::internal::strategy::{
+    Profile, Strategy, Workload, affordable_extension, whole_millis,
+};
 
 /// The facts of a scenario that searchers know.
 #[derive(Clone, Debug)]
@@ -53,6 +55,11 @@ impl System {
     /// The usual length of the fault phase after the warm-up.
     pub(crate) fn phase(&self) -> Duration {
         self.settings.storm - self.warm_up
+    }
+
+    /// The time by which a swept run has sent each type of request.
+    pub(crate) fn after_requests(&self) -> Duration {
+        self.warm_up + whole_millis(self.phase() * 7 / 20)
     }
 
     /// The latest end of the fault phase.

@@ -438,6 +438,10 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         self.starts_of_procedures()
     }
 
+    fn operators(&self) -> Vec<(u32, NodeId, Request)> {
+        self.starts_of_operators()
+    }
+
     fn count(
         &self,
         checkers: &Checkers,

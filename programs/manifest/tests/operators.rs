@@ -261,3 +261,15 @@ fn a_final_check_without_clients_counts_in_each_seed() {
         }
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_interrupts_an_operator_and_runs_it_again() {
+    let rewrites = |redirection| {
+        let script = format!("cat state {redirection}new && mv new state");
+        under("'kill'", "", &operator("", &script))
+    };
+    rewrites(">>").assert_swept(&[DIFFERS, "line 2"]);
+    let repaired = rewrites(">").swept();
+    assert!(repaired.passed && repaired.swept_runs() > 4, "{repaired}");
+}

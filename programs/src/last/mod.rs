@@ -189,7 +189,7 @@ where
     /// The types of requests that a searcher can send.
     pub(crate) fn typed_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
-        let procedures = self.driver.iter().flat_map(|it| it.procedures());
+        let name = |(.., request): (u32, NodeId, Q)| format!("{request:?}");
         let studying = self.driver.as_ref().and_then(|it| it.study());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
@@ -202,7 +202,8 @@ where
             has_second_client: clients > 1,
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
             redundant_clients: needed.map_or(0..0, |it| it..clients),
-            procedures: procedures.map(|(.., request)| format!("{request:?}")).collect(),
+            procedures: self.driver.iter().flat_map(|it| it.procedures()).map(name).collect(),
+            operators: self.driver.iter().flat_map(|it| it.operators()).map(name).collect(),
         }
     }
 
@@ -284,7 +285,8 @@ where
     }
 
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<Q>> {
-        let mut all = self.driver.as_ref()?.procedures().into_iter();
+        let driver = self.driver.as_ref()?;
+        let mut all = driver.procedures().into_iter().chain(driver.operators());
         all.nth(nth as usize).map(|(client, node, request)| Asked { client, at, node, request })
     }
 

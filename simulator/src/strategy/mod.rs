@@ -130,6 +130,8 @@ pub struct Workload {
     pub redundant_clients: Range<u32>,
     /// The names of the faults that a request begins, such as a deploy.
     pub procedures: Vec<String>,
+    /// The names of the commands that seeds run at random moments. As procedures, they have the positions after all others.
+    pub operators: Vec<String>,
     /// The ways in which requests of several steps can leave their usual course.
     pub variations: Vec<crate::execution::Variation>,
 }

@@ -69,9 +69,17 @@ impl Breaker<'_> {
 
     /// Lets a delay or a hold outlast a request of another type.
     pub(super) fn held(&self, fault: StepFault, other: u32) -> StepFault {
-        // The second request ends in this time, even if it needs a new connection.
-        let enough =
-            whole_millis(self.took(other) * 2 + self.system.settings.latency * 8) + MILLISECOND;
+        self.outlasting(fault, self.took(other))
+    }
+
+    /// Lets it outlast one request of each type.
+    pub(super) fn held_for_round(&self, fault: StepFault) -> StepFault {
+        self.outlasting(fault, (0..self.system.types()).map(|it| self.took(it)).sum())
+    }
+
+    fn outlasting(&self, fault: StepFault, work: Duration) -> StepFault {
+        // The work ends in this time, even if it needs a new connection.
+        let enough = whole_millis(work * 2 + self.system.settings.latency * 8) + MILLISECOND;
         let lasts = match fault.way {
             Way::Hold(lasts) => lasts,
             Way::HoldBefore { .. } => enough.min(LONGEST_HOLD),

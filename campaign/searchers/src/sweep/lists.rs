@@ -34,12 +34,13 @@ impl Listed {
         let extension =
             if let Plan::Scheduled(it) = &spec.plan { it.extension } else { Duration::ZERO };
         let end = system.settings.storm + extension;
-        let times = trial.request.and(observed.requests.get(trial.earlier(system) as usize));
+        let subject = trial.request.or(trial.operator);
+        let times = subject.and(observed.requests.get(trial.earlier(system) as usize));
         let ends_in_time = times.is_some_and(|it| it.end <= end);
         Listed {
             steps: observed.steps.clone(),
             request: times.map(|it| (it.start, it.end.min(end).max(it.start))),
-            is_whole: !observed.has_further_steps && ends_in_time == trial.request.is_some(),
+            is_whole: !observed.has_further_steps && ends_in_time == subject.is_some(),
         }
     }
 

@@ -18,8 +18,7 @@ pub(super) fn procedures(system: &System, targets: &mut Targets) -> [Vec<Planned
         schedule.asks.iter_mut().for_each(|asks| asks.extend(&more));
         schedule
     };
-    // By this time, each type of request has been sent.
-    let after_requests = system.warm_up + whole_millis(system.phase() * 7 / 20);
+    let after_requests = system.after_requests();
     let requested = system.workload.procedures.iter().zip(0..);
     let requested = requested
         .map(|(name, nth)| (name.clone(), with(vec![Ask::Procedure(nth, after_requests)])));

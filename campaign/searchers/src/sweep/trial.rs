@@ -1,5 +1,6 @@
 //! One run of the sweep: its requests, its faults and its length.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_simulator::internal::execution::{Ask, Example, Plan, RunSpec, Schedule};
@@ -32,6 +33,8 @@ pub(super) struct Trial {
     pub(super) later: Option<Duration>,
     /// The position of the variation whose notes replace its own requests.
     pub(super) variation: Option<u32>,
+    /// The position of the operator that follows its requests, and whose steps it tests.
+    pub(super) operator: Option<u32>,
     /// The last requests repeat only its own type, since that needs no others.
     pub(super) is_alone: bool,
     pub(super) faults: Vec<StepFault>,
@@ -51,6 +54,10 @@ pub(super) enum Sequel {
     Varied(u32),
     /// The request is repeated at this interval, for each repetition of its fault.
     Repetition(Duration),
+    /// A client sends one request of each type, while an operator is held.
+    Round,
+    /// The operator, which takes so long, runs again when the system has recovered.
+    Rerun(Duration),
 }
 
 impl Trial {
@@ -75,7 +82,8 @@ impl Trial {
 
     /// Number of the requests before its own.
     pub(super) fn earlier(&self, system: &System) -> u32 {
-        self.earlier_types(system) + u32::from(self.later.is_some())
+        let is_followed = self.later.is_some() || self.operator.and(self.request).is_some();
+        self.earlier_types(system) + u32::from(is_followed)
     }
 
     /// The description of the run.
@@ -87,7 +95,7 @@ impl Trial {
     pub(super) fn listing(&self, system: &System) -> RunSpec {
         let mut schedule = self.schedule(system);
         let listing = Listing {
-            after_requests: self.request.map_or(0, |_| self.earlier(system) + 1),
+            after_requests: self.request.or(self.operator).map_or(0, |_| self.earlier(system) + 1),
             first: FIRST_PASSES,
             last: true,
             late_from: Some(system.settings.storm + schedule.extension),
@@ -101,7 +109,9 @@ impl Trial {
     }
 
     pub(super) fn schedule(&self, system: &System) -> Schedule {
-        let asks = (!system.workload.is_drawn).then(|| self.asks(system).unwrap_or_default());
+        let asks = (!system.workload.is_drawn).then(|| {
+            self.asks(system).into_iter().flatten().chain(self.starts_of_operator(system)).collect()
+        });
         let last_kind = self.request.filter(|_| self.is_alone && system.workload.is_self_contained);
         Schedule { asks, last_kind, extension: self.extension(system), ..Schedule::default() }
     }
@@ -126,7 +136,10 @@ impl Trial {
         let Some(fault) = self.faults.first() else { return Some(asks) };
         let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
-            Sequel::Nothing => {}
+            Sequel::Nothing | Sequel::Rerun(_) => {}
+            Sequel::Round => {
+                asks.extend((0..=own).map(|kind| Ask::Request(example(0, (1, kind), after))));
+            }
             // A type that has not been sent yet can concern the same data as the held request.
             Sequel::Request(other) => {
                 let is_apart = other <= own || system.workload.is_self_contained;
@@ -146,19 +159,38 @@ impl Trial {
         Some(asks)
     }
 
+    fn starts_of_operator(&self, system: &System) -> impl Iterator<Item = Ask> {
+        let position = self.operator.map(|it| system.workload.procedures.len() as u32 + it);
+        let times =
+            [system.after_requests()].into_iter().chain(self.rerun(system).map(|it| it.start));
+        times.filter_map(move |at| Some(Ask::Procedure(position?, at)))
+    }
+
+    /// The time in which its operator runs again, and the system settles.
+    fn rerun(&self, system: &System) -> Option<Range<Duration>> {
+        let (Sequel::Rerun(takes), Some(fault)) = (self.sequel, self.faults.first()) else {
+            return None;
+        };
+        let start = whole_millis(recovered(system, fault) + takes);
+        Some(start..start + takes + RECOVERY)
+    }
+
     /// The time by which the fault phase must be longer for its requests and faults.
     fn extension(&self, system: &System) -> Duration {
         let (strategy, usual) = (&system.strategy, system.settings.storm);
         let end_of = |fault: &StepFault| match (fault.way, fault.repetition) {
             // The faults also hit the retries of the system, whose back-off then grows as in one long outage.
             (_, Some(it)) => fault.at + strategy.span_of_outage(it.within + fault.lasts),
-            (way, _) if way == Way::Stop || way.is_crash() => {
-                fault.at + fault.lasts + strategy.time_to_start(system.warm_up) + RECOVERY
-            }
+            (way, _) if way == Way::Stop || way.is_crash() => recovered(system, fault),
             _ => fault.at + strategy.span_of_outage(fault.lasts),
         };
         let least = usual + INTERVAL * self.earlier_types(system) + self.later.unwrap_or_default();
-        let end = self.faults.iter().map(end_of).fold(least, Duration::max);
+        let end = self
+            .faults
+            .iter()
+            .map(end_of)
+            .chain(self.rerun(system).map(|it| it.end))
+            .fold(least, Duration::max);
         // Faults reach late work even after the latest end.
         let is_late = self.faults.first().is_some_and(|it| it.at > usual);
         let most = (late_work(system) * is_late.into())
@@ -166,6 +198,11 @@ impl Trial {
             .max(self.variation.and(self.later).unwrap_or_default());
         Duration::from_secs((end - usual).as_millis().div_ceil(1_000) as u64).min(most)
     }
+}
+
+/// The time at which a node works again, if a fault has ended it.
+fn recovered(system: &System, fault: &StepFault) -> Duration {
+    fault.at + fault.lasts + system.strategy.time_to_start(system.warm_up) + RECOVERY
 }
 
 pub(super) fn spec_of(schedule: Schedule) -> RunSpec {

@@ -2,7 +2,7 @@
 
 use stormglass_simulator::internal::execution::{Observed, RunSpec};
 
-use super::general::General;
+use super::general::{General, operators};
 use super::lists::Listed;
 use super::reduced::{Reduction, drop_needless};
 use super::trial::Trial;
@@ -17,7 +17,7 @@ const HEAD_START_OF_FLOWS: u64 = 10 * HEAD_START;
 enum Wave {
     /// One run without faults for the idle system, and one for each type of request. They list the steps.
     Lists,
-    /// The same for a later use of each type, if the sweep is reduced.
+    /// The same for a later use of each type, if the sweep is reduced. Otherwise for each operator.
     LaterLists,
     /// The faults at its effects, and the probes at all other statements.
     Effects,
@@ -90,7 +90,8 @@ impl Sweep {
             }
             (Wave::Effects, Some(it)) => it.plan(system, lists, targets),
             (Wave::Sequels, Some(it)) => it.take_sequels(),
-            (Wave::LaterLists | Wave::Effects | Wave::Sequels, None) => Vec::new(),
+            (Wave::LaterLists, None) => operators::trials(system).map(listing).collect(),
+            (Wave::Effects | Wave::Sequels, None) => Vec::new(),
             (_, Some(_)) if system.depth == Depth::Reduced => Vec::new(),
             (Wave::Steps, it) => general.first_faults(system, lists, it.is_none(), targets),
             (Wave::Recoveries, _) => general.second_faults(system, targets),
@@ -125,6 +126,9 @@ impl Searcher for Sweep {
                 let listed = Listed::of(system, (trial, spec), observed);
                 match reduction.as_mut().zip(trial.request) {
                     Some((it, request)) => it.add_later_use(request, (trial.clone(), listed)),
+                    None if trial.operator.is_some() => {
+                        self.general.operators.push((trial.clone(), listed))
+                    }
                     None => self.lists[position] = listed,
                 }
                 return;

@@ -15,6 +15,7 @@ pub(crate) use self::health::{HEALTHY, HealthCheck};
 pub(crate) use self::progress::{EQUAL, FINISH, Progress};
 pub(crate) use self::uptime::UP;
 use crate::Manifest;
+use crate::manifest::Role;
 use crate::platform::Platform;
 use crate::requests::{Request, Text};
 use crate::workload::time_within;
@@ -109,6 +110,22 @@ impl Operators {
 }
 
 impl Manifest {
+    /// One start of each operator, and of each `anytime` command, with its client and its node.
+    pub(crate) fn starts_of_operators(&self) -> Vec<(u32, NodeId, Request)> {
+        let start = |Operator { name, targets, effect, .. }: &Operator| {
+            let fits = |it: &&NodeId| Members::default().allow(&self.operators, *effect, **it);
+            let node = *targets.keys().find(fits)?;
+            Some((
+                self.concurrent_clients().end + node.0,
+                node,
+                Request::Operator(Text(name.clone())),
+            ))
+        };
+        let check = |node: NodeId| (node.0 - self.client_nodes().start, node, Request::Check);
+        let checks = self.nodes_of(Role::Anytime).into_iter().map(check);
+        self.operators.all.iter().filter_map(start).chain(checks).collect()
+    }
+
     /// Draws the starts of operators, and plans the comparisons after all other requests.
     pub(crate) fn draw_operators(
         &self,

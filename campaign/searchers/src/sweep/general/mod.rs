@@ -1,5 +1,6 @@
 //! Each fault at each step. It assumes nothing about a system, and costs a large application hours.
 
+pub(super) mod operators;
 mod order;
 #[cfg(test)]
 mod tests;
@@ -7,9 +8,9 @@ mod tests;
 use std::collections::BTreeSet;
 
 use stormglass_simulator::internal::execution::{Observed, RunSpec};
-use stormglass_simulator::internal::steps::{Action, Listing, Step, StepFault, Way};
+use stormglass_simulator::internal::steps::{Action, Actor, Listing, Step, StepFault, Way};
 
-use self::order::{Tactic, distance, in_order};
+use self::order::{Tactic, Turns, distance, in_order};
 use super::faults::{Breaker, fitting};
 use super::lists::{Listed, sampled};
 use super::procedures::procedures;
@@ -23,6 +24,8 @@ const TIMEOUTS: usize = 2;
 
 #[derive(Default)]
 pub(super) struct General {
+    /// The steps of each operator.
+    pub(super) operators: Vec<(Trial, Listed)>,
     /// The keys of the steps without faults.
     known: BTreeSet<u64>,
     /// The new steps of recoveries, each with the first run that has shown it. A retry has the key of the broken step.
@@ -103,6 +106,15 @@ fn is_housekeeping(system: &System, step: &Step, own: Option<&Listed>, idle: &Li
     }
 }
 
+/// True if the clients talk to a server that syncs files. Its recovery is then the main subject of a test.
+fn is_store(system: &System, lists: &[Listed]) -> bool {
+    let steps = || lists.iter().flat_map(|it| &it.steps);
+    let of_clients = steps().filter(|it| it.actor == Actor::Client);
+    let peers = BTreeSet::from_iter(of_clients.filter_map(|it| Some(it.action.passage()?.peer)));
+    let syncs = |step: &Step| step.ways.iter().any(|it| matches!(it, Way::Hold(_)));
+    !system.workload.is_self_contained && steps().any(|it| syncs(it) && peers.contains(&it.id.node))
+}
+
 impl General {
     /// The runs with one fault, in the order of their [tactics](Tactic), with or without the [procedures].
     pub(super) fn first_faults(
@@ -119,8 +131,13 @@ impl General {
             if has_procedures { procedures(system, targets) } else { Default::default() };
         // The requests come before the idle system.
         let requests = (0..system.types()).map(Some).chain([None]);
-        let steps = requests.flat_map(|request| first_faults_of(system, &lists, request, targets));
-        let steps = in_order(steps.collect(), system.workload.is_self_contained);
+        let mut steps = Vec::from_iter(
+            requests.flat_map(|request| first_faults_of(system, &lists, request, targets)),
+        );
+        for (trial, listed) in &self.operators {
+            steps.extend(operators::runs(system, &lists, (trial, &thinned(listed)), targets));
+        }
+        let steps = in_order(steps, system.workload.is_self_contained);
         early.into_iter().chain(steps).chain(late).collect()
     }
 
@@ -159,6 +176,7 @@ fn first_faults_of(
 ) -> Vec<((Tactic, usize), Planned)> {
     let own = &lists[request.map_or(0, |it| it as usize + 1)];
     let (mut silenced, mut runs) = (BTreeSet::new(), Vec::new());
+    let (is_store, mut turns) = (is_store(system, lists), Turns::default());
     for (nth, step) in own.steps.iter().enumerate() {
         if is_housekeeping(system, step, request.map(|_| own), &lists[0]) {
             continue;
@@ -175,10 +193,11 @@ fn first_faults_of(
             let listing = (sequel == Sequel::Nothing && fault.way != Way::Silence)
                 .then_some(Listing { first: 1, ..Listing::default() });
             let spec = RunSpec { listing, ..trial.spec(system) };
-            (
-                (tactic, distance(tactic, &own.steps, nth)),
-                Planned { trial, spec, target: target.clone() },
-            )
+            let rank = match is_store && tactic == Tactic::Restart && step.action.is_on_file() {
+                true => turns.next(step),
+                false => (tactic, distance(tactic, &own.steps, nth)),
+            };
+            (rank, Planned { trial, spec, target: target.clone() })
         }));
     }
     runs

@@ -7,6 +7,8 @@ use stormglass_simulator::internal::steps::{Action, Change, Step, Way};
 /// The uses of a fault at one step, in their order. A restart costs as much as many requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tactic {
+    /// A store crashes at a change of a file, or an operator meets a crash or an error of the disk.
+    Durability,
     Reset,
     Delay,
     /// Each request has only one for each node.
@@ -31,10 +33,20 @@ impl Tactic {
     fn period(self) -> usize {
         match self {
             Tactic::Reset | Tactic::BesideCopy | Tactic::DoubleClick => 1,
-            Tactic::FailedCall | Tactic::Restart => 2,
+            Tactic::FailedCall | Tactic::Restart | Tactic::Durability => 2,
             Tactic::Delay | Tactic::Silence | Tactic::BesideOther => 4,
             Tactic::RepeatedReset | Tactic::RepeatedDelay | Tactic::RepeatedFailedCall => 32,
         }
+    }
+}
+
+/// Ranks the runs of [`Tactic::Durability`], so that each place gets one before any gets its second.
+#[derive(Default)]
+pub(super) struct Turns(BTreeMap<u64, usize>);
+
+impl Turns {
+    pub(super) fn next(&mut self, step: &Step) -> (Tactic, usize) {
+        (Tactic::Durability, *self.0.entry(step.place).and_modify(|it| *it += 1).or_default())
     }
 }
 
