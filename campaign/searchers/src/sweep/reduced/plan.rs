@@ -8,7 +8,7 @@ use stormglass_simulator::internal::steps::{Action, Actor, Listing, StepFault, W
 
 use super::Entry;
 use super::reactions::Site;
-use super::trace::{Item, Kind, next_with};
+use super::trace::{Item, Kind, next_with, share_input};
 use super::uses::{Job, Use};
 use crate::Target;
 use crate::sweep::faults::fitting;
@@ -198,10 +198,16 @@ impl<'p> Plan<'p> {
         if item.kind == Kind::Call {
             return (item.position..steps.len()).take_while(is_call).filter_map(error).collect();
         }
-        let is_of_input = |it: &usize| (steps[*it].id.node, steps[*it].at) == (own.id.node, own.at);
+        let is_of_input = |it: &usize| share_input(&steps[*it], own);
         let first =
             (0..item.position).rev().take_while(is_of_input).last().unwrap_or(item.position);
-        (first..item.position).filter(is_call).find_map(error).into_iter().collect()
+        let all = Vec::from_iter((first..item.position).filter(is_call).filter_map(error));
+        // The calls of an input are listed before its changes, and each commit makes about the same calls.
+        let equal = Vec::from_iter(all.iter().filter(|it| it.step.key == all[0].step.key));
+        let commits = used.commits_beside(own);
+        let earlier = commits.iter().position(|it| *it == item.position).unwrap_or(0);
+        let nth = (equal.len() * earlier).div_ceil(commits.len().max(1));
+        Vec::from_iter(equal.get(nth).or(equal.last()).map(|it| **it))
     }
 
     fn add_file(&mut self, item: &Item) {
@@ -242,8 +248,7 @@ impl<'p> Plan<'p> {
             }
             None => {
                 // The holds of an input follow its other steps. The first pass of each call comes before the change.
-                let is_of_input =
-                    |it: &usize| (steps[*it].id.node, steps[*it].at) == (step.id.node, step.at);
+                let is_of_input = |it: &usize| share_input(&steps[*it], step);
                 let mut holds =
                     Vec::from_iter((item.position..steps.len()).take_while(is_of_input));
                 holds.retain(|it| {

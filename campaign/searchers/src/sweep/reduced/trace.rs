@@ -61,6 +61,11 @@ impl Kind {
     }
 }
 
+/// True if one input of a node has caused both steps.
+pub(super) fn share_input(one: &Step, other: &Step) -> bool {
+    (one.id.node, one.at) == (other.id.node, other.at)
+}
+
 fn has_commits(step: &Step) -> bool {
     matches!(step.meaning.protocol, Protocol::Postgres | Protocol::MySql | Protocol::MongoDb)
 }
