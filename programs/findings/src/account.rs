@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::internal::steps::{Change, Meaning};
+use stormglass_simulator::internal::steps::{Change, Meaning, Protocol};
 
 /// One run after its warm-up. Its parts refer to each other by their positions.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -38,6 +38,17 @@ pub struct Request {
     pub sent: Duration,
     /// Its end. Without one, the server has neither answered nor closed the connection.
     pub answer: Option<Answer>,
+    /// The exceptions that the application has printed in its work for the request.
+    pub exceptions: Vec<Exception>,
+}
+
+/// An exception that the application has printed.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub struct Exception {
+    /// The first line of its message.
+    pub text: String,
+    /// Its stack from the innermost frame on.
+    pub stack: Vec<Frame>,
 }
 
 /// The end of a request.
@@ -81,6 +92,8 @@ pub struct Act {
     pub ended: Option<Duration>,
     /// The error with which the server has refused it.
     pub refusal: Option<String>,
+    /// The server has answered that no row matches. Only PostgreSQL and Redis are understood.
+    pub finds_nothing: bool,
     /// Its stack from the innermost frame on, if that was asked for.
     pub stack: Vec<Frame>,
 }
@@ -94,6 +107,15 @@ impl Act {
     /// True if it changes or locks data, at once or with its transaction.
     pub fn is_write(&self) -> bool {
         self.meaning.change != Change::Nothing && !self.is_commit()
+    }
+
+    /// True if it begins with this word of SQL.
+    pub fn has_verb(&self, verb: &str) -> bool {
+        self.text.split([' ', ';']).next().is_some_and(|it| it.eq_ignore_ascii_case(verb))
+    }
+
+    pub(crate) fn is_of_plain_file(&self) -> bool {
+        self.server.is_none() && self.meaning.protocol != Protocol::Sqlite
     }
 
     pub(crate) fn has_succeeded(&self) -> bool {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use stormglass_findings::account::{
-    Account, Act, Answer, Fault, FaultKind, Frame, Request, Residue,
+    Account, Act, Answer, Exception, Fault, FaultKind, Frame, Request, Residue,
 };
 use stormglass_findings::output::{self, Located};
 use stormglass_findings::{Analysis, Break, Finding, Harm, by_cause};
@@ -155,6 +155,11 @@ fn a_framework_that_calls_the_project_twice_is_not_blamed() {
     let finding =
         half_done("views.py:buy:20 web/app.py:serve:1", "hooks.py:after:4 web/app.py:serve:2");
     assert_eq!(lines(&finding), [("views.py", 20), ("hooks.py", 4)]);
+    let installed = half_done(
+        "shop/views.py:buy:20 web/app.py:serve:1 shop/main.py:run:1",
+        "shop/hooks.py:after:4 web/app.py:serve:2 shop/main.py:run:1",
+    );
+    assert_eq!(lines(&installed), [("shop/views.py", 20), ("shop/hooks.py", 4)]);
 }
 
 #[test]
@@ -177,7 +182,8 @@ fn a_stack_with_only_its_driver_gives_no_line() {
     assert_eq!(lines(&half_done("pool/index.js:next:2", "pool/index.js:next:2")), []);
 }
 
-fn race() -> Finding {
+/// A double click whose first insert is refused.
+fn double_click() -> Account {
     let refusal = Some("duplicate key".into());
     let acts = vec![
         act(1, 0, "SELECT orders", "views.py:buy:18"),
@@ -187,9 +193,82 @@ fn race() -> Finding {
     ];
     let requests =
         vec![request(1, [0, 9], 500), Request { is_double_click: true, ..request(1, [3, 6], 201) }];
-    let run =
-        Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 1)], residue: None };
-    explain(&Harm::Race(500), [&run, &Account::default()])
+    Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 1)], residue: None }
+}
+
+fn race() -> Finding {
+    explain(&Harm::Race(500), [&double_click(), &Account::default()])
+}
+
+fn facts<'f>(finding: &'f Finding, heading: &str) -> Vec<&'f str> {
+    finding.facts.iter().filter(|it| it.0 == heading).map(|it| &*it.1).collect()
+}
+
+#[test]
+fn a_race_has_only_the_refusals_and_exceptions_that_its_control_lacks() {
+    let exception = |text: &str| Exception { text: text.into(), stack: stack("views.py:buy:22") };
+    let greeting =
+        Act { refusal: Some("unknown".into()), ..act(0, 0, "HELLO cache", "cache.py:open:3") };
+    let usual = Request { exceptions: vec![exception("NoImage")], ..request(1, [0, 9], 201) };
+    let control =
+        Account { requests: vec![usual], acts: vec![greeting.clone()], ..Account::default() };
+    let mut run = double_click();
+    run.acts.insert(0, greeting);
+    run.faults[0].act = Some(2);
+    run.requests[0].exceptions = vec![exception("Aborted"), exception("NoImage")];
+    let finding = explain(&Harm::Race(500), [&run, &control]);
+    assert_eq!(lines(&finding), [("views.py", 18), ("views.py", 20)]);
+    assert_eq!(facts(&finding, "exception"), ["Aborted", "views.py:22 in buy: code(22)"]);
+    run.requests[0].exceptions = vec![exception("Error: duplicate key")];
+    assert_eq!(facts(&explain(&Harm::Race(500), [&run, &control]), "exception"), [""; 0]);
+}
+
+#[test]
+fn a_double_insert_has_the_read_that_has_missed_its_row_and_needs_a_unique_key() {
+    let mut run = double_click();
+    run.acts[1] = act(2, 0, "INSERT orders", "models.py:save:7 cart.py:add:3 views.py:buy:20");
+    run.acts
+        .insert(0, Act { finds_nothing: true, ..act(0, 0, "SELECT orders", "views.py:buy:11") });
+    run.faults[0].act = Some(2);
+    let finding = explain(&Harm::WrongAmount, [&run, &Account::default()]);
+    assert_eq!(lines(&finding), [("views.py", 11), ("views.py", 20)]);
+    assert_eq!(
+        facts(&finding, "sent by"),
+        ["models.py:7 in save: code(7)", "cart.py:3 in add: code(3)"]
+    );
+    assert!(finding.cure.unwrap().starts_with("Add a unique key"));
+}
+
+#[test]
+fn a_race_in_sqlite_has_the_line_of_its_commit_outside_of_the_driver() {
+    let mut commit =
+        act(5, 0, "COMMIT shop.db", "shop/db.py:save:4 shop/web.py:buy:20 web/app.py:serve:1");
+    (commit.server, commit.request, commit.meaning.protocol) = (None, None, Protocol::Sqlite);
+    let mut run = Account { acts: vec![commit], ..double_click() };
+    run.faults[0].act = None;
+    let finding = explain(&Harm::WrongAmount, [&run, &Account::default()]);
+    assert_eq!(lines(&finding), [("shop/db.py", 4)]);
+    assert_eq!(facts(&finding, "callers"), ["shop/web.py:20 in buy: code(20)"]);
+}
+
+#[test]
+fn a_lost_job_has_the_poll_that_took_it_and_its_call() {
+    let job = |at, text, frames| Act { request: None, ..act(at, 0, text, frames) };
+    let mail = |at| Act { is_outside: true, ..job(at, "MAIL ann", "jobs.py:work:9") };
+    let acts = vec![
+        Act { finds_nothing: true, ..job(1, "TAKE exports", "jobs.py:work:2") },
+        job(2, "TAKE mails", "jobs.py:work:3"),
+        job(3, "INSERT logs", "jobs.py:work:5"),
+        mail(4),
+        mail(5),
+    ];
+    let control = Account { acts, ..Account::default() };
+    let residue = Some(Residue { tables: ["mail".into()].into(), ..Residue::default() });
+    let faults = vec![Fault { request: None, ..fault(2, FaultKind::Kill, 1) }];
+    let run = Account { acts: control.acts[..2].to_vec(), faults, residue, requests: Vec::new() };
+    let finding = explain(&Harm::WrongAmount, [&run, &control]);
+    assert_eq!(lines(&finding), [("jobs.py", 3), ("jobs.py", 9)]);
+    assert_eq!(facts(&finding, "skipped"), ["INSERT logs", "2 times: MAIL ann"]);
 }
 
 #[test]
@@ -215,15 +294,15 @@ fn a_race_without_a_write_of_the_loser_has_its_last_read_and_no_invented_hang() 
 fn a_race_has_both_requests_side_by_side() {
     let text = output::text(&race(), &[], 80);
     let lanes = "
-  race       POST /orders                     │ its double click
-             SELECT orders                    │
-             (is delayed)                     │
-                                              │ SELECT orders
-                                              │ INSERT orders
-                                              │ → 201
-             INSERT orders                    │
-             duplicate key                    │
-             → 500                            │
+  race       POST /orders              │ its double click
+             SELECT orders             │
+             (is delayed)              │
+                                       │ SELECT orders
+                                       │ INSERT orders
+                                       │ → 201
+             INSERT orders             │
+             duplicate key             │
+             → 500                     │
 ";
     assert!(
         text.starts_with("error[transient]: POST /orders gets 500 after a double click\n")

@@ -1,7 +1,5 @@
 //! The writes of a request or a job that a fault has interrupted.
 
-use stormglass_simulator::internal::steps::Protocol;
-
 use super::words::answer;
 use super::{Analysis, Cited};
 use crate::Harm;
@@ -15,24 +13,20 @@ pub(super) struct Interruption<'a> {
     pub(super) skipped: Vec<&'a Act>,
 }
 
-fn is_of_plain_file(act: &Act) -> bool {
-    act.server.is_none() && act.meaning.protocol != Protocol::Sqlite
-}
-
 impl<'a> Interruption<'a> {
     pub(super) fn of(analysis: &Analysis<'a>) -> Self {
         let [mut work, mut usual] = [analysis.run, analysis.control].map(|it| analysis.work_in(it));
         // Beside a database, most files are logs and caches.
-        if !usual.iter().all(|it| is_of_plain_file(it))
-            && !analysis.hit().is_some_and(is_of_plain_file)
+        if !usual.iter().all(|it| it.is_of_plain_file())
+            && !analysis.hit().is_some_and(Act::is_of_plain_file)
         {
             [&mut work, &mut usual]
                 .into_iter()
-                .for_each(|all| all.retain(|it| !is_of_plain_file(it)));
+                .for_each(|all| all.retain(|it| !it.is_of_plain_file()));
         }
         let is_change =
             |it: &&Act| it.is_write() && (it.is_outside || !it.meaning.writes.is_empty());
-        let saved = Vec::from_iter(
+        let mut saved = Vec::from_iter(
             work.iter().copied().filter(is_change).filter(|it| analysis.run.is_saved(it)),
         );
         let mut spare = Vec::from_iter(saved.iter().map(|it| it.key));
@@ -40,12 +34,16 @@ impl<'a> Interruption<'a> {
         usual.retain(|it| {
             spare.iter().position(|key| *key == it.key).map(|it| spare.remove(it)).is_none()
         });
+        // Most writes of a worker are polls.
+        if analysis.hit_in_background().is_some() {
+            [&mut saved, &mut usual].into_iter().for_each(|all| all.retain(|it| !it.finds_nothing));
+        }
         Interruption { work, saved, skipped: usual }
     }
 
     /// The last saved write and the first skipped one. Those of the wrong tables tell most.
     pub(super) fn cited(&self, analysis: &Analysis<'a>) -> [Option<Cited<'a>>; 2] {
-        let matters = |it: &&&Act| it.writes_any(&analysis.tables);
+        let matters = |it: &&&Act| analysis.is_to_wrong_data(it);
         let skipped = self.skipped.iter().find(matters).or(self.skipped.first());
         // The failing run may know more of a statement's stack, from the error that it has printed.
         let skipped = skipped.map(|it| {

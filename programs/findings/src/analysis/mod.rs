@@ -14,7 +14,8 @@ use std::time::Duration;
 
 use self::interruption::Interruption;
 use self::race::Race;
-use crate::account::{Account, Act, ActId, Fault, FaultKind, Request};
+use self::source::Source;
+use crate::account::{Account, Act, ActId, Exception, Fault, FaultKind, Request};
 use crate::{Finding, Harm};
 
 /// The statements of one background job follow each other within this time.
@@ -82,6 +83,38 @@ impl<'a> Analysis<'a> {
         self.run.residue.as_ref().is_some_and(|it| it.is_of_two_nodes)
     }
 
+    /// True for a write to a wrong table, or for an outside call if the wrong data are in no table.
+    fn is_to_wrong_data(&self, act: &Act) -> bool {
+        let has_table = || self.control.acts.iter().any(|it| it.writes_any(&self.tables));
+        act.writes_any(&self.tables) || act.is_outside && !self.tables.is_empty() && !has_table()
+    }
+
+    /// True for a refusal that the run without faults lacks. A driver may always try a command that its server does not know.
+    fn is_refused(&self, act: &Act) -> bool {
+        let is_same = |it: &Act| (it.key, &it.refusal) == (act.key, &act.refusal);
+        let is_usual = |it: &Act| {
+            is_same(it)
+                && it.request.is_none_or(|it| words::has_succeeded(&self.control.requests[it]))
+        };
+        act.refusal.is_some() && !(self.fault.is_some() && self.control.acts.iter().any(is_usual))
+    }
+
+    /// The last unusual exception of the harmed request, or of a side of a race.
+    fn exception(&self, course: &Course<'a>) -> Option<&'a Exception> {
+        let sides = if let Course::Race(it) = course { &it.sides[..] } else { &[] };
+        let usual = self
+            .control
+            .requests
+            .iter()
+            .filter(|it| words::has_succeeded(it))
+            .flat_map(|it| &it.exceptions);
+        let requests = sides.iter().map(|it| it.request).chain(self.harmed());
+        let last = requests
+            .flat_map(|it| &it.exceptions)
+            .rfind(|it| usual.clone().all(|usual| usual.text != it.text));
+        last.filter(|it| !sides.iter().any(|side| side.shows(it)))
+    }
+
     fn hit(&self) -> Option<&'a Act> {
         Some(&self.run.acts[self.fault?.act?])
     }
@@ -139,14 +172,19 @@ impl<'a> Analysis<'a> {
                 ]
             }
             Course::Interruption(it) => it.cited(self),
-            Course::Race(it) => it.cited(),
+            Course::Race(it) => it.cited(self),
         }
     }
 
-    /// A read and a write of a node. The frames that they share are those of its driver.
-    fn references(&self, node: &str) -> [Option<&'a Act>; 2] {
+    /// A read and a write of a statement's node and server. The frames that they share are those of its driver.
+    fn references(&self, like: &Act) -> [Option<&'a Act>; 2] {
+        let is_alike = |it: &&Act| {
+            it.node == like.node
+                && it.server.is_some()
+                && (it.server == like.server || like.is_outside)
+        };
         let of = |account: &'a Account| {
-            let own = || account.acts.iter().filter(|it| it.node == node && it.server.is_some());
+            let own = || account.acts.iter().filter(is_alike);
             let write = own().find(|it| it.is_write() && !it.meaning.writes.is_empty())?;
             let reads = || own().filter(|it| !it.is_write() && !it.meaning.reads.is_empty());
             // The first reads may be the driver's own, which asks the server for its types.
@@ -158,7 +196,7 @@ impl<'a> Analysis<'a> {
     /// The statements whose stacks it wants, of the failing run and of the run without faults.
     pub fn questions(&self) -> [Vec<ActId>; 2] {
         let cited = self.cited(&self.course()).map(|it| Some(it?.0));
-        let references = cited[1].map(|it| self.references(&it.node)).unwrap_or_default();
+        let references = cited[1].map(|it| self.references(it)).unwrap_or_default();
         let all = Vec::from_iter(cited.into_iter().chain(references).flatten());
         [self.run, self.control].map(|account| {
             let is_own =
@@ -170,10 +208,8 @@ impl<'a> Analysis<'a> {
     /// Completes a [plain](Finding::plain) finding.
     pub fn explain(&self, plain: Finding) -> Finding {
         let course = self.course();
-        let (labels, caller) = match self.cited(&course) {
-            [earlier, Some(culprit)] => {
-                source::labels(earlier, culprit, self.references(&culprit.0.node))
-            }
+        let source = match self.cited(&course) {
+            [earlier, Some(culprit)] => Source::of(earlier, culprit, self.references(culprit.0)),
             _ => Default::default(),
         };
         let lanes = match &course {
@@ -184,6 +220,11 @@ impl<'a> Analysis<'a> {
         if *self.harm == Harm::FalseSuccess || facts.is_empty() {
             facts.extend(plain.facts.clone());
         }
+        // A timeout belongs to the connection, and not to the callers of one statement.
+        if !matches!(self.harm, Harm::MissingTimeout(..)) {
+            facts.extend(source.facts(self.exception(&course), matches!(course, Course::Race(_))));
+        }
+        let Source { labels, caller, .. } = source;
         let (title, cure, recipe) = (self.title(&course), self.cure(&course), self.recipe(&course));
         Finding {
             title,

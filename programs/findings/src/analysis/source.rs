@@ -6,10 +6,38 @@
 use std::collections::BTreeSet;
 
 use super::Cited;
-use crate::account::{Act, Frame};
+use crate::account::{Act, Exception, Frame};
 use crate::finding::Label;
 
+/// Most frames that a finding lists beside its labels.
+const MOST_FRAMES: usize = 3;
+
+/// The source lines of a finding.
+#[derive(Default)]
+pub(super) struct Source<'a> {
+    pub(super) labels: Vec<Label>,
+    /// The project's own line above a culprit in a library.
+    pub(super) caller: Option<Frame>,
+    /// The frames of the culprit's package between its statement and its label, from the innermost one on.
+    callees: Vec<&'a Frame>,
+    /// The frames above that label, until they leave its package.
+    callers: Vec<&'a Frame>,
+}
+
 impl Frame {
+    /// Its place, and its function without the path of a module of Go.
+    pub(crate) fn in_words(&self) -> String {
+        match self.function.rsplit('/').next().filter(|it| !it.is_empty()) {
+            Some(function) => format!("{}:{} in {function}", self.file, self.line),
+            None => format!("{}:{}", self.file, self.line),
+        }
+    }
+
+    fn with_code(&self) -> String {
+        let code = self.text.as_ref().map(|it| format!(": {}", it.trim()));
+        self.in_words() + &code.unwrap_or_default()
+    }
+
     fn place(&self) -> (&str, u32) {
         (&self.file, self.line)
     }
@@ -28,11 +56,24 @@ impl Frame {
     }
 }
 
+/// The library that sends a statement for its callers. An installed application may call SQLite itself, but then also has outer frames.
+fn sender(act: &Act) -> Option<&str> {
+    let package = act.stack.first()?.package.as_deref()?;
+    let mut outer = act.stack.iter().skip_while(|it| it.unit() == package);
+    let is_driver = act.server.is_some() || outer.all(|it| it.unit() != package);
+    (is_driver && !act.is_of_plain_file()).then_some(package)
+}
+
 /// The frames outside of the driver, whose innermost frames a read and a write share.
-fn without_driver<'s>(stack: &'s [Frame], [read, write]: [&[Frame]; 2]) -> Vec<&'s Frame> {
+fn without_driver<'s>(act: &'s Act, references: [Option<&Act>; 2]) -> Vec<&'s Frame> {
+    let [read, write] = references.map(|it| it.map_or(&[][..], |it| &it.stack));
+    let stack = &act.stack;
     let shared = read.iter().zip(write).take_while(|(one, other)| one.place() == other.place());
     let shared = Vec::from_iter(shared.map(|it| it.0));
-    let units = BTreeSet::from_iter(shared.iter().map(|it| it.unit()));
+    let mut units = BTreeSet::from_iter(shared.iter().map(|it| it.unit()));
+    if references[0].is_none_or(|it| it.server != act.server) {
+        units.extend(sender(act));
+    }
     // A small application has its helper for statements in the same file as its handlers.
     let is_helper =
         |frame: &Frame| frame.is_own() && !shared.iter().any(|it| it.is_in_function_of(frame));
@@ -55,49 +96,92 @@ fn parting<'s>(earlier: &[&'s Frame], later: &[&'s Frame]) -> Option<[&'s Frame;
                 Some((nth, [*other, *frame]))
             },
         )?;
-    // A framework may call the project twice.
-    (both[1].is_own() || !later[..position].iter().any(|it| it.is_own())).then_some(both)
+    // A framework may call the project twice, or an installed application that has frames on both sides of it.
+    let (inner, outer) = later.split_at(position);
+    let surrounds = |it: &&Frame| {
+        it.package != both[1].package && outer.iter().any(|outer| outer.package == it.package)
+    };
+    let is_framework = inner.iter().any(|it| it.is_own()) || inner.first().is_some_and(surrounds);
+    (both[1].is_own() || !is_framework).then_some(both)
 }
 
 fn innermost<'s>(stack: &[&'s Frame]) -> Option<&'s Frame> {
     stack.iter().find(|it| it.is_own()).or(stack.first()).copied()
 }
 
-/// The labels of an earlier statement and of the culprit, and the project's own line above a culprit in a library.
-pub(super) fn labels<'a>(
-    earlier: Option<Cited<'a>>,
-    culprit: Cited<'a>,
-    references: [Option<&Act>; 2],
-) -> (Vec<Label>, Option<Frame>) {
-    let references = references.map(|it| it.map_or(&[][..], |it| &it.stack));
-    let cited = [earlier, Some(culprit)];
-    let mut stacks =
-        cited.map(|it| it.map(|it| without_driver(&it.0.stack, references)).unwrap_or_default());
-    // A pool may send each statement from the same callback, whose stack does not reach the caller.
-    let is_callback = |it: &[&Frame]| !it.iter().any(|it| it.is_own());
-    if is_callback(&stacks[0]) && stacks[1].starts_with(&stacks[0]) {
-        let shared = std::mem::take(&mut stacks[0]).len();
-        stacks[1].drain(..shared);
+impl<'a> Source<'a> {
+    /// The lines of an earlier statement and of the culprit.
+    pub(super) fn of(
+        earlier: Option<Cited<'a>>,
+        culprit: Cited<'a>,
+        references: [Option<&Act>; 2],
+    ) -> Self {
+        let cited = [earlier, Some(culprit)];
+        let mut stacks =
+            cited.map(|it| it.map(|it| without_driver(it.0, references)).unwrap_or_default());
+        // A pool may send each statement from the same callback, whose stack does not reach the caller.
+        let is_callback = |it: &[&Frame]| !it.iter().any(|it| it.is_own());
+        if is_callback(&stacks[0]) && stacks[1].starts_with(&stacks[0]) {
+            let shared = std::mem::take(&mut stacks[0]).len();
+            stacks[1].drain(..shared);
+        }
+        let is_alone =
+            earlier.is_none_or(|it| it.1.is_empty()) && stacks[1].iter().any(|it| it.is_own());
+        let mut frames = match parting(&stacks[0], &stacks[1]).filter(|_| !is_alone) {
+            Some(both) => both.map(Some),
+            None => stacks.each_ref().map(|it| innermost(it)),
+        };
+        let is_one_line = frames[0].map(Frame::place) == frames[1].map(Frame::place);
+        let has_both = frames[0].take_if(|_| is_one_line).is_some()
+            && earlier.is_some_and(|it| !it.1.is_empty());
+        let label = |(frame, cited): (Option<&Frame>, Option<Cited<'_>>)| {
+            let remark = if has_both { "both statements come from here" } else { cited?.1 };
+            Some(Label {
+                frame: frame.filter(|_| !remark.is_empty())?.clone(),
+                remark: remark.to_owned(),
+            })
+        };
+        let caller = stacks[1]
+            .iter()
+            .find(|it| it.is_own())
+            .filter(|_| frames[1].is_some_and(|it| !it.is_own()));
+        // Without its sources, each folder of a program looks like a package.
+        let is_in_package = |it: &&Frame| {
+            frames[1].is_some_and(|own| own.package == it.package || own.text.is_none())
+        };
+        let is_inner = |it: &&Frame| frames[1].is_none_or(|own| !std::ptr::eq(own, *it));
+        let outer = culprit.0.stack.iter().skip_while(is_inner).skip(1);
+        Source {
+            labels: frames.into_iter().zip(cited).filter_map(label).collect(),
+            caller: caller.copied().cloned(),
+            callees: stacks[1].iter().copied().take_while(is_inner).filter(is_in_package).collect(),
+            callers: outer.take_while(is_in_package).collect(),
+        }
     }
-    let is_alone =
-        earlier.is_none_or(|it| it.1.is_empty()) && stacks[1].iter().any(|it| it.is_own());
-    let mut frames = match parting(&stacks[0], &stacks[1]).filter(|_| !is_alone) {
-        Some(both) => both.map(Some),
-        None => stacks.each_ref().map(|it| innermost(it)),
-    };
-    let is_one_line = frames[0].map(Frame::place) == frames[1].map(Frame::place);
-    let has_both =
-        frames[0].take_if(|_| is_one_line).is_some() && earlier.is_some_and(|it| !it.1.is_empty());
-    let label = |(frame, cited): (Option<&Frame>, Option<Cited<'_>>)| {
-        let remark = if has_both { "both statements come from here" } else { cited?.1 };
-        Some(Label {
-            frame: frame.filter(|_| !remark.is_empty())?.clone(),
-            remark: remark.to_owned(),
-        })
-    };
-    let caller = stacks[1]
-        .iter()
-        .find(|it| it.is_own())
-        .filter(|_| frames[1].is_some_and(|it| !it.is_own()));
-    (frames.into_iter().zip(cited).filter_map(label).collect(), caller.copied().cloned())
+
+    /// The frames that the labels leave open, and an exception with its line.
+    ///
+    /// A label far above the write of a race may be a mere dispatch. One close to its statement may be a helper of many callers.
+    pub(super) fn facts(
+        &self,
+        exception: Option<&Exception>,
+        is_race: bool,
+    ) -> Vec<(String, String)> {
+        let culprit = self.labels.last().map(|it| &it.frame);
+        let (heading, frames) = match self.labels.len() {
+            _ if is_race && self.callees.len() > 1 => ("sent by", &self.callees[..]),
+            2.. if !is_race => ("", &[][..]),
+            _ => ("callers", &self.callers[..]),
+        };
+        let mut all =
+            Vec::from_iter(frames.iter().take(MOST_FRAMES).map(|it| (heading, it.with_code())));
+        if let Some(Exception { text, stack }) = exception {
+            let is_in_package =
+                |it: &&Frame| it.is_own() || culprit.is_some_and(|own| own.package == it.package);
+            let frame = stack.iter().find(is_in_package).or(stack.first());
+            all.push(("exception", text.clone()));
+            all.extend(frame.map(|it| ("exception", it.with_code())));
+        }
+        all.into_iter().map(|(heading, fact)| (heading.to_owned(), fact)).collect()
+    }
 }

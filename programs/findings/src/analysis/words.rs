@@ -8,12 +8,13 @@ use crate::account::{Act, Fault, FaultKind, Request};
 
 /// Most lines of each fact.
 const MOST_LINES: usize = 3;
+const REPLACE_FILE: &str = "Write a new file, sync it, and rename it over the old one.";
 
 pub(super) fn answer(request: &Request) -> &str {
     request.answer.as_ref().map_or("no answer", |it| &it.text)
 }
 
-fn has_succeeded(request: &Request) -> bool {
+pub(super) fn has_succeeded(request: &Request) -> bool {
     request.answer.as_ref().is_some_and(|it| matches!(it.status, Some(..400)))
 }
 
@@ -98,6 +99,11 @@ impl<'a> Analysis<'a> {
             FaultKind::Other(words) if act.is_some_and(|it| it.is_outside) => return words.clone(),
             FaultKind::Other(words) => (words.clone(), "at"),
         };
+        // The text of a change of a file begins with its verb.
+        let link = match act.is_some_and(Act::is_of_plain_file) {
+            true => format!("{} it", if link == "at" { "as" } else { link }),
+            false => link.to_owned(),
+        };
         act.map_or(event.clone(), |it| format!("{event} {link} {}", it.text))
     }
 
@@ -164,14 +170,18 @@ impl<'a> Analysis<'a> {
         add("request", Vec::from_iter(self.request().map(request)));
         let matters = |act: &Act| match self.harm {
             Harm::MissingTimeout(..) | Harm::Leak(_) => false,
-            Harm::RepeatedCall(_) => self.hit().is_some_and(|it| std::ptr::eq(it, act)),
+            Harm::RepeatedCall(_) => self.hit().is_some_and(|it| it.text == act.text),
             _ => true,
         };
         // The writes to the wrong tables come first if there are too many for all.
         let texts = |acts: &[&Act]| {
             let mut all = Vec::from_iter(acts.iter().filter(|it| matters(it)));
-            all.sort_by_key(|it| acts.len() > MOST_LINES && !it.writes_any(&self.tables));
-            few(all.into_iter().map(|it| it.text.clone()).collect())
+            all.sort_by_key(|it| acts.len() > MOST_LINES && !self.is_to_wrong_data(it));
+            let line = |same: &[&&Act]| match same.len() {
+                1 => same[0].text.clone(),
+                count => format!("{count} times: {}", same[0].text),
+            };
+            few(all.chunk_by(|one, other| one.text == other.text).map(line).collect())
         };
         if let Course::Interruption(it) = course {
             add("saved", texts(&it.saved));
@@ -207,19 +217,7 @@ impl<'a> Analysis<'a> {
             (Harm::Leak(_), _) => {
                 return "Release the resource on each path of an error, as in a `finally` block.";
             }
-            (_, Course::Race(it)) if it.sides.iter().any(|it| it.is_refused()) => {
-                return "Handle the conflict: catch this error, write with an upsert, or lock before the read.";
-            }
-            (_, Course::Race(_))
-                if self.hit().is_some_and(|it| {
-                    matches!(it.meaning.protocol, Protocol::Redis | Protocol::MongoDb)
-                }) =>
-            {
-                return "Change the value with one atomic command, or write only if it is still the one that was read.";
-            }
-            (_, Course::Race(_)) => {
-                return "Read and write in one statement, or under a lock such as SELECT … FOR UPDATE.";
-            }
+            (_, Course::Race(it)) => return it.cure(self, self.exception(course).is_some()),
             (Harm::Hang, _) => {
                 return "Answer the request on each path of an error, and release its locks there.";
             }
@@ -239,13 +237,14 @@ impl<'a> Analysis<'a> {
                 && work.skipped.iter().any(|it| Some(&it.server) == server && !it.is_outside) =>
             {
                 match work.skipped[0].meaning.protocol == Protocol::Unknown {
-                    true => "Write a new file, sync it, and rename it over the old one.",
+                    true => REPLACE_FILE,
                     false => "Put these writes into one transaction.",
                 }
             }
             _ if is_torn => {
                 "No transaction spans both: record the rest of the work with the first write, and let a job finish it."
             }
+            Harm::Stuck if self.hit().is_some_and(Act::is_of_plain_file) => REPLACE_FILE,
             Harm::Stuck => {
                 "Recover from this fault: replace broken connections, release locks, and repair files at the start."
             }

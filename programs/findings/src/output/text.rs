@@ -4,7 +4,7 @@ use stormglass_replay::internal::{shortened, shown_line, wrap};
 use stormglass_replay::shown;
 
 use crate::account::Frame;
-use crate::finding::Lanes;
+use crate::finding::{LaneEntry, Lanes};
 use crate::{Finding, Label};
 
 /// The width of the headings, with their indentation.
@@ -23,6 +23,8 @@ pub fn text(finding: &Finding, further: &[(&str, String)], width: usize) -> Stri
     for (nth, (heading, fact)) in facts.iter().enumerate() {
         match &**heading {
             "detail" => rows.extend(wrap(fact, room).into_iter().map(|it| ("detail", it))),
+            // A path is of use only if it is whole.
+            "callers" | "sent by" | "exception" => rows.push((heading, cut(fact, 2 * room))),
             heading => rows.push((heading, cut(fact, room))),
         }
         if nth == 0 && finding.is_race() {
@@ -54,10 +56,11 @@ fn cut(text: &str, room: usize) -> String {
 pub(super) fn snippet(Finding { labels, caller, .. }: &Finding, width: usize) -> Vec<String> {
     let digits = labels.iter().map(|it| it.frame.line.to_string().len()).max().unwrap_or(0) + 1;
     let (gutter, mut lines) = (" ".repeat(digits), Vec::new());
-    for (nth, Label { frame: Frame { file, line, text, .. }, remark }) in labels.iter().enumerate()
+    for (nth, Label { frame: frame @ Frame { file, line, text, .. }, remark }) in
+        labels.iter().enumerate()
     {
         let Some(text) = text else {
-            lines.push(format!("{gutter}--> {file}:{line}: {remark}"));
+            lines.push(format!("{gutter}--> {}: {remark}", frame.in_words()));
             continue;
         };
         if nth == 0 || labels[nth - 1].frame.file != *file {
@@ -78,10 +81,16 @@ pub(super) fn snippet(Finding { labels, caller, .. }: &Finding, width: usize) ->
     lines
 }
 
+/// A long entry of the left lane runs on into the right one, which is empty in that row.
 fn side_by_side(Lanes { names, entries }: &Lanes, room: usize) -> Vec<String> {
-    let half = (room - 3) / 2;
-    let row = |left: &str, right: &str| format!("{:half$} │ {}", cut(left, half), cut(right, half));
-    let rows =
-        entries.iter().map(|it| if it.lane == 0 { row(&it.text, "") } else { row("", &it.text) });
+    let width = (room - 3) * 2 / 5;
+    let row = |left: &str, right: &str| {
+        format!("{:width$} │ {}", cut(left, width), cut(right, room - 3 - width))
+    };
+    let rows = entries.iter().map(|LaneEntry { lane, text, .. }| match lane {
+        0 if text.chars().count() > width => cut(text, room),
+        0 => row(text, ""),
+        _ => row("", text),
+    });
     [row(&names[0], &names[1])].into_iter().chain(rows).collect()
 }

@@ -6,10 +6,12 @@
 //! | `baseline` | adds findings to `accept` in the text of a manifest |
 //! | `witness` | writes the account of a run |
 //! | `faults` | adds the faults to that account |
+//! | `exceptions` | reads the exceptions that an application prints |
 //! | `rows` | adds the rows that a statement has left |
 //! | `sources`, `source_maps` | turn stacks into lines of files |
 
 mod baseline;
+mod exceptions;
 mod faults;
 mod rows;
 mod severity;

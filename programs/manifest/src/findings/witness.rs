@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_decoders::secrets::masked;
-use stormglass_findings::account::{Account, Act, ActId, Answer, Request};
+use stormglass_findings::account::{Account, Act, ActId, Answer, Exception, Request};
 use stormglass_http::{Response, ResponseReader, header};
 use stormglass_kernel::{Packet, Segment};
 use stormglass_machine::{Effect, Input, NodeId, Time};
@@ -115,6 +115,26 @@ fn text_of(packet: &Packet, meaning: &Meaning) -> Option<String> {
     })
 }
 
+/// The sweep counts a lock or an unknown function as a write. For a reader, a query still reads, and `COMMIT` commits.
+fn settle_change(act: &mut Act) {
+    let (reads, commits) = (is_query(&act.text), act.has_verb("COMMIT"));
+    let meaning = &mut act.meaning;
+    match meaning.change {
+        Change::Pending | Change::Unknown if reads => {
+            meaning.reads.append(&mut meaning.writes);
+            meaning.change = Change::Nothing;
+        }
+        Change::Unknown if commits => meaning.change = Change::Durable,
+        _ => {}
+    }
+}
+
+/// True for PostgreSQL's answer to a statement that matches no row, and for an empty list of Redis.
+fn has_no_row(reply: &str) -> bool {
+    let tag = reply.rsplit("; ").next().unwrap_or(reply);
+    ["SELECT 0", "UPDATE 0", "DELETE 0", "INSERT 0 0", "(empty)"].contains(&tag)
+}
+
 /// The status of an answer, with its target or with a body that is no page.
 pub(crate) fn answer_in_words(response: &Response) -> String {
     let kind = header(&response.headers, "content-type").unwrap_or_default();
@@ -196,12 +216,36 @@ impl<'m> Witness<'m> {
         match self.manifest.node(node).0 {
             Role::Client => steps.iter().for_each(|it| _ = self.add_request(cluster, node, it)),
             Role::Server => {
+                self.add_exception(cluster, node, &steps, &printed);
                 without_journals(steps).for_each(|it| _ = self.add_step(cluster, node, it))
             }
             Role::Outside => _ = self.add_call(cluster, node),
             _ => {}
         }
         self.read_error(cluster, node, &printed);
+    }
+
+    /// Adds the exception that a node prints in an input, if that input works for exactly one request.
+    fn add_exception(
+        &mut self,
+        cluster: &Cluster<Node>,
+        node: NodeId,
+        steps: &[NotedStep],
+        printed: &[String],
+    ) -> Option<()> {
+        let (text, callers) = super::exceptions::among(printed)?;
+        let request_of = |step: &NotedStep| {
+            let Segment::Data { connection, .. } = step.message.as_ref()?.1.segment else {
+                return None;
+            };
+            let answered = self.lines.get(&connection).and_then(|it| it.request);
+            answered.or_else(|| self.requests.get(&step.request?).copied())
+        };
+        let requests = BTreeSet::from_iter(steps.iter().filter_map(request_of));
+        let request = *requests.first().filter(|_| requests.len() == 1)?;
+        let stack = self.sources.frames(&callers, &cluster.files(node)?);
+        self.account.requests[request].exceptions.push(Exception { text: one_line(text), stack });
+        Some(())
     }
 
     /// A driver of Node.js may send a statement long after its call. The error that it gets then has the stack of that call.
@@ -246,6 +290,7 @@ impl<'m> Witness<'m> {
             is_final: cluster.time_in_recovery().is_some(),
             sent: self.now,
             answer: None,
+            exceptions: Vec::new(),
         });
         Some(())
     }
@@ -279,6 +324,8 @@ impl<'m> Witness<'m> {
                 ..act
             },
             (None, Protocol::Sqlite, _) => return None,
+            // A file that has lost its name leaves no data.
+            (None, ..) if act.meaning.writes.contains("") => return None,
             (None, ..) => Act { ended: Some(self.now), ..act },
         };
         self.nodes.get_mut(&node)?.acts.push((self.account.acts.len(), later));
@@ -304,16 +351,18 @@ impl<'m> Witness<'m> {
             self.stores.insert(to);
         }
         // The execution of a prepared statement has only its values.
+        let prepares = |it: &&Act| {
+            let has_table = act.meaning.reads.iter().any(|table| it.text.contains(table));
+            is_query(&act.text) && is_query(&it.text) && it.meaning.reads.is_empty() && has_table
+        };
+        let query = line.act.map(|it| &self.account.acts[it]).filter(prepares);
         act.text = match text_of(packet, &act.meaning) {
             Some(text) if text.contains(act.text.split(' ').next()?) => one_line(&text),
+            Some(text) if let Some(query) = query => one_line(&format!("{}; {text}", query.text)),
             Some(text) => one_line(&format!("{} … {text}", act.text)),
             None => act.text,
         };
-        // A lock counts as a write in the sweep, but it saves nothing.
-        if is_query(&act.text) && act.meaning.change == Change::Pending {
-            act.meaning.reads.append(&mut act.meaning.writes);
-            act.meaning.change = Change::Nothing;
-        }
+        settle_change(&mut act);
         self.contents.extend(act.is_write().then(|| (position, bytes.clone())));
         line.open.push(*line.act.insert(position));
         Some(act)
@@ -325,6 +374,7 @@ impl<'m> Witness<'m> {
         for position in self.lines.get_mut(&connection)?.open.drain(..) {
             let act = &mut self.account.acts[position];
             act.ended = Some(self.now);
+            act.finds_nothing = text_of(packet, meaning).is_some_and(|it| has_no_row(&it));
             act.refusal =
                 is_refused.then(|| one_line(&text_of(packet, meaning).unwrap_or_default()));
             self.contents.entry(position).and_modify(|it| it.extend(bytes));
