@@ -186,8 +186,31 @@ fn a_mild_finding_only_warns_if_the_manifest_says_so() {
     let finding = only_finding(&ran);
     assert_eq!([&finding["level"], &finding["severity"]], ["warning", "transient"]);
     assert_eq!(ran.object()["scope"]["sweep"]["complete"], true);
-    assert!(finding["text"].as_str().unwrap().contains("│ its double click"), "{finding}");
+    let (text, line) = (finding["text"].as_str().unwrap(), line_of("raise RuntimeError"));
+    for part in [
+        "│ its double click",
+        "exception  RuntimeError: no new order",
+        &format!("shop.py:{line} in order"),
+    ] {
+        assert!(text.contains(part) && !text.contains(TOKEN), "{part}: {text}");
+    }
     assert!(shop.confirm(finding["log"].as_str().unwrap(), "race", 0).out.contains("gets 500"));
+
+    shop.campaign("--strict --fail-fast", 1);
+    assert!(shop.run("accept", 0).out.contains("accepts 0 findings"));
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_later_warnings_of_a_run_are_named() {
+    let out = Shop::new("race stuck", "delay", "checks.fail_on = 'data'")
+        .campaign("--shrink-runs 0", 0)
+        .out;
+    assert!(
+        out.contains("warning[transient]")
+            && out.contains("a run has a further warning: changes complete"),
+        "{out}"
+    );
 }
 
 #[test]

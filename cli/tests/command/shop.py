@@ -4,9 +4,11 @@ import os
 import socket
 import sys
 import threading
+import traceback
 from pathlib import Path
 
 FLAWS = Path("flaws").read_text().split()
+BROKEN = threading.Event()
 
 
 def ask(link: socket.socket, *words: str) -> bytes:
@@ -17,6 +19,8 @@ def ask(link: socket.socket, *words: str) -> bytes:
 
 
 def order(link: socket.socket, name: str) -> int:
+    if "stuck" in FLAWS and BROKEN.is_set():
+        return 503
     if ask(link, "HEXISTS", f"order:{name}", "note") == b":1\r\n":
         return 409
     if "order" not in FLAWS:
@@ -24,7 +28,7 @@ def order(link: socket.socket, name: str) -> int:
     ask(link, "HSET", f"order:{name}", "note", f"<b>{name}</b>", "token", os.environ["API_TOKEN"])
     ask(link, "HSET", f"item:{name}", "book", name)
     if "order" not in FLAWS and b":0" in ask(link, "EXEC") and "race" in FLAWS:
-        return 500
+        raise RuntimeError(f"no new order for {os.environ['API_TOKEN']}")
     return 201
 
 
@@ -48,6 +52,10 @@ def serve(client: socket.socket) -> None:
                 status = (order if action == "orders" else pay)(link, str(int(name.encode().hex(), 16)))
         except (OSError, IndexError):
             status = 503
+        except RuntimeError:
+            traceback.print_exc()
+            BROKEN.set()
+            status = 500
         try:
             client.sendall(b"HTTP/1.0 %d X\r\nContent-Length: 0\r\n\r\n" % status)
         except OSError:

@@ -118,7 +118,7 @@ pub(crate) fn accept(
             quoted(file)
         )));
     };
-    let errors = latest.into_iter().filter(|it| !it.is_warning);
+    let errors = latest.into_iter().filter(|it| manifest.fails_for(it));
     let (findings, refused): (Vec<_>, Vec<_>) = errors.partition(Manifest::can_accept);
     let findings = by_cause(findings);
     let is_changed = add_to_file(&manifest, &findings)?;

@@ -106,12 +106,19 @@ fn hides(line: &str, name: &str) -> bool {
 pub(crate) struct Warnings {
     open: BTreeSet<String>,
     pub(crate) accepted: BTreeSet<String>,
+    /// The name of the first failure that is too mild to end the run. The outcome has no room for the later ones.
+    pub(crate) first_mild: Option<String>,
+    pub(crate) later_mild: BTreeSet<String>,
 }
 
 impl Warnings {
     pub(crate) fn count(&self, counters: &mut Counters) {
         for name in &self.open {
             counters.add(&format!("WARNING: an automatic check finds `{name}`"), 1);
+        }
+        for name in &self.later_mild {
+            counters
+                .raise(ScopePart::Doubt.of(&format!("a run has a further warning: {name}"), ""));
         }
     }
 }

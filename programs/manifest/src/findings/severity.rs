@@ -3,7 +3,7 @@
 //! A run continues after a warning, so that mild harm hides no worse one. It ends at a failure of the baseline, as it did
 //! when the baseline was written. So the same campaign then passes.
 
-use stormglass_findings::{Damage, Flaw, Harm};
+use stormglass_findings::{Damage, Finding, Flaw, Harm};
 use stormglass_process::internal::CHANGES;
 use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Failure, NO_PANIC, Signature};
@@ -63,14 +63,31 @@ impl Manifest {
     }
 
     fn is_mild(&self, failure: &Failure) -> bool {
-        self.checks.automatic.fail_on.is_some_and(|it| self.harm_of(failure).damage() > it)
+        self.only_warns_of(&self.harm_of(failure))
+    }
+
+    fn only_warns_of(&self, harm: &Harm) -> bool {
+        self.checks.automatic.fail_on.is_some_and(|it| harm.damage() > it)
+    }
+
+    fn has_in_baseline(&self, harm: &Harm, signature: &str) -> bool {
+        let lines = [harm, &Harm::Hang].map(|it| line_for(it, signature));
+        lines.iter().flatten().any(|it| self.checks.automatic.accepted.contains(it))
+    }
+
+    /// True if a finding fails a campaign without `--strict`.
+    #[doc(hidden)]
+    pub fn fails_for(&self, Finding { harm, signatures, is_warning, .. }: &Finding) -> bool {
+        let is_new = |signature: &String| {
+            let is_automatic = EXPLAINED.iter().any(|it| signature.starts_with(it));
+            !(is_automatic && self.only_warns_of(harm) || self.has_in_baseline(harm, signature))
+        };
+        !is_warning && signatures.iter().any(is_new)
     }
 
     /// The reason why a failure does not fail the test, if there is one.
     pub(crate) fn excuse(&self, failure: &Failure) -> Option<Excuse> {
-        let signature = plain_signature(failure);
-        let lines = [self.harm_of(failure), Harm::Hang].map(|it| line_for(&it, &signature));
-        match lines.iter().flatten().any(|it| self.checks.automatic.accepted.contains(it)) {
+        match self.has_in_baseline(&self.harm_of(failure), &plain_signature(failure)) {
             true => Some(Excuse::Accepted),
             false => self.is_mild(failure).then_some(Excuse::Warning),
         }
@@ -78,7 +95,16 @@ impl Manifest {
 
     /// Notes a failure with an excuse. Returns true if its run goes on.
     pub(crate) fn continues_after(&self, checkers: &mut Checkers, failure: &Failure) -> bool {
-        checkers.warnings.accepted.insert(plain_signature(failure));
-        self.is_mild(failure)
+        let (warnings, signature) = (&mut checkers.warnings, plain_signature(failure));
+        warnings.accepted.insert(signature.clone());
+        if !self.is_mild(failure) {
+            return false;
+        }
+        let name = line_for(&self.harm_of(failure), &signature).unwrap_or(signature);
+        let is_later = *warnings.first_mild.get_or_insert_with(|| name.clone()) != name;
+        if is_later && self.excuse(failure) == Some(Excuse::Warning) {
+            warnings.later_mild.insert(name);
+        }
+        true
     }
 }
