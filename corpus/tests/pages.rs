@@ -1,6 +1,7 @@
 //! The stories of logs as pages, opened in a real browser from disk.
 
 mod browser;
+mod findings;
 
 use std::path::Path;
 
