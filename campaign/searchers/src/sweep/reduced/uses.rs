@@ -127,6 +127,8 @@ impl<'u> Use<'u> {
         let is_new = |item: &&Item| match spare.get_mut(&self.step(item).id.key) {
             // Just after an equal call of an earlier use, a repeated call passes for a heartbeat.
             _ if item.kind == Kind::Call => true,
+            // All commits to a file look alike, and a later use lacks the work after the answer.
+            _ if item.kind == Kind::EmbeddedCommit && !self.listed.awaits(self.step(item)) => true,
             Some(left) if item.kind.is_effect() => {
                 std::mem::replace(left, left.saturating_sub(1)) == 0
             }
