@@ -57,6 +57,20 @@ def route(method, path, token):
         return commit(*RESERVE, "select max(id) from orders")[0][0]
     if name == "confirm":
         return commit(move(order, "sold") + " and state <> 'expired' returning id")[0][0]
+    if name in ("like", "refund"):
+        if FLAW == "again" or not commit(f"select 1 from a where value = '{order}'"):
+            mark = f"insert into a select '{order}' except select value from a"
+            commit(mark, f"update stock set amount = amount + {1 if name == 'like' else 5}")
+        ask()
+    if name == "pair":
+        commit(add("a"))
+        with contextlib.suppress(sqlite3.Error):
+            commit(add("b"))
+    if name == "upload":
+        with open(f"/tmp/{order}.txt", "w") as file:
+            commit(add("a", f"{order}.txt"))
+            ask()
+            file.write("text")
     if name == "hook":
         ask("POST /hooks/" + os.environ["TOKEN"], "same" if FLAW == "one-key" else token)
     if name == "mail":
@@ -119,6 +133,11 @@ def attempts(order):
         commit(move(order, "paid"), add("a", "fine"))
 
 
+def batch(order):
+    commit(add("a"))
+    commit(move(order, "done"))
+
+
 def hold(order):
     if commit(f"select 1 from orders where id = {order} and made + 8 < 0 + strftime('%s')"):
         commit(move(order, "expired"), RELEASE)
@@ -135,7 +154,7 @@ def work(job, period):
 
 
 DB.executescript(SCHEMA)
-JOBS = {"saga": (saga, 0.25), "relay": (relay, 60), "attempts": (attempts, 1), "hold": (hold, 1)}
+JOBS = {"saga": (saga, 0.25), "relay": (relay, 60), "attempts": (attempts, 1), "hold": (hold, 1), "batch": (batch, 1)}
 if DESIGN in JOBS:
     threading.Thread(target=work, args=JOBS[DESIGN]).start()
 listener = socket.create_server(("", 80))

@@ -168,3 +168,40 @@ fn a_line_of_accept_hides_one_finding_and_a_line_without_particulars_hides_all()
     }
     accepting("half done: POST /abc").assert_run_passes(&[BUY, fails_at(0)[1], fails_at(2)[1]]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_repetition_that_finds_its_work_done_changes_no_sum() {
+    let with = |flaw, step| service(flaw, &format!("'{step}/{{fresh}}'"));
+    for step in ["PUT /like", "POST /refund"] {
+        with("plain again", step).assert_run_fails(&fails_at(0), "[values: stock.amount", "");
+    }
+    with("plain none", "PUT /like").assert_run_passes(&fails_at(0));
+    // It may count views beside their first visitors.
+    with("plain again", "POST /like").assert_run_passes(&fails_at(0));
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_row_must_not_name_an_empty_file() {
+    let events = [BUY, fails_at(0)[1], fails_at(1)[1], fails_at(2)[1]];
+    service("plain none", &format!("{ORDER}, 'POST /upload/{{1.id}}'")).assert_run_fails(
+        &events,
+        "[file: ",
+        "1.txt, which is empty",
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_parts_two_commits_to_a_write_ahead_log() {
+    let (kills, pair) = ("'crash', 'hold at call'", "'POST /pair'");
+    for (faults, steps) in [(kills, pair), ("'failing sync'", pair), (kills, &[ORDER; 3].join(","))]
+    {
+        let project = service("batch none", steps);
+        let text = std::fs::read_to_string(project.0.path().join("stormglass.toml")).unwrap();
+        project
+            .with("stormglass.toml", text.replace("'lost answer', 'rate limit'", faults))
+            .assert_swept(&["steps take effect"]);
+    }
+}

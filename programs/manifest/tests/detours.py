@@ -137,6 +137,31 @@ def hook(key, event):
     return 200, {}
 
 
+def number(key, _):
+    with contextlib.nullcontext() if MODE == "unlocked" else turn:
+        count = len(sql("select 1 from notes where body like 'No. %'"))
+        time.sleep(0.1)
+        if not str(load(key)["body"]).startswith("No. "):
+            save(key, body=f"No. {count}")
+    return 200, {}
+
+
+def enter(key, _):
+    """A request that overlaps another one takes longer."""
+    time.sleep(1 if turn.locked() else 0)
+    with slowly(key):
+        if sql("insert into deliveries select ? except select * from deliveries returning 1", key):
+            sql("update notes set stamp = stamp + 1 where id = ?", key)
+    return 200, {}
+
+
+def leave(key, _):
+    with slowly(key):
+        if sql("delete from deliveries where event = ? returning 1", key) or MODE == "forgets":
+            sql("update notes set stamp = stamp - 1 where id = ?", key)
+    return 200, {}
+
+
 def serve(client):
     with client, contextlib.suppress(OSError, ValueError, IndexError):
         head, body = client.recv(9999).decode().split("\r\n\r\n")

@@ -224,3 +224,21 @@ fn an_id_in_a_path_is_no_token_although_a_header_repeats_it() {
     };
     assert_eq!(["0", "{1.token}"].map(holds_tokens), [true, false]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn two_users_get_different_serial_numbers() {
+    let events = [USE, Event::Request { client: 1, name: "use", at: 30 }];
+    let finding = ["[limit: POST /number/{1.id}, namely notes.body]", "two rows have 0"];
+    assert_only_first_fails(&["unlocked", "none"], &["'POST /number/{1.id}'"], &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_double_click_takes_effect_only_if_a_later_step_has_undone_its_step() {
+    let steps = [CREATE, "'POST /enter/{1.id}'", "'POST /leave/{1.id}'"];
+    let (notes, click) =
+        (service("forgets", "'crash'", &steps), |at| [USE, Event::DoubleClick { name: "use", at }]);
+    notes.assert_run_passes(&click(70));
+    notes.assert_run_fails(&click(180), "[values: notes.stamp, namely too low", "");
+}

@@ -35,6 +35,8 @@ pub(super) struct DoubleClick {
     /// The replay of the other client, if that waits for an answer, and the time of the run at which it was copied.
     original: Option<(Replay, Time)>,
     exchange: Option<Exchange>,
+    /// The position of the latest step of the original.
+    reached: usize,
 }
 
 impl DoubleClick {
@@ -49,16 +51,30 @@ impl DoubleClick {
         deadline: Time,
     ) -> Self {
         let begins = now + FIRST_PAUSE;
-        DoubleClick { id, flow, number, begins, deadline, original: None, exchange: None }
+        DoubleClick {
+            id,
+            flow,
+            number,
+            begins,
+            deadline,
+            original: None,
+            exchange: None,
+            reached: 0,
+        }
     }
 
     /// Looks for the original among the replays of these nodes.
     pub(super) fn look_around(&mut self, peers: &dyn Peers, others: &[NodeId]) {
-        for node in others.iter().filter(|_| self.exchange.is_none()) {
+        for node in others {
             peers.read_notes(*node, &mut |notes| {
-                let found =
-                    notes.downcast_ref().and_then(|it: &Ledger| it.waiting.get(&self.number));
+                let Some(ledger) = notes.downcast_ref::<Ledger>() else { return };
+                let found = ledger.waiting.get(&self.number).filter(|_| self.exchange.is_none());
                 self.original = found.map(|it| (it.clone(), peers.time())).or(self.original.take());
+                self.reached = match ledger.latest {
+                    Some((step, number)) if number == self.number => step.step,
+                    _ if ledger.whole.contains(&(self.flow, self.number)) => usize::MAX,
+                    _ => self.reached,
+                };
             });
         }
     }
@@ -85,6 +101,7 @@ impl DoubleClick {
             ledger.note_double_click(step, self.number);
             Exchange::new(request, self.deadline)
         });
+        ledger.reached.insert(self.number, self.reached);
         let label = flows.label(step);
         Some(match exchange.advance(kernel, now)? {
             Ok(response) => {

@@ -38,6 +38,8 @@ pub(crate) struct Ledger {
     pub(crate) errors: BTreeMap<(StepId, u64), (Time, String)>,
     /// The step that a second client has sent, too, by the number of its replay.
     pub(crate) doubled: BTreeMap<u64, StepId>,
+    /// The position of the last step that each of these replays has begun before the answer to that client.
+    pub(crate) reached: BTreeMap<u64, usize>,
     /// The steps whose answer has had a value of another user, which is the text.
     pub(crate) foreign: BTreeMap<StepId, Mishap>,
     /// The flow and the number of each replay whose steps have all succeeded.
@@ -126,6 +128,7 @@ impl Ledger {
         self.whole.extend(&other.whole);
         self.trip = self.trip.take().or(other.trip.clone());
         self.doubled.extend(&other.doubled);
+        self.reached.extend(&other.reached);
         self.errors.extend(other.errors.clone());
         for (step, its) in &other.tallies {
             let own = self.tally(*step);

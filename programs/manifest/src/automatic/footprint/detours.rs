@@ -11,8 +11,9 @@ use super::census::{Column, ONE, Quantity};
 use super::finding::Finding;
 use super::model::{Footprints, Measure, Rule};
 use super::round::Round;
+use super::serials::duplicate;
 use super::snapshot::Snapshot;
-use super::values::{flaw_of_page, is_own, names_in};
+use super::values::{flaw_of_page, names_in};
 use crate::automatic::Automatic;
 use crate::flows::detour::{Detour, Edge, Order, Page, Trip};
 use crate::flows::study::Studied;
@@ -333,29 +334,59 @@ impl Outcome<'_> {
         all
     }
 
-    /// The rows of the run that name a missing file. A row in a passing or failed state may do so.
+    /// The step that has probably written a column: one that has failed, or else one that fills it.
+    fn writer_of(&self, column: &Column) -> Option<StepId> {
+        let (footprints, filled) = (&self.studied.footprints, Quantity::Filled(column.clone()));
+        let filled = footprints.measures.iter().find(|it| it.quantity == filled);
+        let writers = footprints.works.iter().filter(|it| it.1.tables.contains(&column.table));
+        writers.map(|it| it.0).min_by_key(|step| {
+            let tally = self.round.ledger.of(*step);
+            (
+                tally.unanswered + tally.repeated == 0,
+                filled.is_none_or(|it| it.effect(*step).first <= 0),
+            )
+        })
+    }
+
+    /// The serial numbers that two rows have. A row of a further attempt may rightly repeat the number of its item.
+    pub(super) fn double_numbers(&self, automatic: &Automatic) -> Vec<Finding> {
+        let Round { ledger, snapshot, .. } = self.round;
+        if ledger.has_repetitions() || ledger.trip.is_some() {
+            return Vec::new();
+        }
+        let finding = |column @ Column { table, name }: &Column| {
+            let number = duplicate(column, snapshot).filter(|_| !is_accepted(automatic, column))?;
+            let rows = Quantity::Rows(table.clone());
+            let measure = self.studied.footprints.measures.iter().find(|it| it.quantity == rows)?;
+            let is_usual =
+                snapshot.census().amount(&rows) == measure.base + measure.of_answered(ledger);
+            (is_usual && !self.has_open_work(|_| true)).then_some(())?;
+            let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
+            let harm = format!("gives two rows the same {place}");
+            let fact = format!("two rows have {number}, and in turns each gets the next number");
+            Some(Finding::of(Flaw::OverLimit, at, &place, harm, vec![fact]).in_table(table))
+        };
+        self.studied.values.serials.iter().filter_map(finding).collect()
+    }
+
+    /// The rows of the run that name a missing or empty file. A row in a passing or failed state may do so.
     pub(super) fn missing_files(&self, automatic: &Automatic) -> Vec<Finding> {
-        let (Round { files: Some(files), snapshot, ledger, .. }, footprints) =
-            (self.round, &self.studied.footprints)
-        else {
+        let Round { files: Some(files), snapshot, .. } = self.round else {
             return Vec::new();
         };
         let rows = snapshot.written_since(self.base);
-        let missing = names_in(&rows).filter(|(column, name)| {
-            self.studied.values.files.contains(column)
-                && is_own(name)
-                && !files.contains(*name)
-                && !is_accepted(automatic, column)
+        let missing = names_in(&rows).filter_map(|(column, name)| {
+            let (_, least) = self.studied.values.files.iter().find(|it| it.0 == column)?;
+            let name = name.filter(|it| files.get(*it) < Some(least))?;
+            (!is_accepted(automatic, &column)).then_some((column, name))
         });
-        let finding = |(Column { table, name }, file): (Column, &str)| {
-            let writers =
-                footprints.works.iter().filter(|it| it.1.tables.contains(&table)).map(|it| it.0);
-            let step = writers
-                .min_by_key(|it| ledger.of(*it).unanswered + ledger.of(*it).repeated == 0)?;
+        let finding = |(column, file): (Column, &str)| {
+            let (step, Column { table, name }) = (self.writer_of(&column)?, column);
             let place = format!("{table}.{name}");
+            let state = if files.contains_key(file) { "is empty" } else { "does not exist" };
             let (harm, fact) = (
                 format!("leaves a row in {table} without its file"),
-                format!("{place} names {file}, which does not exist"),
+                format!("{place} names {file}, which {state}"),
             );
             (!self.has_open_work(|it| it == table)).then(|| {
                 Finding::of(Flaw::MissingFile, (self.flows, step), &place, harm, vec![fact])

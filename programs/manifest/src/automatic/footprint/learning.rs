@@ -63,16 +63,45 @@ impl Trials {
         self.numbers.extend(change.numbers.iter().filter(&counts).cloned());
     }
 
-    pub(crate) fn add_repetition(&mut self, step: StepId, is_deletion: bool, change: Change) {
+    pub(crate) fn add_repetition(&mut self, step: StepId, method: &str, change: Change) {
         self.at_rest.add(&change, self.is_repeating);
         let mut amounts = change.amounts.clone();
-        // A DELETE is idempotent by RFC 9110. If it finds its item gone, it must not refund or release anything again.
-        let mut first = self.firsts.get(&step).into_iter().flat_map(Census::quantities);
-        if is_deletion && first.any(|it| change.amounts.amount(it) == 0) {
-            let sums = change.amounts.iter().filter(|(it, amount)| it.is_sum() && *amount != ONE);
-            sums.for_each(|(it, amount)| amounts.add(it.clone(), amount.wrapping_neg()));
+        for (sum, amount) in change.amounts.iter().filter(|it| it.0.is_sum()) {
+            if self.must_not_repeat((step, method), sum, &change.amounts) {
+                amounts.add(sum.clone(), amount.wrapping_neg());
+            }
         }
         self.repetitions.insert(step, amounts);
+    }
+
+    /// True if a repetition finds its work done, and so must not change a sum `again`.
+    fn must_not_repeat(
+        &self,
+        (step, method): (StepId, &str),
+        sum: &Quantity,
+        again: &Census,
+    ) -> bool {
+        let Some(first) = self.firsts.get(&step) else { return false };
+        let amount = again.amount(sum);
+        // A change by 1 may count requests or revisions, unless another step takes it back.
+        let is_amount = ![ONE, -ONE].contains(&amount)
+            || self.firsts.values().any(|it| it.amount(sum) == -amount);
+        // DELETE and PUT are idempotent by RFC 9110.
+        if method == "DELETE" {
+            return (is_amount || amount < 0) && first.quantities().any(|it| again.amount(it) == 0);
+        }
+        let is_recorded = again.quantities().any(|it| !it.is_sum());
+        let is_untouched = |it: &&Quantity| {
+            !it.is_call() && again.quantities().all(|own| own.owner() != it.owner())
+        };
+        let counts = |rows: &Quantity| {
+            let is_equal = |it: &Census| it.amount(sum) == it.amount(rows) * amount;
+            method == "PUT"
+                && matches!(rows, Quantity::Rows(_))
+                && self.firsts.values().all(is_equal)
+        };
+        let mut done = first.quantities().filter(is_untouched);
+        !is_recorded && amount == first.amount(sum) && done.any(|it| is_amount || counts(it))
     }
 
     pub(crate) fn add(&mut self, steps: Ledger, change: Change) {

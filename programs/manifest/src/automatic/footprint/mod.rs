@@ -15,6 +15,7 @@
 //! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
 //! | `residue` | describes that defect in the application's terms |
 //! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
+//! | `serials` | finds the columns that number their rows, and a number that two rows have |
 //! | `detours` | the right outcomes if a user has left the course of a flow |
 //! | `checker`, `round`, `finding` | the agent that does so after the faults, until the system has caught up |
 
@@ -30,6 +31,7 @@ pub(crate) mod model;
 mod outcomes;
 mod residue;
 mod round;
+pub(crate) mod serials;
 pub(crate) mod snapshot;
 mod states;
 pub(crate) mod stores;

@@ -95,7 +95,7 @@ impl<'r> Run<'r> {
                 })
             };
             all.extend([
-                whole(tally.unanswered, |it| it.first),
+                whole(tally.unanswered + self.late_clicks(step), |it| it.first),
                 whole(tally.repeated, |it| it.again),
             ]);
             // A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
@@ -139,6 +139,22 @@ impl<'r> Run<'r> {
             }
         }
         all
+    }
+
+    /// Number of the double clicks that may have come after a later step had undone their step, as a logout undoes a login.
+    fn late_clicks(&self, step: StepId) -> u32 {
+        let is_undone_by = |reached: usize| {
+            self.footprints.measures.iter().any(|measure| {
+                let mut later = measure
+                    .effects
+                    .iter()
+                    .filter(|it| step < it.step && it.step <= StepId { step: reached, ..step });
+                later.any(|it| it.first.signum() * measure.effect(step).first < 0)
+            })
+        };
+        let own =
+            self.ledger.reached.iter().filter(|it| self.ledger.doubled.get(it.0) == Some(&step));
+        own.filter(|it| is_undone_by(*it.1)).count() as u32
     }
 
     /// A step may note its intent in a row, make a call that its repetition does not repeat, and then complete that row.

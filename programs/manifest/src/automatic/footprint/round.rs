@@ -1,6 +1,6 @@
 //! One reading of all databases, and of the pages of a user who has left.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
@@ -9,6 +9,7 @@ use stormglass_stores::{Address, Counted, Read};
 
 use super::snapshot::Snapshot;
 use super::stores::{Session, Unread};
+use super::values::FileNames;
 use crate::flows::Ledger;
 
 #[derive(Default)]
@@ -16,7 +17,7 @@ pub(super) struct Round {
     pub(super) ledger: Ledger,
     pub(super) snapshot: Snapshot,
     /// The names of all files and objects, if rows name any and all nodes are up.
-    pub(super) files: Option<BTreeSet<String>>,
+    pub(super) files: Option<FileNames>,
     /// The answers by the number of their replay and the position of their step.
     pub(super) pages: BTreeMap<(u64, usize), Response>,
     /// The servers that it has yet to read, the current one last.

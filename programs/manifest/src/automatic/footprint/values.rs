@@ -31,50 +31,65 @@ pub(crate) struct Values {
     pub(crate) private: Vec<(StepId, BTreeSet<Sign>)>,
     /// Some other step shows such values.
     pub(crate) has_shared_pages: bool,
-    /// The columns whose texts end in the name of a file or an object.
-    pub(crate) files: BTreeSet<Column>,
+    /// The columns whose texts end in the name of a file or an object, each with the least that they name.
+    pub(crate) files: Vec<(Column, Stored)>,
+    /// The columns that give each row the next number.
+    pub(crate) serials: BTreeSet<Column>,
 }
+
+/// The state of a file or an object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(crate) enum Stored {
+    Empty,
+    Filled,
+}
+
+pub(crate) type FileNames = BTreeMap<String, Stored>;
 
 /// The columns that may name files.
 pub(crate) struct References {
     /// The names of the files before the first request.
-    old: BTreeSet<String>,
-    /// For each column so far, whether all its texts have named new files.
-    columns: BTreeMap<Column, bool>,
+    old: FileNames,
+    /// For each column so far, the least state of its files, if all its texts have named new ones.
+    columns: BTreeMap<Column, Option<Stored>>,
 }
 
-/// Each text of some rows as the name of a file, with its column.
-pub(super) fn names_in(rows: &[Row]) -> impl Iterator<Item = (Column, &str)> {
+/// Each text of some rows with its column, as the name of a file if it may be one.
+pub(super) fn names_in(rows: &[Row]) -> impl Iterator<Item = (Column, Option<&str>)> {
     rows.iter().flat_map(|Row { table, cells, .. }| {
         cells.iter().filter_map(|(name, cell)| match cell {
-            Cell::Text(text) if !text.is_empty() => Some((
-                Column { table: table.clone(), name: name.clone() },
-                text.rsplit('/').next()?,
-            )),
+            Cell::Text(text) if !text.is_empty() => {
+                Some((Column { table: table.clone(), name: name.clone() }, own_name(text)))
+            }
             _ => None,
         })
     })
 }
 
 /// Only a name with a digit differs between replays. Any other may be a fallback, such as `default.png`.
-pub(super) fn is_own(name: &str) -> bool {
-    name.len() >= SHORTEST && name.contains(|it: char| it.is_ascii_digit())
+fn own_name(path: &str) -> Option<&str> {
+    let is_distinct = path.len() >= SHORTEST || path.contains(['.', '/']);
+    path.rsplit('/').next().filter(|it| is_distinct && it.contains(|it: char| it.is_ascii_digit()))
 }
 
 impl References {
-    pub(crate) fn beside(old: BTreeSet<String>) -> References {
+    pub(crate) fn beside(old: FileNames) -> References {
         References { old, columns: BTreeMap::new() }
     }
 
-    pub(crate) fn add(&mut self, rows: &[Row], files: &BTreeSet<String>) {
+    pub(crate) fn add(&mut self, rows: &[Row], files: &FileNames) {
         for (column, name) in names_in(rows) {
-            *self.columns.entry(column).or_insert(true) &=
-                is_own(name) && files.contains(name) && !self.old.contains(name);
+            let new = name.filter(|it| !self.old.contains_key(*it));
+            let state = new.and_then(|it| files.get(it).copied());
+            self.columns.entry(column).and_modify(|it| *it = state.min(*it)).or_insert(state);
         }
     }
 
-    pub(crate) fn columns(&self) -> BTreeSet<Column> {
-        self.columns.iter().filter(|it| *it.1).map(|it| it.0.clone()).collect()
+    pub(crate) fn columns(&self) -> Vec<(Column, Stored)> {
+        self.columns
+            .iter()
+            .filter_map(|(column, least)| Some((column.clone(), (*least)?)))
+            .collect()
     }
 }
 
@@ -83,14 +98,18 @@ pub(crate) fn file_names(
     peers: &dyn Peers,
     servers: &[NodeId],
     outside: Option<NodeId>,
-) -> Option<BTreeSet<String>> {
-    let mut paths = outside.map(|it| crate::outside::objects(peers, it)).unwrap_or_default();
+) -> Option<FileNames> {
+    let objects = outside.into_iter().flat_map(|it| crate::outside::objects(peers, it));
+    let mut paths = Vec::from_iter(objects.map(|it| (Stored::Filled, it)));
     for node in servers {
-        paths.extend(
-            peers.files(*node)?.all().iter().map(|it| String::from_utf8_lossy(&it.0).into_owned()),
-        );
+        paths.extend(peers.files(*node)?.all().iter().map(|(path, stat)| {
+            let state = if stat.length == 0 { Stored::Empty } else { Stored::Filled };
+            (state, String::from_utf8_lossy(path).into_owned())
+        }));
     }
-    Some(paths.iter().filter_map(|it| it.rsplit('/').next()).map(str::to_owned).collect())
+    // Of several files with one name, a filled one counts.
+    paths.sort();
+    paths.iter().map(|(state, it)| Some((it.rsplit('/').next()?.to_owned(), *state))).collect()
 }
 
 /// The places of the texts of a replay in the tables that count. A store without commits may be a cache.

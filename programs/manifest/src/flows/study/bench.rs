@@ -1,6 +1,5 @@
 //! Sends the requests of the study, and measures the changes of the data. Each call waits for its result.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -18,7 +17,7 @@ use crate::Manifest;
 use crate::automatic::footprint::conduct::{Conduct, Course};
 use crate::automatic::footprint::snapshot::{Change, Snapshot};
 use crate::automatic::footprint::stores::Session;
-use crate::automatic::footprint::values::file_names;
+use crate::automatic::footprint::values::{FileNames, file_names};
 use crate::error::excerpt;
 use crate::flows::detour::Limit;
 use crate::flows::{Flows, StepId, unix_time};
@@ -71,8 +70,6 @@ pub(super) struct Bench<'s, 'l> {
     pub(super) awaits_late_work: bool,
     watch: Option<Watch>,
     pub(super) seen: Seen,
-    /// The fresh values of all replays so far.
-    fresh: BTreeSet<String>,
 }
 
 /// The commits of a step so far.
@@ -115,7 +112,6 @@ impl<'s, 'l> Bench<'s, 'l> {
             awaits_late_work: false,
             watch: None,
             seen: Seen::default(),
-            fresh: BTreeSet::new(),
         })
     }
 
@@ -140,7 +136,7 @@ impl<'s, 'l> Bench<'s, 'l> {
         unix_time(self.laboratory.kernel())
     }
 
-    pub(super) fn file_names(&self) -> BTreeSet<String> {
+    pub(super) fn file_names(&self) -> FileNames {
         let outside = self.manifest.nodes_of(Role::Outside).pop();
         file_names(self.laboratory.peers(), &self.manifest.nodes_of(Role::Server), outside)
             .unwrap_or_default()
@@ -187,10 +183,13 @@ impl<'s, 'l> Bench<'s, 'l> {
 
     /// Waits for the mail that the current step needs. Returns the reason if it cannot be sent.
     fn prepare(&mut self, replay: &mut Replay) -> Result<Option<Difference>, String> {
-        self.fresh.extend(replay.fresh_values());
         loop {
             let mail = self.mail();
-            match replay.prepare(&mut || unix_time(self.laboratory.kernel()), &mail, &self.fresh) {
+            match replay.prepare(
+                &mut || unix_time(self.laboratory.kernel()),
+                &mail,
+                &self.seen.fresh,
+            ) {
                 Progress::Next => return Ok(None),
                 Progress::Again(pause) => self.sleep(pause)?,
                 Progress::Differs(difference) => return Ok(Some(difference)),

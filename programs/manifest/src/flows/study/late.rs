@@ -108,12 +108,12 @@ impl Student<'_, '_> {
             if self.bench.step(&mut replay)?.is_err() {
                 return Ok(false);
             }
-            let is_deletion = request.method == "DELETE";
+            let method = request.method.clone();
             self.bench.ask(request)?.ok();
             let change = self.bench.settle(true)?;
             trials.add_repetition(
                 step,
-                is_deletion,
+                &method,
                 Change { amounts: change.amounts.since(&earlier), ..change },
             );
         }

@@ -9,6 +9,7 @@ use super::bench::QUIET;
 use super::student::Student;
 use super::waiting::Waiting as _;
 use super::{INTERNAL_ERROR, Studied};
+use crate::automatic::footprint::serials;
 use crate::automatic::footprint::values::{Values, foreign_in, places_of_texts};
 use crate::flows::StepId;
 use crate::flows::detour::Page;
@@ -79,7 +80,7 @@ fn status(signs: &BTreeSet<Sign>) -> Option<u16> {
 }
 
 impl Student<'_, '_> {
-    /// The columns that keep the texts of replays, or that name files.
+    /// The columns that keep the texts of replays, that name files, or that number their rows.
     pub(super) fn stored_values(&mut self) -> Result<Values, String> {
         self.bench.measure()?;
         let (bench, mut kept) = (&self.bench, Vec::new());
@@ -99,6 +100,7 @@ impl Student<'_, '_> {
         self.references.add(&bench.latest.written_since(&bench.survey.base), &bench.file_names());
         Ok(Values {
             kept,
+            serials: serials::columns(&bench.latest, &bench.survey.base),
             files: self.references.columns(),
             has_shared_pages: !bench.seen.shared.is_empty(),
             private: Vec::new(),

@@ -258,14 +258,14 @@ impl<'s, 'l> Student<'s, 'l> {
             let change = self.bench.settle(!self.is_read(step))?;
             let has_changed = self.bench.conduct.is_significant(&change);
             self.trials.add_after_repetitions(step, change);
-            let (is_deletion, answer) = (request.method == "DELETE", self.bench.ask(request)?.ok());
+            let (method, answer) = (request.method.clone(), self.bench.ask(request)?.ok());
             self.refused_repetitions
                 .extend(answer.iter().filter(|it| it.status / 100 == 4).map(|_| step));
             if answer.as_ref().is_some_and(|it| it.status < INTERNAL_ERROR) {
                 self.in_turns.repeatable.insert(step);
             }
             if has_changed || !self.is_read(step) {
-                self.trials.add_repetition(step, is_deletion, self.bench.settle(true)?);
+                self.trials.add_repetition(step, &method, self.bench.settle(true)?);
             }
             let progress = answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
             if progress == Some(Progress::Next) {
