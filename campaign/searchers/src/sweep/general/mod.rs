@@ -135,7 +135,7 @@ impl General {
             requests.flat_map(|request| first_faults_of(system, &lists, request, targets)),
         );
         for (trial, listed) in &self.operators {
-            steps.extend(operators::runs(system, &lists, (trial, &thinned(listed)), targets));
+            steps.extend(operators::runs(system, &lists, (trial, listed), targets));
         }
         let steps = in_order(steps, system.workload.is_self_contained);
         early.into_iter().chain(steps).chain(late).collect()

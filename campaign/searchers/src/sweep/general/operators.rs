@@ -2,7 +2,7 @@
 //!
 //! An interrupted operator often leaves files that only harm its next start. So it runs again after each crash or error.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_simulator::internal::steps::{Actor, Step, Way};
 
@@ -10,14 +10,33 @@ use super::faults_of;
 use super::order::{Tactic, Turns};
 use crate::System;
 use crate::sweep::faults::Breaker;
-use crate::sweep::lists::Listed;
+use crate::sweep::lists::{Listed, samples};
 use crate::sweep::trial::{Sequel, Trial};
 use crate::sweep::waves::{Planned, Targets};
+
+/// Of the equal calls of an operator, so many fail. A checkpoint syncs many files whose names differ only in their numbers.
+const FAILING_PASSES: u32 = 32;
 
 /// One run without faults for each operator. Requests come first, so that it has data.
 pub(in crate::sweep) fn trials(system: &System) -> impl Iterator<Item = Trial> {
     let all = 0..system.workload.operators.len() as u32;
     all.map(|it| Trial { operator: Some(it), ..Trial::of_all_types(system) })
+}
+
+/// The steps of an operator that get faults.
+fn work<'l>(system: &System, lists: &[Listed], own: &'l Listed) -> Vec<&'l Step> {
+    let usual = BTreeSet::from_iter(lists.iter().flat_map(|it| &it.steps).map(|it| it.id.key));
+    let mut passes = BTreeMap::<u64, u32>::new();
+    let counts = |&(step, is_sample): &(&Step, bool)| {
+        let earlier = *passes.entry(step.id.key).and_modify(|it| *it += 1).or_default();
+        let is_local = step.actor == Actor::Server && step.action.passage().is_none();
+        // A server may begin the work after the command has ended.
+        let is_own = own.awaits(step) || !usual.contains(&step.id.key);
+        is_local
+            && is_own
+            && (is_sample || step.ways.contains(&Way::Error) && earlier < FAILING_PASSES)
+    };
+    own.steps.iter().zip(samples(&own.steps, system)).filter(counts).map(|it| it.0).collect()
 }
 
 /// The runs of one operator, with their ranks. The `lists` are those of the idle system and of the requests.
@@ -27,13 +46,9 @@ pub(super) fn runs(
     (plain, own): (&Trial, &Listed),
     targets: &mut Targets,
 ) -> Vec<((Tactic, usize), Planned)> {
-    let usual = BTreeSet::from_iter(lists.iter().flat_map(|it| &it.steps).map(|it| it.id.key));
-    // A server may begin the work after the command has ended.
-    let is_own = |it: &&Step| own.awaits(it) || !usual.contains(&it.id.key);
-    let is_local = |it: &&Step| it.actor == Actor::Server && it.action.passage().is_none();
     let (rerun, mut turns, mut runs) =
         (Sequel::Rerun(own.took().unwrap_or_default()), Turns::default(), Vec::new());
-    for step in own.steps.iter().filter(is_own).filter(is_local) {
+    for step in work(system, lists, own) {
         let (target, breaker) =
             (targets.add(&step.name), Breaker { system, lists, step, awaiting: None });
         for fault in faults_of(step) {
