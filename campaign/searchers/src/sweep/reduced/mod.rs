@@ -31,7 +31,7 @@ use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::internal::strategy::whole_millis;
 
 use self::links::Links;
-use self::reactions::{Reaction, Site};
+use self::reactions::{Phase, Reaction, Site};
 pub(super) use self::trace::drop_needless;
 use self::trace::has_stock_database;
 use self::uses::Use;
@@ -138,6 +138,11 @@ impl Reduction {
             let later = later.map(|(trial, listed)| Use::new(system, lists, trial.clone(), listed));
             let shared = first.shared_steps(&mut beginnings);
             let mut own = first.entries(later.as_ref(), shared, targets);
+            // The other work that only a first use has would not come again.
+            let reconnects = |it: &Entry| it.site.is_some_and(|it| it.phase == Phase::Connecting);
+            for entry in own.iter_mut().filter(|it| later.is_some() && !reconnects(it)) {
+                entry.repetition = None;
+            }
             own.extend(later.iter().flat_map(|it| it.entries(None, shared, targets)));
             own.extend(later.iter().chain([&first]).flat_map(|it| links.entries(it, targets)));
             own.sort_by_key(|it| (it.run.trial.later.is_some(), it.run.trial.faults[0].at));

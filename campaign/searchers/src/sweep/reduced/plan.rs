@@ -7,7 +7,7 @@ use stormglass_simulator::internal::execution::{End, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, Listing, StepFault, Way};
 
 use super::Entry;
-use super::reactions::Site;
+use super::reactions::{Phase, Site};
 use super::trace::{Item, Kind, next_with, share_input};
 use super::uses::{Job, Use};
 use crate::Target;
@@ -111,7 +111,7 @@ impl<'p> Plan<'p> {
             effects,
             way,
             statement: fault.step.key,
-            is_in_transaction: used.step(item).meaning.transaction.is_some(),
+            phase: Phase::of(&used.steps()[..=item.exchange?.sent])?,
         };
         let reaction = Some(used.time_of_reaction(received));
         let listing = Some(Listing { first: PASSES_OF_REACTION, reaction, ..Listing::default() });

@@ -18,7 +18,37 @@ pub(super) struct Site {
     pub(super) way: Way,
     /// The key of the statement's arrival.
     pub(super) statement: u64,
-    pub(super) is_in_transaction: bool,
+    pub(super) phase: Phase,
+}
+
+/// The state of a connection at a statement. A pool has other code for the errors of each, and so may leak in only one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+pub(super) enum Phase {
+    Connecting,
+    OutsideTransaction,
+    BeginningTransaction,
+    WithinTransaction,
+}
+
+impl Phase {
+    /// That of the last of these steps, which sends a statement.
+    pub(super) fn of(steps: &[Step]) -> Option<Phase> {
+        let (own, earlier) = steps.split_last()?;
+        let (passage, transaction) = (own.action.passage()?, own.meaning.transaction);
+        let is_of_connection =
+            |it: &&Step| it.action.passage().is_some_and(|it| it.connection == passage.connection);
+        let previous = earlier.iter().rfind(is_of_connection).and_then(|it| it.meaning.transaction);
+        Some(match transaction {
+            None if passage.position == 0 => Phase::Connecting,
+            None => Phase::OutsideTransaction,
+            _ if transaction == previous => Phase::WithinTransaction,
+            _ => Phase::BeginningTransaction,
+        })
+    }
+
+    fn has_transaction(self) -> bool {
+        matches!(self, Phase::BeginningTransaction | Phase::WithinTransaction)
+    }
 }
 
 /// The behaviour after an error, up to the next answer that a client gets.
@@ -63,11 +93,11 @@ impl Reaction {
     /// The digest of the errors for which one whole run can stand. An application that ignores an error goes on without the
     /// result of its statement, so each such statement counts by itself.
     pub(super) fn class(&self, site: &Site) -> u64 {
-        let Site { request, link, effects, way, statement, is_in_transaction } = site;
+        let Site { request, link, effects, way, statement, phase } = site;
         let is_success = matches!(self.status, Some(Status::Http(..400)));
         match (is_success, self.has_retried) {
             // The request has then done all that it does without the error.
-            (true, true) if !is_in_transaction => hash_of((request, link, way)),
+            (true, true) if !phase.has_transaction() => hash_of((request, link, way)),
             (true, false) => hash_of((request, link, way, statement, self.effects)),
             _ => hash_of((request, link, way, effects, self.status, self.effects)),
         }
@@ -76,6 +106,6 @@ impl Reaction {
     /// The digest of the errors that probably take the same path through a pool of connections, and so leak alike.
     pub(super) fn path(&self, site: &Site) -> u64 {
         let is_success = matches!(self.status, Some(Status::Http(..400)));
-        hash_of((site.link, is_success))
+        hash_of((site.link, site.phase, is_success))
     }
 }

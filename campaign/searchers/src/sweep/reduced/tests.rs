@@ -82,6 +82,7 @@ impl Trace {
     }
 
     fn request(&mut self) {
+        let number = self.steps.len() as u32;
         self.message(
             "POST",
             [CLIENT, WEB],
@@ -89,8 +90,9 @@ impl Trace {
             &Meaning { protocol: Protocol::Http, ..Meaning::default() },
         );
         for (name, table, change) in STATEMENTS {
+            let transaction = (table == "stock").then_some(number);
             let mut meaning =
-                Meaning { protocol: Protocol::Postgres, change, ..Meaning::default() };
+                Meaning { protocol: Protocol::Postgres, change, transaction, ..Meaning::default() };
             let tables =
                 if change == Change::Nothing { &mut meaning.reads } else { &mut meaning.writes };
             tables.insert(table.to_owned());
@@ -207,6 +209,15 @@ fn only_a_new_reaction_gets_a_whole_run() {
         ["receives SELECT banner", "receives SELECT order"]
     );
     assert_eq!(broken(&sequels, Way::Victim, false), ["receives UPDATE stock"]);
+}
+
+#[test]
+fn an_error_is_repeated_in_each_phase_of_a_connection() {
+    let is_repeated = |it: &Run| it.proposal.spec.faults.iter().any(|it| it.repetition.is_some());
+    let repeated = reduced(&[]).into_iter().filter(is_repeated);
+    let names = BTreeSet::from_iter(repeated.filter_map(|it| Some(it.proposal.target?.name)));
+    let expected = ["INSERT order", "SELECT banner", "SELECT stock", "UPDATE stock"];
+    assert_eq!(names, expected.map(|it| format!("receives {it}")).into());
 }
 
 #[test]
