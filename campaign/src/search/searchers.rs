@@ -28,7 +28,9 @@ const RUNS_PER_SEED: u64 = 5;
 /// The number of swept runs that a campaign makes at most, unless its user sets it.
 fn usual_swept_runs(options: &Options) -> u64 {
     let seeds = options.seeds.end - options.seeds.start;
-    if seeds < FEWEST_SEEDS { 0 } else { seeds.saturating_mul(RUNS_PER_SEED) }
+    // The largest number means the whole sweep without samples, for which endless seeds leave time.
+    let most = seeds.saturating_mul(RUNS_PER_SEED).min(u64::MAX - 1);
+    if seeds < FEWEST_SEEDS { 0 } else { most }
 }
 
 /// The user's choice of a sweep.
