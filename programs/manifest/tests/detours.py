@@ -151,7 +151,7 @@ def enter(key, _):
     time.sleep(1 if turn.locked() else 0)
     with slowly(key):
         if sql("insert into deliveries select ? except select * from deliveries returning 1", key):
-            sql("update notes set stamp = stamp + 1 where id = ?", key)
+            sql("update notes set stamp = stamp + 1, body = 'seen' where id = ?", key)
     return 200, {}
 
 

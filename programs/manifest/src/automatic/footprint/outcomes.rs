@@ -95,7 +95,7 @@ impl<'r> Run<'r> {
                 })
             };
             all.extend([
-                whole(tally.unanswered + self.late_clicks(step), |it| it.first),
+                whole(tally.unanswered, |it| it.first),
                 whole(tally.repeated, |it| it.again),
             ]);
             // A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
@@ -124,6 +124,7 @@ impl<'r> Run<'r> {
                     Span::up_to(effect.first) * (it.quantity.is_call() && effect.again == 0).into()
                 }));
             }
+            all.push(self.choice(step, self.late_clicks(step), |_, it| Span::up_to(it.first)));
             all.extend(self.open_intent(step));
             for table in &work.tables {
                 let Signs { unfinished, unusual, .. } = self.signs_of(table);
