@@ -138,3 +138,19 @@ fn sorted_locks_and_a_second_read_from_the_primary_pass() {
     let report = halls("none", true).swept();
     assert!(report.passed, "{report}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_commits_of_sqlite_count_although_each_request_removes_its_journal_or_log() {
+    for mode in ["wal", "delete"] {
+        let manifest = format!(
+            "name = 'pairs'
+            nodes.web.run = '/usr/bin/python3 -S pairs.py {mode}'
+            faults = {{ off = ['failing flush', 'full disk'], lasts = '4s' }}
+            clients = {{ url = 'http://web', flow.add = ['POST /'], operations = 1 }}"
+        );
+        Project::new(&manifest)
+            .with("pairs.py", include_str!("pairs.py"))
+            .assert_swept(&["2 commits", "orders without lines"]);
+    }
+}

@@ -39,6 +39,7 @@ impl Places {
         };
         kernel.visit_file_operations(&mut |position, operation, path| {
             if !matches!(operation, FileOperation::Sync) {
+                let path = &self.databases.path(path.to_vec(), actions.get(position));
                 let words = Some(format!("{} {}", verb(operation), String::from_utf8_lossy(path)));
                 let key =
                     stormglass_machine::internal::hash_of((verb(operation), super::FileKind(path)));

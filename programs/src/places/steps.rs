@@ -253,6 +253,7 @@ impl Places {
         all.into_iter().find_map(|(position, act, path)| {
             let action =
                 actions.get(position).filter(|_| !matches!(act, Act::File(FileOperation::Sync)));
+            let path = self.databases.path(path, action);
             let meaning =
                 matches!(act, Act::File(_)).then(|| self.databases.meaning(&path, action));
             let faults = |sites: &mut Sites| {

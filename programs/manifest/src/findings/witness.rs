@@ -432,7 +432,7 @@ impl stormglass_simulator::internal::Witness<Node> for Witness<'_> {
     }
 }
 
-/// Leaves out the operations on files within a commit of SQLite. Its journal has lost its name by the end of the input.
+/// Leaves out the operations on files within a commit of SQLite, such as those on the nameless journals of its statements.
 fn without_journals(steps: Vec<NotedStep>) -> impl Iterator<Item = NotedStep> {
     let mut is_within = false;
     steps.into_iter().filter(move |NotedStep { meaning, message, .. }| {

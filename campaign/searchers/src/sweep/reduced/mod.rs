@@ -10,10 +10,12 @@
 //! | `plan` | the runs that its work gets |
 //! | `variations` | the runs in which a user leaves the course of a flow |
 //! | `links` | the runs that each connection between two nodes gets once |
+//! | `embedded` | the crashes between two commits of SQLite |
 //! | `reactions` | the classes of errors |
 //! | `cells` | the place of each run in the table of a report |
 
 mod cells;
+mod embedded;
 mod links;
 mod plan;
 mod reactions;

@@ -8,13 +8,11 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 use stormglass_machine::internal::hash_of;
-use stormglass_simulator::internal::steps::{
-    Action, Actor, Meaning, Protocol, Step, StepFault, Way,
-};
+use stormglass_simulator::internal::steps::{Action, Actor, Meaning, Step, StepFault, Way};
 
 use super::Entry;
 use super::plan::Plan;
-use super::trace::{Item, Kind, drop_housekeeping, items, share_input};
+use super::trace::{Item, Kind, drop_housekeeping, items};
 use crate::sweep::faults::{Breaker, fitting};
 use crate::sweep::lists::Listed;
 use crate::sweep::trial::{Sequel, Trial};
@@ -196,33 +194,9 @@ impl<'u> Use<'u> {
     ) -> Planned {
         let is_alone =
             !matches!(sequel, Sequel::Request(other) if Some(other) != self.trial.request);
-        let faults = [fault].into_iter().chain(self.hold_for_kill(fault)).collect();
+        let faults = self.between_commits(fault).unwrap_or_else(|| vec![fault]);
         let trial = Trial { faults, sequel, is_alone, ..self.trial.clone() };
         Planned { spec: trial.spec(self.system), trial, target: target.clone() }
-    }
-
-    /// The positions of the commits of an embedded database in the input of a step.
-    pub(super) fn commits_beside(&self, step: &Step) -> Vec<usize> {
-        let all = self.items.iter().filter(|it| it.kind == Kind::EmbeddedCommit);
-        all.filter(|it| share_input(self.step(it), step)).map(|it| it.position).collect()
-    }
-
-    /// The hold that ends the input of a kill before its next commit. SQLite maps the index of its write-ahead log, and the
-    /// kill of a node with a mapped file keeps all writes of the input.
-    fn hold_for_kill(&self, kill: StepFault) -> Option<StepFault> {
-        let steps = (kill.way == Way::Kill).then(|| self.steps())?;
-        let killed = steps.iter().position(|it| it.id == kill.step)?;
-        let mut commits = self.commits_beside(&steps[killed]).into_iter();
-        let commit = commits.find(|it| *it > killed && steps[*it].object.ends_with("-wal"))?;
-        let rest = || steps[commit + 1..].iter().take_while(|it| share_input(it, &steps[commit]));
-        let is_write = |it: &&Step| {
-            it.meaning.protocol == Protocol::Sqlite
-                && [" appends ", " overwrites "].iter().any(|verb| it.name.contains(verb))
-        };
-        let last = rest().filter(|it| it.object == "pwrite64").flat_map(fitting).last()?;
-        let Way::HoldBefore { call, nth } = last.way else { return None };
-        let nth = nth.checked_sub(rest().filter(is_write).count() as u32)?;
-        Some(StepFault { way: Way::HoldBefore { call, nth }, lasts: kill.lasts, ..last })
     }
 
     /// The time in which the application reacts to an error at a step.
