@@ -79,20 +79,20 @@ pub(super) fn distance(tactic: Tactic, steps: &[Step], nth: usize) -> usize {
 }
 
 /// Orders runs by their tactics and distances. The tactics of flows take turns, since each has hundreds of runs.
+/// The crashes of a store take turns with all other runs, or they would delay a cheap reset by minutes.
 pub(super) fn in_order<T>(
     mut runs: Vec<((Tactic, usize), T)>,
     has_flows: bool,
 ) -> impl Iterator<Item = T> {
     runs.sort_by_key(|(rank, _)| *rank);
-    if has_flows {
-        let mut rounds = BTreeMap::<Tactic, usize>::new();
-        for ((tactic, round), _) in &mut runs {
-            let latest = rounds.entry(*tactic).or_default();
-            *latest += tactic.period();
-            *round = *latest;
-        }
-        runs.sort_by_key(|((_, round), _)| *round);
+    let mut rounds = BTreeMap::<Option<Tactic>, usize>::new();
+    for ((tactic, round), _) in &mut runs {
+        let queue = (has_flows || *tactic == Tactic::Durability).then_some(*tactic);
+        let latest = rounds.entry(queue).or_default();
+        *latest += if has_flows { tactic.period() } else { 1 };
+        *round = *latest;
     }
+    runs.sort_by_key(|((_, round), _)| *round);
     runs.into_iter().map(|(_, run)| run)
 }
 
@@ -101,7 +101,19 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_the_tactics_of_flows_take_turns() {
+    fn the_crashes_of_a_store_begin_and_take_each_second_turn() {
+        let runs = [
+            (Tactic::Restart, 'b'),
+            (Tactic::Reset, 'a'),
+            (Tactic::Durability, 'X'),
+            (Tactic::Durability, 'Y'),
+        ];
+        let ranked = runs.map(|(tactic, name)| ((tactic, 0), name));
+        assert_eq!(String::from_iter(in_order(ranked.into(), false)), "XaYb");
+    }
+
+    #[test]
+    fn the_tactics_of_flows_take_turns() {
         let runs = |tactic, names: &'static str| {
             names.chars().zip(0..).map(move |(it, nth)| ((tactic, nth), it))
         };
