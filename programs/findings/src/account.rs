@@ -26,6 +26,8 @@ pub struct Request {
     pub flow: String,
     /// The position of the step.
     pub step: usize,
+    /// Its number in the flow's file, where skipped steps count, too.
+    pub number: usize,
     /// Its method and its route.
     pub label: String,
     /// The number of its replay of the flow.

@@ -60,6 +60,7 @@ fn request(user: u64, [sent, answered]: [u64; 2], status: u16) -> Request {
     let answer = Some(Answer { at: ms(answered), status: Some(status), text: status.to_string() });
     Request {
         flow: "buy".into(),
+        number: 1,
         label: "POST /orders".into(),
         user,
         sent: ms(sent),

@@ -159,13 +159,7 @@ impl<'a> Analysis<'a> {
         let job =
             self.hit_in_background().map(|it| format!(", and its background work in {}", it.node));
         let request = |it: &Request| {
-            format!(
-                "{}, step {} of `{}`{}",
-                it.label,
-                it.step + 1,
-                it.flow,
-                job.unwrap_or_default()
-            )
+            format!("{}, step {} of `{}`{}", it.label, it.number, it.flow, job.unwrap_or_default())
         };
         add("request", Vec::from_iter(self.request().map(request)));
         let matters = |act: &Act| match self.harm {

@@ -27,7 +27,7 @@ impl Witness<'_> {
                 notes.downcast_ref()
                 && let Some(finding) = finding.as_ref().or(excused.as_ref())
             {
-                (residue, written) = (finding.residue.clone(), last.since(base, base).written);
+                (residue, written) = (finding.residue.clone(), last.written_since(base));
             }
         });
         let mut residue = residue?;

@@ -284,6 +284,7 @@ impl<'m> Witness<'m> {
         self.account.requests.push(Request {
             flow: self.flows.listed[id.flow].name().to_owned(),
             step: id.step,
+            number: self.flows.number(id),
             label: self.flows.operation(id),
             user,
             is_double_click: self.account.requests.iter().any(is_open),
