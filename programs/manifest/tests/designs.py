@@ -15,6 +15,7 @@ pragma journal_mode = wal;
 create table if not exists orders(id integer primary key, state text, made real, replies default 0, closed);
 create table if not exists stock as select 1000 as amount;
 create table if not exists limits as select 0 as hits;
+create table if not exists polls as select '{"yes": 0, "no": 0}' as votes;
 create table if not exists a(value);
 create table if not exists b(value);
 create table if not exists c(value);
@@ -82,6 +83,7 @@ def route(method, path, token):
         commit("create virtual table if not exists search using fts5(text)")
     writes = {
         "notes": ["select 1", add("a")],
+        "vote": [add("a"), "update polls set votes = json_set(votes, '$.yes', json_extract(votes, '$.yes') + 1)"],
         "login": [add("a", token), add("b")],
         "abc": [add("a"), add("b"), add("c")],
         "reply": [RESERVE[1], f"update orders set replies = replies + 1 where id = {order}"],

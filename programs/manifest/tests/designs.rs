@@ -205,3 +205,9 @@ fn the_sweep_parts_two_commits_to_a_write_ahead_log() {
             .assert_swept(&["steps take effect"]);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_counts_in_a_json_object_are_compared() {
+    service("plain none", "'POST /vote'").assert_run_fails(&fails_at(0), "a without polls", "");
+}

@@ -133,10 +133,12 @@ impl Census {
             let is_foreign_key = table.foreign_keys.contains(column);
             for cell in rows.iter().map(|row| &row[position]).filter(|it| !is_empty(it)) {
                 filled += times;
-                match cell {
+                match (amount_in(cell), cell) {
                     // The id of the newest row grows like a counter, until a rollback skips one.
-                    Cell::Number(number) if !is_foreign_key => sum = sum.wrapping_add(*number),
-                    Cell::Text(text) if is_word(text) => *words.entry(text).or_default() += times,
+                    (Some(number), _) if !is_foreign_key => sum = sum.wrapping_add(number),
+                    (_, Cell::Text(text)) if is_word(text) => {
+                        *words.entry(text).or_default() += times
+                    }
                     _ => {}
                 }
             }
@@ -168,6 +170,18 @@ impl Census {
     /// Those quantities with their amounts.
     pub(crate) fn iter(&self) -> impl Iterator<Item = (&Quantity, i128)> {
         self.0.iter().map(|(quantity, amount)| (quantity, *amount))
+    }
+}
+
+/// The number in a cell, or the total of a JSON object that has only counts, such as `{"yes": 2, "no": 1}`.
+pub(super) fn amount_in(cell: &Cell) -> Option<i128> {
+    match cell {
+        Cell::Number(number) => Some(*number),
+        Cell::Text(text) if text.starts_with("{\"") => {
+            let counts: BTreeMap<String, i64> = serde_json::from_str(text).ok()?;
+            Some(counts.into_values().map(|it| i128::from(it) * ONE).sum())
+        }
+        _ => None,
     }
 }
 

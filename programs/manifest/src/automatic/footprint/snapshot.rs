@@ -6,7 +6,7 @@ use std::sync::Arc;
 use stormglass_outside::{Effect, Repetition};
 use stormglass_stores::{Cell, Contents, Table};
 
-use super::census::{Census, Column, Quantity, is_empty};
+use super::census::{Census, Column, Quantity, amount_in, is_empty};
 
 /// Most rows of a table whose earlier versions are looked for in one change.
 const MOST_PAIRED: usize = 100;
@@ -137,7 +137,7 @@ impl Change {
                 let is_key = new.foreign_keys.contains(column);
                 let column = Column { table: name.to_owned(), name: column.to_owned() };
                 self.filled.extend(cells.into_iter().any(is_empty).then(|| column.clone()));
-                let has_number = !is_key && cells.iter().any(|it| matches!(it, Cell::Number(_)));
+                let has_number = !is_key && cells.iter().any(|it| amount_in(it).is_some());
                 self.numbers.extend(has_number.then(|| column.clone()));
                 self.updated.insert(column);
             }
