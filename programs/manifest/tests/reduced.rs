@@ -154,3 +154,20 @@ fn the_commits_of_sqlite_count_although_each_request_removes_its_journal_or_log(
             .assert_swept(&["2 commits", "orders without lines"]);
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn two_users_race_at_a_later_write_to_sqlite() {
+    let ballots = |flaw| {
+        let manifest = format!(
+            "name = 'ballots'
+            nodes.web.run = '/usr/bin/python3 -S ballots.py {flaw}'
+            faults = {{ only = ['kill', 'hold at call'], lasts = '4s' }}
+            clients = {{ url = 'http://web', operations = 1, flow.vote = ['POST /join/{{fresh}}', 'POST /vote/{{fresh}}'] }}"
+        );
+        Project::new(&manifest).with("ballots.py", include_str!("ballots.py"))
+    };
+    ballots("early").assert_swept(&["polls"]);
+    let correct = ballots("late").swept();
+    assert!(correct.passed, "{correct}");
+}

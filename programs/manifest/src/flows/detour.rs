@@ -44,7 +44,9 @@ pub(crate) enum Detour {
     Swaps(usize, usize),
     /// The user stops before this step, at the edge of a limit.
     Approaches(usize, Edge),
-    /// That user goes on.
+    /// The user stops before this step, and then another user does. The [second](Detour::Second) user goes on from there.
+    Gathers(usize),
+    /// The first of those users goes on.
     Resumes,
 }
 
@@ -191,6 +193,17 @@ fn stage(steps: &[Step], step: usize) -> Stage {
     }
 }
 
+/// The races of two users at the later writes of a flow. A stalled write to SQLite holds the only lock, so a second user
+/// must have made the earlier writes before.
+fn gatherings(steps: &[Step]) -> impl Iterator<Item = Planned> {
+    const MOST: usize = 4;
+    let writes = (0..steps.len()).filter(|it| !steps[*it].is_read());
+    writes.skip(1).take(MOST).map(|step| {
+        let detours = vec![Detour::Gathers(step), Detour::Resumes, Detour::Second];
+        (step, Occasion::Prepared(Duration::ZERO), detours)
+    })
+}
+
 /// The detours at the writes that have pages.
 fn around_pages(pages: &[Page], steps: &[Step]) -> Vec<Planned> {
     let mut all = Vec::new();
@@ -260,6 +273,7 @@ impl Studied {
                 vec![Detour::Approaches(*step, edge.clone()), Detour::Resumes, rival],
             ));
         }
+        all.extend(gatherings(steps).filter(|_| !self.stores.files.is_empty()));
         let variation = |(step, occasion, detours): Planned| {
             let notes = detours.iter().map(|it| serde_json::json!(it).to_string()).collect();
             Variation {

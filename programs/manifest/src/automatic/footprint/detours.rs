@@ -102,7 +102,8 @@ impl Outcome<'_> {
             return vec![own];
         };
         match (&trip.detours[..], order_of(self.studied, trip)) {
-            ([Detour::Second], _) | (_, Some(Order { is_possible: false, .. })) => {}
+            ([Detour::Second] | [Detour::Gathers(_), Detour::Resumes, Detour::Second], _)
+            | (_, Some(Order { is_possible: false, .. })) => {}
             (&[Detour::Redelivers(step)], _) => {
                 let events = self.studied.detours[flow].events.iter().filter(|it| it.0 == step);
                 events.for_each(|(_, logs)| {

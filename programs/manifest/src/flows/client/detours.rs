@@ -26,6 +26,8 @@ pub(super) struct Errands {
     is_begun: bool,
     /// The replay that has stopped at an edge.
     parked: Option<Replay>,
+    /// The second replay that has stopped at that step.
+    rival: Option<Replay>,
     /// The latest replay whose steps have all succeeded at once.
     pub(super) earlier: Option<Replay>,
     /// The limit that must get its seeded number back.
@@ -82,9 +84,10 @@ impl Client {
             .find(|it| (it.flow, it.number) == (flow, new.number))
             .map(|it| it.replay.clone());
         let own = match detour {
-            Detour::Redelivers(_) | Detour::Swaps(..) | Detour::Approaches(..) => {
-                Some(new.replay.clone())
-            }
+            Detour::Redelivers(_)
+            | Detour::Swaps(..)
+            | Detour::Approaches(..)
+            | Detour::Gathers(_) => Some(new.replay.clone()),
             Detour::Resumes => self.errands.parked.take(),
             _ => open,
         };
@@ -140,6 +143,12 @@ impl Client {
                 self.errands.left.extend(self.errands.lowered.clone().map(|it| Errand::Set(it, 0)));
             }
             Detour::Resumes => new.replay = replay,
+            Detour::Second if matches!(trip.detours[0], Detour::Gathers(_)) => {
+                let Some(rival) = self.errands.rival.take() else {
+                    return self.errands.answers.push((new.id, remark("no second user waits")));
+                };
+                (new.number, new.replay) = (rival.number(), rival);
+            }
             Detour::Second | Detour::Reversed => {
                 // Two users share variables only within one instance, and a limit must hold across all.
                 (new.number, new.client) =
@@ -208,6 +217,9 @@ impl Client {
 
     /// Decides the move of a replay before each of its requests, and at its end.
     pub(super) fn turn(&mut self, open: &mut Open, kernel: &mut Kernel, now: Time) -> Turn {
+        if let Some(turn) = self.gather(open) {
+            return turn;
+        }
         let Some((detour, last)) =
             self.trip_of(open).and_then(|it| Some((it.detours.last()?.clone(), it.last_write())))
         else {
@@ -248,6 +260,23 @@ impl Client {
             self.trip_of(open).map_or(0, |it| it.open)
         };
         self.catch_up(open, step > first).unwrap_or(Turn::Usual)
+    }
+
+    /// Stops a replay at the step at which two users [gather](Detour::Gathers). The second one then takes the place of the first.
+    fn gather(&mut self, open: &mut Open) -> Option<Turn> {
+        let trip = self.ledger.trip.as_ref().filter(|it| it.flow == open.flow)?;
+        let [first, second] = trip.numbers();
+        (trip.detours == [Detour::Gathers(open.replay.step()?)]).then_some(())?;
+        if open.number == second {
+            self.errands.rival = Some(open.replay.clone());
+            return Some(Turn::Stop(Some(Some(remark("two users pause")))));
+        }
+        let next =
+            (open.number == first).then(|| Replay::new(open.replay.flow().clone(), second))?;
+        self.fresh.1.extend(next.fresh_values());
+        self.errands.parked = Some(std::mem::replace(&mut open.replay, next));
+        (open.number, open.unseen) = (second, None);
+        Some(Turn::Moved)
     }
 
     /// Moves a replay past the step that was sent early, if that `is_due`. The reads before it would be out of date.
