@@ -10,6 +10,7 @@ POOL = [sqlite3.connect("/tmp/app.db", 10, isolation_level=None, check_same_thre
 SCHEMA = """
 pragma journal_mode = wal;
 create table if not exists voters(name unique, has_voted default 0);
+create table if not exists picks(voter, pick);
 create table if not exists polls as select 0 as votes;
 """
 
@@ -19,6 +20,10 @@ def work(sql, action, name):
     sql("begin immediate")
     if action == "join":
         sql("insert or ignore into voters(name) values (?)", [name])
+    elif action.startswith("pick-"):
+        sql("delete from picks where voter = ?", [name])
+        for pick in action.split("-")[1:]:
+            sql("insert into picks values (?, ?)", [name, pick])
     elif sql("update voters set has_voted = 1 where name = ? and not has_voted", [name]).rowcount:
         [[votes]] = early if sys.argv[1] == "early" else sql("select votes from polls").fetchall()
         sql("update polls set votes = ?", [votes + 1])

@@ -155,19 +155,27 @@ fn the_commits_of_sqlite_count_although_each_request_removes_its_journal_or_log(
     }
 }
 
+fn ballots(flaw: &str, [first, second]: [&str; 2]) -> Project {
+    let manifest = format!(
+        "name = 'ballots'
+        nodes.web.run = '/usr/bin/python3 -S ballots.py {flaw}'
+        faults = {{ only = ['kill', 'hold at call'], lasts = '4s', latency = '500us' }}
+        clients = {{ url = 'http://web', operations = 1, flow.vote = ['POST /{first}/{{fresh}}', 'POST /{second}/{{fresh}}'] }}"
+    );
+    Project::new(&manifest).with("ballots.py", include_str!("ballots.py"))
+}
+
 #[test]
 #[ignore = "slow"]
 fn two_users_race_at_a_later_write_to_sqlite() {
-    let ballots = |flaw| {
-        let manifest = format!(
-            "name = 'ballots'
-            nodes.web.run = '/usr/bin/python3 -S ballots.py {flaw}'
-            faults = {{ only = ['kill', 'hold at call'], lasts = '4s' }}
-            clients = {{ url = 'http://web', operations = 1, flow.vote = ['POST /join/{{fresh}}', 'POST /vote/{{fresh}}'] }}"
-        );
-        Project::new(&manifest).with("ballots.py", include_str!("ballots.py"))
-    };
-    ballots("early").assert_swept(&["polls"]);
-    let correct = ballots("late").swept();
+    ballots("early", ["join", "vote"]).assert_swept(&["polls"]);
+    let correct = ballots("none", ["join", "vote"]).swept();
     assert!(correct.passed, "{correct}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_late_double_click_may_replace_a_later_edit() {
+    let report = ballots("none", ["pick-tea", "pick-tea-milk"]).swept();
+    assert!(report.passed && report.swept_runs() > 4, "{report}");
 }

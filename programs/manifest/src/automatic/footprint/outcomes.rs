@@ -125,7 +125,7 @@ impl<'r> Run<'r> {
                 }));
             }
             all.push(self.choice(step, self.late_clicks(step), |_, it| Span::up_to(it.first)));
-            all.extend(self.open_intent(step));
+            all.extend(self.overwritten(step, work).into_iter().chain(self.open_intent(step)));
             for table in &work.tables {
                 let Signs { unfinished, unusual, .. } = self.signs_of(table);
                 all.push(self.choice(step, doubts.min(unfinished), |_, it| Span::up_to(it.first)));
@@ -156,6 +156,25 @@ impl<'r> Run<'r> {
         let own =
             self.ledger.reached.iter().filter(|it| self.ledger.doubled.get(it.0) == Some(&step));
         own.filter(|it| is_undone_by(*it.1)).count() as u32
+    }
+
+    /// A double click that has come after a later edit of the same tables may have replaced that edit.
+    fn overwritten(&self, edit: StepId, work: &Work) -> Option<Choice> {
+        let is_idempotent =
+            |step| self.footprints.measures.iter().all(|it| it.effect(step).again == 0);
+        let is_late = |&(number, &step): &(&u64, &StepId)| {
+            let is_alike = self.works().any(|it| it.0 == step && it.1.tables == work.tables);
+            let has_passed = self.ledger.reached.get(number).is_some_and(|it| edit.step <= *it);
+            step.flow == edit.flow && step < edit && has_passed && is_alike && is_idempotent(step)
+        };
+        let times = self.ledger.doubled.iter().filter(is_late).count() as u32;
+        (times > 0 && is_idempotent(edit)).then(|| {
+            self.choice(edit, times, |it, effect| match it.rule {
+                _ if it.quantity.is_call() => Span::of(0),
+                Rule::Exact => Span::of(-effect.first),
+                _ => Span::up_to(-effect.first),
+            })
+        })
     }
 
     /// A step may note its intent in a row, make a call that its repetition does not repeat, and then complete that row.
