@@ -1,6 +1,7 @@
 //! The machine code of programs: its files, and the instructions whose results depend on the host.
 
 pub(crate) mod elf;
+mod functions;
 pub(crate) mod go;
 pub(crate) mod loader;
 mod names;

@@ -11,9 +11,8 @@ use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_machine::internal::{hash_of_name, mix};
 
 use super::elf::{Content, Elf, Symbols};
-use super::names::{
-    Function, Functions, Label, LastName, Origin, is_pause, is_surely_excluded, synchronizes,
-};
+use super::functions::{Function, Functions, Label};
+use super::names::{LastName, Origin, is_pause, is_surely_excluded, synchronizes};
 use super::stripped;
 use crate::processor::sites::sites_in;
 

@@ -8,7 +8,8 @@ use std::collections::BTreeMap;
 use stormglass_kernel::calls::Value;
 
 use super::elf::{Content, Elf};
-use super::names::{Function, Functions, Label, Origin, is_lock_of_c, name_of, synchronizes};
+use super::functions::{Function, Functions, Label};
+use super::names::{Origin, name_of, synchronizes};
 use super::{go, scan};
 
 /// The size of an entry of the procedure linkage table.
@@ -71,4 +72,11 @@ fn imported_locks(elf: &Elf) -> Option<Vec<u64>> {
         all.extend(from_last.zip(slots(b".rela.plt").into_values().rev()));
     }
     Some(all.into_iter().filter_map(|(address, is_lock)| is_lock.then_some(address)).collect())
+}
+
+/// True for a function of the C library that takes or releases a lock.
+fn is_lock_of_c(name: &str) -> bool {
+    let is_of_threads = name.starts_with("pthread_") || name.starts_with("mtx_");
+    is_of_threads && name.ends_with("lock") && !name.ends_with("clock")
+        || matches!(name, "sem_wait" | "sem_post")
 }
