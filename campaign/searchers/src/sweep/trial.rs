@@ -95,7 +95,9 @@ impl Trial {
     pub(super) fn listing(&self, system: &System) -> RunSpec {
         let mut schedule = self.schedule(system);
         let listing = Listing {
-            after_requests: self.request.or(self.operator).map_or(0, |_| self.earlier(system) + 1),
+            // A request counts only after its input, in which an operator already works.
+            after_requests: self.earlier(system)
+                + u32::from(self.request.is_some() && self.operator.is_none()),
             first: FIRST_PASSES,
             last: true,
             late_from: Some(system.settings.storm + schedule.extension),

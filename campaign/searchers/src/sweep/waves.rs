@@ -122,6 +122,9 @@ impl Searcher for Sweep {
             (Some(Wave::Effects), Some(it)) => it.observe(position, observed, has_failed),
             _ if has_failed => observed.steps.clear(),
             (Some(Wave::Lists | Wave::LaterLists), reduction) => {
+                observed
+                    .steps
+                    .retain(|it| trial.operator.is_none() || it.at >= system.after_requests());
                 drop_needless(&mut observed.steps, system);
                 let listed = Listed::of(system, (trial, spec), observed);
                 match reduction.as_mut().zip(trial.request) {
