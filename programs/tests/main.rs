@@ -13,6 +13,7 @@ mod disk_stops;
 mod ends;
 mod executables;
 mod files;
+mod fragments;
 mod journal;
 mod kept_starts;
 mod last;

@@ -100,7 +100,7 @@ pub(super) enum MessageKind<'a> {
 }
 
 /// True if bytes begin a message in text. The length of an HTTP chunk does not, nor do a few letters among binary data.
-fn begins_text(head: &[u8]) -> bool {
+pub(super) fn begins_text(head: &[u8]) -> bool {
     let mut lines = head.trim_ascii_start().split_inclusive(|it| *it == b'\n');
     let line = lines.next().unwrap_or_default();
     let is_digit = |it: &u8| matches!(it, b'0'..=b'9' | b'a'..=b'f');
@@ -133,21 +133,6 @@ impl fmt::Display for MessageKind<'_> {
             MessageKind::Named(name) => out.write_str(name),
             MessageKind::Text(name, words) => write!(out, "{words} {name}"),
             MessageKind::Binary(name, size) => write!(out, "up to {size} bytes {name}"),
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::begins_text;
-
-    #[test]
-    fn fragments_of_a_stream_are_no_text() {
-        for text in [&b"add 5\r\n"[..], b"set key 3\r\n\x01\xff", b"{\"name\":\"Zo\xc3", b"pay\0"] {
-            assert!(begins_text(text), "{}", text.escape_ascii());
-        }
-        for fragment in [&b"ce\r\nkey"[..], b"\r\n1a\r\nkey", b"wxyz\x08\x01", b"wxyz\xff\xfe"] {
-            assert!(!begins_text(fragment), "{}", fragment.escape_ascii());
         }
     }
 }
