@@ -173,7 +173,9 @@ impl Trial {
         let (Sequel::Rerun(takes), Some(fault)) = (self.sequel, self.faults.first()) else {
             return None;
         };
-        let start = whole_millis(recovered(system, fault) + takes);
+        // No operator starts after the fault phase, whose length the manifest may have fixed.
+        let latest = (fault.at + fault.lasts + system.latest() * 3) / 4;
+        let start = whole_millis((recovered(system, fault) + takes).min(latest));
         Some(start..start + takes + RECOVERY)
     }
 
