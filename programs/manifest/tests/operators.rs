@@ -267,7 +267,10 @@ fn a_final_check_without_clients_counts_in_each_seed() {
 fn the_sweep_interrupts_an_operator_and_runs_it_again() {
     let rewrites = |redirection| {
         let script = format!("cat state {redirection}new && mv new state");
-        under("'kill'", "", &operator("", &script))
+        let project = under("'kill'", "", &operator("", &script));
+        // The second start waits for the timeout of the first, which must fit into the fault phase.
+        let text = std::fs::read_to_string(project.0.path().join("stormglass.toml")).unwrap();
+        project.with("stormglass.toml", text.replace("\"3s\"", "\"500ms\""))
     };
     rewrites(">>").assert_swept(&[DIFFERS, "line 2"]);
     let repaired = rewrites(">").swept();
