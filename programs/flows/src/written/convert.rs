@@ -195,10 +195,10 @@ impl Converter<'_> {
                 (it.cookie, it.encoded) = (Some(name.clone()), (!is_decoded).then_some(true))
             }),
             Piece::Text(text) if self.secrets.contains(text) => {
-                let variable = format!("FLOW_{}_{name}", self.flow.name())
+                let prefix = if self.flow.name() == "flow" { "" } else { "flow_" };
+                let variable = format!("{prefix}{}_{name}", self.flow.name())
                     .replace(|it: char| !it.is_ascii_alphanumeric(), "_")
-                    .to_ascii_uppercase()
-                    .replacen("FLOW_FLOW_", "FLOW_", 1);
+                    .to_ascii_uppercase();
                 self.converted.secrets.push((variable.clone(), text.clone()));
                 Definition::with(|it| it.secret = Some(variable))
             }

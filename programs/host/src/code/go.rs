@@ -102,13 +102,12 @@ pub(super) fn function_at(elf: &Elf, address: u64) -> Option<Range<u64>> {
 /// The function, the file and the line of an address, from Go 1.18 on. The line may be of an inlined function.
 pub(crate) fn line_at(elf: &Elf, address: u64) -> Option<(String, String, u32)> {
     let (table, content) = (Table::of(elf).filter(|it| it.text.is_some())?, &elf.content);
-    let ((index, function), [.., names, units, files, _, entries]) =
-        (table.find(address)?, table.words);
-    let [_, record]: [u32; 2] = content.get(table.at(entries, index, 8)?)?;
-    let [_, name, .., file, line, _, unit]: [u32; 9] =
-        content.get(table.at(entries, record.into(), 1)?)?;
+    let ((index, function), [.., units, files, _, _]) = (table.find(address)?, table.words);
+    let [.., file, line, _, unit]: [u32; 9] =
+        content.get(table.at(table.records, table.entry(index)?[1], 1)?)?;
     let [file, line] = [file, line].map(|it| table.value(it, address - function.start));
     let file: u32 = content.get(table.at(units, unit.checked_add(file?)?.into(), 4)?)?;
-    let text = |list, offset: u32| content.symbol_name(table.at(list, offset.into(), 1)?);
-    Some((text(names, name)?, text(files, file)?, line?))
+    let [name, file] =
+        [table.name(index)?, table.at(files, file.into(), 1)?].map(|it| content.symbol_name(it));
+    Some((name?, file?, line?))
 }

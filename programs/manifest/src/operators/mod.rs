@@ -110,16 +110,17 @@ impl Operators {
 }
 
 impl Manifest {
+    /// The client of the simulator that starts operators in a node.
+    fn operating_client(&self, node: NodeId) -> u32 {
+        self.concurrent_clients().end + node.0
+    }
+
     /// One start of each operator, and of each `anytime` command, with its client and its node.
     pub(crate) fn starts_of_operators(&self) -> Vec<(u32, NodeId, Request)> {
         let start = |Operator { name, targets, effect, .. }: &Operator| {
             let fits = |it: &&NodeId| Members::default().allow(&self.operators, *effect, **it);
             let node = *targets.keys().find(fits)?;
-            Some((
-                self.concurrent_clients().end + node.0,
-                node,
-                Request::Operator(Text(name.clone())),
-            ))
+            Some((self.operating_client(node), node, Request::Operator(Text(name.clone()))))
         };
         let check = |node: NodeId| (node.0 - self.client_nodes().start, node, Request::Check);
         let checks = self.nodes_of(Role::Anytime).into_iter().map(check);
@@ -142,7 +143,7 @@ impl Manifest {
         }
         starts.sort_by_key(|(at, _)| *at);
         let mut ask = |node: NodeId, at: Duration, request| {
-            let client = self.concurrent_clients().end + node.0;
+            let client = self.operating_client(node);
             asked.push(Asked { client, at: warm_up + at, node, request });
         };
         let mut members = Members::default();
