@@ -24,7 +24,7 @@ use crate::executor::kept::Starts;
 use crate::executor::protocol::{Done, Order, Reply, Task};
 use crate::executor::rewound::Rewound;
 use crate::executor::serve::Server;
-use crate::executor::tree::{Made, Origin, Tree};
+use crate::executor::tree::{Made, Origin, Purpose, Tree};
 
 /// Number of copies that may fail before all runs begin at the start. A machine that ends its process makes them fail.
 const MOST_FAILURES: u32 = 3;
@@ -174,14 +174,14 @@ impl<'s> Processes<'s> {
         (start, starts): (&Start, Option<Starts<'_>>),
         task: Task,
     ) -> Made {
-        let (digest, is_drawn) = (hash_of(start), task.spec.plan == Plan::Drawn);
+        let (digest, purpose) = (hash_of(start), Purpose::of(&task.spec));
         if let Some(made) = tree.resume(digest, &task) {
             return made;
         }
         if let Some((link, task)) = kept_copy(start, starts, &task) {
-            return tree.grow(digest, &task, Origin { link, has_own_start: false, is_drawn });
+            return tree.grow(digest, &task, Origin { link, has_own_start: false, purpose });
         }
-        tree.end_own_start(is_drawn);
+        tree.end_own_start(purpose);
         prepare_own_start(self.scenario);
         let snapshots = self.isolation.snapshots().ok_or(None)?;
         let link = snapshots.start(&mut |link| {
@@ -192,7 +192,7 @@ impl<'s> Processes<'s> {
         tree.grow(
             digest,
             &task,
-            Origin { link: link.map_err(|_| Fallback::NoCopy)?, has_own_start: true, is_drawn },
+            Origin { link: link.map_err(|_| Fallback::NoCopy)?, has_own_start: true, purpose },
         )
     }
 

@@ -6,11 +6,13 @@
 //! system itself.
 //!
 //! A snapshot holds the memory that its run has changed since its parent. Beyond a budget, the leaves end that have not been
-//! used for longest.
+//! used for longest. A sweep moves through a run, so its snapshots form one chain that soon fills the budget. The chain is then
+//! replaced by a single later snapshot, which has each changed page only once.
 
 use std::hash::{BuildHasher as _, RandomState};
+use std::time::Duration;
 
-use stormglass_simulator::internal::execution::{Fallback, RunSpec};
+use stormglass_simulator::internal::execution::{Fallback, Plan, RunSpec};
 use stormglass_simulator::internal::{Link, Snapshots};
 
 use crate::executor::protocol::{Done, Order, Reply, Slot, Task};
@@ -18,6 +20,8 @@ use crate::executor::serve::LAST_COPY;
 
 /// Most bytes of all snapshots, apart from a root that has started the system itself.
 const BUDGET: u64 = 192 << 20;
+/// The same for runs with faults at steps, which need only the latest snapshots.
+const BUDGET_OF_SWEEP: u64 = 96 << 20;
 /// Most snapshots. Each has a process for each process of each node.
 const MOST_SNAPSHOTS: usize = 16;
 
@@ -29,6 +33,10 @@ struct Snapshot {
     start: u64,
     events: u64,
     bytes: u64,
+    /// The time of the fault at a step for which it was made.
+    fault_at: Option<Duration>,
+    /// The simulated time that runs have repeated after it, since it has had no room for a child.
+    repeated: Duration,
     /// The number of the latest run that has continued from it or from a descendant.
     used: u64,
     link: Box<dyn Link>,
@@ -42,8 +50,25 @@ pub(super) struct Origin {
     pub(super) link: Box<dyn Link>,
     /// It shares its memory with no kept start.
     pub(super) has_own_start: bool,
-    /// A seed has drawn its start.
-    pub(super) is_drawn: bool,
+    pub(super) purpose: Purpose,
+}
+
+/// The kinds of runs that take turns in a campaign, each with other starts.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Seed,
+    StepsOfSeed,
+    Other,
+}
+
+impl Purpose {
+    pub(super) fn of(spec: &RunSpec) -> Purpose {
+        match spec.plan {
+            Plan::Drawn if spec.names_steps() => Purpose::StepsOfSeed,
+            Plan::Drawn => Purpose::Seed,
+            _ => Purpose::Other,
+        }
+    }
 }
 
 /// The snapshots, the oldest first.
@@ -55,6 +80,8 @@ pub(super) struct Tree<'s> {
     /// Number of its orders so far.
     orders: u64,
     previous: Option<RunSpec>,
+    /// The earliest fault of any snapshot. Runs do little before it.
+    earliest_fault: Duration,
     /// Number of events that all runs have skipped.
     pub(super) skipped: u64,
 }
@@ -62,10 +89,26 @@ pub(super) struct Tree<'s> {
 /// The end of an order. Without a result or a reason, the run needs a process of its own.
 pub(super) type Made = Result<Done, Option<Fallback>>;
 
+fn fault_at(task: &Task) -> Option<Duration> {
+    task.spec.faults.first().map(|it| it.at)
+}
+
+fn budget_of(task: &Task) -> u64 {
+    if task.spec.faults.is_empty() { BUDGET } else { BUDGET_OF_SWEEP }
+}
+
 impl<'s> Tree<'s> {
     pub(super) fn new(snapshots: &'s dyn Snapshots) -> Self {
         let instance = RandomState::new().hash_one(std::process::id());
-        Tree { snapshots, all: Vec::new(), instance, orders: 0, previous: None, skipped: 0 }
+        Tree {
+            snapshots,
+            all: Vec::new(),
+            instance,
+            orders: 0,
+            previous: None,
+            earliest_fault: Duration::MAX,
+            skipped: 0,
+        }
     }
 
     /// Continues a run from the latest snapshot that fits it. Returns nothing if none does.
@@ -79,8 +122,32 @@ impl<'s> Tree<'s> {
                 return None;
             }
             self.skipped += events;
-            Some(self.follow((reply, slot), (Some(lane), None), start, task))
+            let is_full = slot.is_none();
+            let made = self.follow((reply, slot), (Some(lane), None), start, task);
+            fault_at(task).filter(|_| is_full).and_then(|it| self.note_repetition(lane, it));
+            Some(made)
         })
+    }
+
+    /// Notes that a run has gone from the end of a full chain to its fault. Ends the chain once such runs have cost as much as a
+    /// new one.
+    fn note_repetition(&mut self, lane: u32, fault: Duration) -> Option<()> {
+        let root = self.path(Some(lane)).last()?.lane;
+        let first = self.earliest_fault.min(fault);
+        let last = self.all.iter_mut().find(|it| it.lane == lane)?;
+        last.repeated += fault.saturating_sub(last.fault_at?);
+        (last.repeated > fault - first)
+            .then(|| self.end_where(|it, its_root| its_root.lane == root && it.lane != root))
+    }
+
+    /// Ends some snapshots with all their descendants. The condition also gets the root of each.
+    fn end_where(&mut self, is_ended: impl Fn(&Snapshot, &Snapshot) -> bool) {
+        for position in (0..self.all.len()).rev() {
+            let own = &self.all[position];
+            if self.path(Some(own.lane)).last().is_some_and(|root| is_ended(own, root)) {
+                self.all.remove(position).end();
+            }
+        }
     }
 
     /// Makes a run in a new process, which becomes a root at its first pause.
@@ -98,7 +165,7 @@ impl<'s> Tree<'s> {
     ) -> (Option<Reply>, Option<Slot>) {
         self.orders += 1;
         let path = Vec::from_iter(self.path(lane).map(|it| it.bytes));
-        let has_room = path.len() < MOST_SNAPSHOTS && path.iter().sum::<u64>() < BUDGET;
+        let has_room = path.len() < MOST_SNAPSHOTS && path.iter().sum::<u64>() < budget_of(task);
         let slot = has_room.then(|| Slot {
             name: format!("stormglass-snapshot-{:x}-{}", self.instance, self.orders),
             lane: (LAST_COPY + 1..).find(|it| self.get(Some(*it)).is_none()).unwrap_or_default(),
@@ -140,9 +207,22 @@ impl<'s> Tree<'s> {
             let Some(link) = self.snapshots.connect(&name) else { break Fallback::NoCopy };
             let origin = origin.take();
             let bytes = if origin.as_ref().is_some_and(|it| it.has_own_start) { 0 } else { bytes };
-            self.all.push(Snapshot { lane, parent, start, events, bytes, used: 0, link, origin });
+            let (fault_at, repeated) = (fault_at(task), Duration::ZERO);
+            self.earliest_fault = self.earliest_fault.min(fault_at.unwrap_or(Duration::MAX));
+            self.all.push(Snapshot {
+                lane,
+                parent,
+                start,
+                events,
+                bytes,
+                fault_at,
+                repeated,
+                used: 0,
+                link,
+                origin,
+            });
             parent = Some(lane);
-            self.keep_budget(lane);
+            self.keep_budget(lane, budget_of(task));
             answer = self.order(parent, task, None);
         };
         // A process of the run may be left, and could write to the files that all copies share.
@@ -168,9 +248,9 @@ impl<'s> Tree<'s> {
     }
 
     /// Ends leaves, except for the newest one, until the others are within the budget.
-    fn keep_budget(&mut self, newest: u32) {
+    fn keep_budget(&mut self, newest: u32, budget: u64) {
         while self.all.len() > MOST_SNAPSHOTS
-            || self.all.iter().map(|it| it.bytes).sum::<u64>() > BUDGET
+            || self.all.iter().map(|it| it.bytes).sum::<u64>() > budget
         {
             let is_leaf =
                 |lane| lane != newest && self.all.iter().all(|it| it.parent != Some(lane));
@@ -180,18 +260,11 @@ impl<'s> Tree<'s> {
         }
     }
 
-    /// Ends the snapshots with a start of their own, to make room for another such start. Seeds and searchers take turns, so
-    /// each of the two keeps one.
-    pub(super) fn end_own_start(&mut self, is_drawn: bool) {
-        for position in (0..self.all.len()).rev() {
-            let root = self.path(Some(self.all[position].lane)).last();
-            if root
-                .and_then(|it| it.origin.as_ref())
-                .is_some_and(|it| it.has_own_start && it.is_drawn == is_drawn)
-            {
-                self.all.remove(position).end();
-            }
-        }
+    /// Ends the snapshots with a start of their own, to make room for another such start. Each purpose keeps one.
+    pub(super) fn end_own_start(&mut self, purpose: Purpose) {
+        self.end_where(|_, root| {
+            root.origin.as_ref().is_some_and(|it| it.has_own_start && it.purpose == purpose)
+        });
     }
 
     /// Ends all snapshots, the children before their parents.
