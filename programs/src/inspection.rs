@@ -210,7 +210,7 @@ fn gravity(site: &str) -> Gravity {
     };
     match family {
         CONNECTION_RESET | CONNECTION_FORGOTTEN | GRACEFUL_STOP => Gravity::Outage,
-        IDLE_RESET | IDLE_DROP | KILLED_WORKER => Gravity::Outage,
+        CONNECTION_CLOSED | IDLE_RESET | IDLE_DROP | KILLED_WORKER => Gravity::Outage,
         UNWRITTEN_PAGES | FLIPPED_BIT | CUT_FILE | EMPTY_DISK | NEW_CONTAINER => Gravity::Error,
         _ if family.row().class == Class::Error && family != RANDOM_CHOICE => Gravity::Error,
         _ => Gravity::Noise(family.row().name()),

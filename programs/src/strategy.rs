@@ -175,7 +175,9 @@ fn kind_of(site: &str) -> Option<SiteKind> {
     };
     match fault.family {
         Family::GRACEFUL_STOP | Family::KILLED_WORKER => Some(SiteKind::Stop),
-        Family::CONNECTION_RESET | Family::IDLE_RESET => Some(SiteKind::Reset),
+        Family::CONNECTION_RESET | Family::CONNECTION_CLOSED | Family::IDLE_RESET => {
+            Some(SiteKind::Reset)
+        }
         Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
         Family::RANDOM_CHOICE => Some(SiteKind::Choice),
         family => (!matches!(family.row().class, Class::Error)).then_some(SiteKind::Noise),

@@ -26,4 +26,4 @@ pub use self::{
 
 /// The searchers of each campaign.
 #[doc(hidden)]
-pub const SEARCHERS: &[NewSearcher] = &[sweep::searcher];
+pub const SEARCHERS: &[NewSearcher] = &[sweep::searcher, sweep::discovery::searcher];

@@ -20,14 +20,16 @@ use crate::{Cell, Coverage, Made, NewSearcher, Proposal, Results, Searcher, Syst
 
 /// Within a time limit, a head start is so many times shorter, so that seeds run in a short campaign, too.
 const HASTE: u64 = 10;
-/// It then has at most the cost of about half a minute.
+/// It then has at most the cost of about two minutes.
 const LONGEST_HEAD_START: u64 = 3_000_000;
 
 /// The options of a campaign that concern its searchers.
 #[derive(Clone, Debug, Default)]
 pub struct Rules {
-    /// Most runs of each searcher.
+    /// Most runs of the sweep.
     pub most: u64,
+    /// Number of the results of earlier nights. They do not count towards that limit.
+    pub earlier: u64,
     /// This is the part with the first number, from 0, of so many parts.
     pub part: Option<(u64, u64)>,
     /// The failures that are not new.
@@ -127,6 +129,8 @@ struct Account {
     observed: usize,
     /// Number of the runs that the parts have shared.
     shared: u64,
+    /// Number of its runs in earlier nights.
+    earlier: u64,
     /// The cost and the idle faults of its results.
     cost: u64,
     idle: u64,
@@ -143,8 +147,8 @@ pub struct Scheduler {
 
 impl Account {
     fn new(searcher: Box<dyn Searcher>) -> Account {
-        let (runs, wave, observed, shared, cost, idle, is_done) = Default::default();
-        Account { searcher, runs, wave, observed, shared, cost, idle, is_done }
+        let (runs, wave, observed, shared, earlier, cost, idle, is_done) = Default::default();
+        Account { searcher, runs, wave, observed, shared, earlier, cost, idle, is_done }
     }
 
     /// Notes that a run has a result.
@@ -227,7 +231,8 @@ impl Account {
 
     /// The first run in a state, among those that are allowed.
     fn first(&self, state: State, rules: &Rules) -> Option<usize> {
-        let end = self.runs.len().min(rules.most.try_into().unwrap_or(usize::MAX));
+        let most = self.searcher.most_runs(rules.most).saturating_add(self.earlier);
+        let end = self.runs.len().min(most.try_into().unwrap_or(usize::MAX));
         (self.observed..end).find(|it| self.runs[*it].1 == state)
     }
 
@@ -258,7 +263,11 @@ impl Scheduler {
         results.drop_damaged();
         let searchers = searchers.iter().filter_map(|new| new(system));
         let mut accounts = Vec::from_iter(searchers.map(Account::new));
-        accounts.iter_mut().for_each(|it| it.advance(&rules, &mut results));
+        for it in &mut accounts {
+            it.advance(&rules, &mut results);
+            it.earlier =
+                rules.earlier.min(it.runs.iter().filter(|it| it.1.has_result()).count() as u64);
+        }
         Scheduler { accounts, rules, results, cost_of_seeds: 0 }
     }
 
@@ -270,12 +279,16 @@ impl Scheduler {
         let waiting = |(nth, it): (usize, &Account)| {
             Some((it.debt(rules), nth, it.first(State::Waiting, rules)?))
         };
+        // No seed waits for a sample.
+        let is_awaited = |it: &Account| {
+            it.first(State::Taken, rules).is_some_and(|run| !has_seeds || !it.runs[run].0.is_sample)
+        };
         match due().filter_map(waiting).min() {
             Some((_, searcher, position)) => {
                 self.accounts[searcher].runs[position].1 = State::Taken;
                 Work::Run(Box::new(self.run(searcher, position)))
             }
-            None if due().any(|(_, it)| it.first(State::Taken, rules).is_some()) => Work::Wait,
+            None if due().any(|(_, it)| is_awaited(it)) => Work::Wait,
             None if has_seeds => Work::Seeds,
             None => Work::Done,
         }
@@ -362,9 +375,11 @@ impl Scheduler {
     pub fn progress(&self) -> Progress {
         let mut all = Progress::default();
         for it in &self.accounts {
-            let Coverage { requests, unlisted, weight_to_come, claims } = it.searcher.coverage();
+            let Coverage { requests, unlisted, weight_to_come, discovered, claims } =
+                it.searcher.coverage();
             all.coverage.requests = all.coverage.requests.max(requests);
             all.coverage.unlisted += unlisted;
+            all.coverage.discovered += discovered;
             all.coverage.claims.extend(claims);
             all.weights[1] += weight_to_come;
             it.add_to(&mut all);

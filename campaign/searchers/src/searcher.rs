@@ -31,6 +31,11 @@ pub trait Searcher: Send {
     fn head_start(&self) -> u64 {
         0
     }
+
+    /// The limit of its runs in a campaign that allows so many swept runs.
+    fn most_runs(&self, of_sweep: u64) -> u64 {
+        of_sweep
+    }
 }
 
 /// A run that a searcher wants.
@@ -44,7 +49,7 @@ pub struct Proposal {
     pub request: Option<u32>,
     /// It follows from the result of a run with a target, so only the part that has made that run proposes it.
     pub is_sequel: bool,
-    /// The search is complete without it. It checks an assumption of its searcher.
+    /// The search is complete without it. It checks an assumption of the sweep, or goes beyond it.
     pub is_sample: bool,
 }
 
@@ -137,6 +142,8 @@ pub struct Coverage {
     pub unlisted: u64,
     /// The [weight](Proposal::weight) of the runs that it will probably propose later.
     pub weight_to_come: u64,
+    /// Number of the kinds of steps that only seeds have reached.
+    pub discovered: u64,
     /// The types of requests whose sweep is reduced.
     pub claims: Vec<Claim>,
 }

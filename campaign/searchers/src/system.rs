@@ -30,10 +30,12 @@ pub struct System {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Depth {
     /// The reduced sweep, for a system that has one.
+    #[default]
     Reduced,
     /// The same, and then the runs that it omits.
-    #[default]
     Checked,
+    /// The same, and the steps that only seeds reach.
+    Open,
     /// Each fault at each step.
     Unreduced,
 }

@@ -37,7 +37,7 @@ pub(crate) fn system() -> System {
     }
 }
 
-fn step(name: &str, at: Duration, action: Action, ways: &[Way]) -> Step {
+pub(crate) fn step(name: &str, at: Duration, action: Action, ways: &[Way]) -> Step {
     let key = stormglass_machine::internal::hash_of(name);
     let node = if matches!(action, Action::Sends(_)) { WEB } else { DB };
     let change = if name.ends_with("COMMIT") { Change::Durable } else { Change::Nothing };
@@ -84,7 +84,7 @@ pub(crate) fn execute(spec: &RunSpec) -> Made {
         steps,
         requests: began.map(|it| it..it + Duration::from_millis(5)).into_iter().collect(),
         faults: spec.faults.len() as u32,
-        cost: 1_000_000,
+        cost: 100_000,
         ..Observed::of(Outcome { failure, chain: 0, events: 1, time: Time::ZERO })
     };
     Made { observed, fatal: None, is_partial: false }

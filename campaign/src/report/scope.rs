@@ -26,6 +26,9 @@ pub struct Scope {
     pub unchecked: Vec<Omission>,
     /// The lines of `accept` that have hidden no finding.
     pub unused_accepts: Vec<String>,
+    /// The executables whose threads can be preempted only at system calls.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub without_sites: Vec<String>,
     /// The other gaps of the test.
     pub warnings: Vec<String>,
     /// `None` without a sweep.
@@ -95,6 +98,7 @@ impl Scope {
                 }
                 ScopePart::Accepts if lacks(ScopePart::Matched) => scope.unused_accepts.push(name),
                 ScopePart::Doubt if !scope.warnings.contains(&name) => scope.warnings.push(name),
+                ScopePart::WithoutSites => scope.without_sites.push(name),
                 _ => {}
             }
         }
@@ -129,6 +133,9 @@ impl fmt::Display for Scope {
         ] {
             write_groups(out, heading, all.iter().map(|it| (&it.reason, &it.name)))?;
         }
+        let reason = "no symbol and no lock was found".to_owned();
+        let programs = self.without_sites.iter().map(|it| (&reason, it));
+        write_groups(out, "preempted only at system calls, since", programs)?;
         (self.unused_accepts.iter()).try_for_each(|it| {
             write_line!(out, "  this line of `accept` has matched nothing: {it}")
         })

@@ -89,6 +89,14 @@ impl Report {
                 "  sweep: {broken} of the {all} of {owner} had all their faults: {runs}; {left} more would \
                  take about {time}"
             ),
+        }?;
+        match self.of_sweep(SweptPart::DISCOVERED).total {
+            0 => Ok(()),
+            steps => writeln!(
+                out,
+                "    some of these runs sample {} that only seeds reach",
+                counted(steps, "further step")
+            ),
         }
     }
 }

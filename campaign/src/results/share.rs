@@ -94,6 +94,10 @@ impl Hit {
     /// The flags of a short campaign that finds it again.
     pub(crate) fn flags(&self) -> String {
         match &self.swept {
+            // Only a campaign of many seeds has the other searchers.
+            Some(run) if run.searcher > 0 => {
+                format!("--seeds {}00 --fail-fast", run.position.saturating_add(1))
+            }
             Some(run) => format!("--seeds 1 --sweep {}", run.position.saturating_add(1)),
             None => format!("--seeds {}..{}", self.seed, self.seed.saturating_add(1)),
         }
@@ -147,7 +151,7 @@ impl Hit {
         let order = |it: &Hit| {
             (
                 it.follows_known,
-                it.swept.as_ref().map_or((u64::MAX, 0), |it| (it.position, it.searcher)),
+                it.swept.as_ref().map_or((usize::MAX, 0), |it| (it.searcher, it.position)),
                 it.seed,
             )
         };

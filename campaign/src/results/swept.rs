@@ -55,6 +55,8 @@ impl SweptPart {
         "runs of earlier nights",
     ];
 
+    /// The figure of the steps that only seeds have reached.
+    pub(crate) const DISCOVERED: &str = "discovered steps";
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
     /// The figures of each of its types of requests. The name of the type follows `of`.
@@ -109,7 +111,9 @@ impl SweptPart {
             self.earlier_runs,
         ];
         let figures = Self::FIGURES.map(str::to_owned).into_iter().zip(values);
-        let figures = figures.chain(self.figures_of_reduction());
+        let discovered =
+            Some((Self::DISCOVERED.to_owned(), it.coverage.discovered)).filter(|it| it.1 > 0);
+        let figures = figures.chain(discovered).chain(self.figures_of_reduction());
         let figures =
             figures.map(|(name, total)| (CounterKind::Sweep(&name).to_string(), 1, total));
         let failing = self.hits.iter().map(|(signature, hit)| {

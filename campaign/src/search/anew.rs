@@ -45,7 +45,7 @@ fn resembles(way: Way, kind: Severity) -> bool {
     use Severity::{Crash, Noise, Outage, Preemption, Reset};
     match way {
         // One long silence breaks as many connections as a series of resets.
-        Way::Error | Way::Victim | Way::Silence => matches!(kind, Reset | Outage),
+        Way::Error | Way::Close(_) | Way::Victim | Way::Silence => matches!(kind, Reset | Outage),
         Way::Delay(_) => matches!(kind, Noise | Outage),
         Way::Hold(_) | Way::HoldBefore { .. } => matches!(kind, Noise | Preemption),
         Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {

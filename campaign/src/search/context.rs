@@ -2,6 +2,7 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use stormglass_searchers::Depth;
 use stormglass_searchers::Tried;
 use stormglass_simulator::Signature;
 
@@ -21,8 +22,8 @@ pub struct Extras<'e> {
     pub has_pages: bool,
     /// Most runs of the sweep.
     pub swept_runs: u64,
-    /// The sweep breaks each step in each way, also those of an application.
-    pub is_unreduced: bool,
+    /// The part of the sweep that it wants.
+    pub depth: Depth,
     /// The sweep takes the results of earlier commands from the cache, and leaves its own there.
     pub keeps_sweep: bool,
     /// It ignores those earlier results, and replaces them.

@@ -25,29 +25,31 @@ const FEWEST_SEEDS: u64 = 10;
 /// Most swept runs for each seed by default. They cost about as much as the seed.
 const RUNS_PER_SEED: u64 = 5;
 
-/// The number of swept runs that a campaign makes at most, unless its user sets it.
-fn usual_swept_runs(options: &Options) -> u64 {
-    let seeds = options.seeds.end - options.seeds.start;
-    // The largest number means the whole sweep without samples, for which endless seeds leave time.
-    let most = seeds.saturating_mul(RUNS_PER_SEED).min(u64::MAX - 1);
-    if seeds < FEWEST_SEEDS { 0 } else { most }
-}
+/// A campaign of so many seeds also breaks the steps that only seeds reach.
+const MANY_SEEDS: u64 = 100;
 
 /// The user's choice of a sweep.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct SweepSize {
     /// Most runs, in place of the usual number.
     pub runs: Option<u64>,
-    /// See [`Extras::is_unreduced`]. It has no limit by default.
+    /// Applications also get each fault at each step. It has no limit by default.
     pub is_unreduced: bool,
 }
 
 impl SweepSize {
     /// The extras of a campaign with this sweep.
     pub fn extras(self, options: &Options) -> Extras<'static> {
-        let usual = || if self.is_unreduced { u64::MAX } else { usual_swept_runs(options) };
-        let swept_runs = self.runs.unwrap_or_else(usual);
-        Extras { swept_runs, is_unreduced: self.is_unreduced, ..Extras::default() }
+        let seeds = options.seeds.end - options.seeds.start;
+        let (swept_runs, depth) = match (self.runs, seeds) {
+            _ if self.is_unreduced => (self.runs.unwrap_or(u64::MAX), Depth::Unreduced),
+            (Some(u64::MAX), _) if options.time_limit.is_none() => (u64::MAX, Depth::Reduced),
+            (Some(runs), _) => (runs, Depth::Checked),
+            (None, ..FEWEST_SEEDS) => (0, Depth::Checked),
+            (None, ..MANY_SEEDS) => (seeds * RUNS_PER_SEED, Depth::Checked),
+            (None, _) => (seeds.saturating_mul(RUNS_PER_SEED), Depth::Open),
+        };
+        Extras { swept_runs, depth, ..Extras::default() }
     }
 }
 
@@ -75,16 +77,14 @@ impl Searchers {
         extras: Extras<'_>,
         mut part: SweptPart,
     ) -> Option<Searchers> {
-        part.depth = match extras.swept_runs {
-            // A merge only counts the runs of its parts.
-            0 => part.depth,
-            _ if extras.is_unreduced => Depth::Unreduced,
-            u64::MAX if options.time_limit.is_none() => Depth::Reduced,
-            _ => Depth::Checked,
-        };
+        // A merge only counts the runs of its parts.
+        if extras.swept_runs > 0 {
+            part.depth = extras.depth;
+        }
         let system = System::of(scenario.scenario(), part.depth).filter(|_| !options.beyond)?;
         let rules = Rules {
-            most: extras.swept_runs.saturating_add(part.earlier_runs),
+            most: extras.swept_runs,
+            earlier: part.earlier_runs,
             part: extras.part,
             known: options.known.clone(),
             strict: options.strict,

@@ -45,7 +45,8 @@ pub fn campaign_with_sweep<S: Scenario>(
     options: &Options,
     swept_runs: u64,
 ) -> Report {
-    search_all(Tested::new(scenario), options, Extras { swept_runs, ..Extras::default() })
+    let size = SweepSize { runs: Some(swept_runs), ..SweepSize::default() };
+    search_all(Tested::new(scenario), options, size.extras(options))
 }
 
 /// [`campaign`] without types.

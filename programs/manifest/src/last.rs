@@ -2,7 +2,10 @@
 
 use std::collections::BTreeSet;
 
+use stormglass_checkers::internal::{Draw, Keys};
+use stormglass_machine::Rng;
 use stormglass_process::internal::{Last, LastWorkload, Tries};
+use stormglass_simulator::internal::execution::Example;
 use stormglass_simulator::{Asked, Verdict};
 
 use crate::checkers::PROGRESS;
@@ -69,6 +72,18 @@ impl LastWorkload<Request, Answer> for Clients {
         let mut seen = BTreeSet::new();
         let all = changes.chain(listed).chain(self.reads()).filter_map(named);
         all.filter(|(name, _)| seen.insert(name.clone())).collect()
+    }
+
+    fn keys_of_transactions(&self) -> Option<u64> {
+        let checker = self.workload.checker.as_ref()?;
+        matches!(checker.reads()[..], [Request::Transaction { .. }]).then(|| checker.keys())
+    }
+
+    fn rival(&self, Example { kind, round, .. }: Example, number: u64) -> Option<Request> {
+        let checker = self.workload.checker.as_ref()?;
+        let keys = Keys::of_round(checker.keys(), round.into(), kind == 0);
+        let draw = Draw { number, times: u32::MAX, keys, earlier: &[] };
+        Some(checker.draw(&draw, &mut Rng::new(number, "rival", 0)))
     }
 
     fn name_of(&self, request: &Request) -> Option<String> {

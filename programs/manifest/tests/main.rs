@@ -50,6 +50,7 @@ mod sanitizers;
 mod scope;
 mod sdks;
 mod servers;
+mod shapes;
 mod spellings;
 mod starts;
 mod summaries;
@@ -82,6 +83,13 @@ impl Project {
     fn with(self, file: &str, content: impl AsRef<[u8]>) -> Project {
         fs::write(self.0.path().join(file), content).expect("the folder is writable");
         self
+    }
+
+    /// The same project with another text in its manifest. It keeps its prepared files.
+    fn edited(self, old: &str, new: &str) -> Project {
+        let text = fs::read_to_string(self.0.path().join("stormglass.toml")).expect("it exists");
+        assert!(text.contains(old), "{text}");
+        self.with("stormglass.toml", text.replace(old, new))
     }
 
     fn open(&self) -> Result<Manifest, String> {

@@ -118,7 +118,7 @@ fn a_stripped_program_is_held_between_its_locks() {
         );
     }
     let repaired = search(&compiled("-fplt", "transfer repaired", keys), 20);
-    assert!(repaired.passed, "{repaired}");
+    assert!(repaired.passed && repaired.scope().without_sites.is_empty(), "{repaired}");
 }
 
 #[test]

@@ -56,6 +56,16 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Vec::new()
     }
 
+    /// See [`Workload::keys_of_transactions`].
+    fn keys_of_transactions(&self) -> Option<u64> {
+        None
+    }
+
+    /// For such a workload: a random transaction of a round, with a number that no other request has.
+    fn rival(&self, _example: Example, _number: u64) -> Option<Q> {
+        None
+    }
+
     /// The name of the [example](LastWorkload::examples) that has the type of a request.
     fn name_of(&self, _request: &Q) -> Option<String> {
         None
@@ -199,6 +209,10 @@ where
                 .and_then(|it| Some(it.variations(self.studied()?)))
                 .unwrap_or_default(),
             is_drawn: false,
+            keys_of_transactions: self
+                .last
+                .as_ref()
+                .and_then(|it| it.workload.keys_of_transactions()),
             has_second_client: clients > 1,
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
             redundant_clients: needed.map_or(0..0, |it| it..clients),
@@ -268,6 +282,12 @@ where
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
         let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
         Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
+    }
+
+    fn rival(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
+        let number = FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + u64::from(kind);
+        let request = self.last().workload.rival(example, number)?;
+        Some(Asked { request, ..self.example(Example { kind: 0, ..example })? })
     }
 
     fn double_click(&self, request: &Q) -> Option<Q> {

@@ -7,6 +7,7 @@
 //! One pass of a place is a step. A run that names its steps takes the same way, and `steps` chooses its faults.
 
 mod aim;
+mod arrivals;
 mod faults;
 mod files;
 mod kinds;
@@ -21,7 +22,7 @@ use std::time::Duration;
 
 use stormglass_kernel::files::Change;
 use stormglass_kernel::internal::{Families, Family};
-use stormglass_kernel::{Action, Kernel, Packet, Segment};
+use stormglass_kernel::{Action, Kernel};
 use stormglass_machine::internal::{Point, hash_of};
 use stormglass_machine::{Env, Machine, NodeId, Sites, Time};
 use stormglass_simulator::internal::steps::Actor;
@@ -32,7 +33,7 @@ use stormglass_simulator::internal::strategy::places::{
 
 pub use self::aim::Aim;
 use self::aim::Lookout;
-use self::faults::{AT_ARRIVAL, Act, Fault, fitting};
+use self::faults::{Act, Fault, fitting};
 use self::files::Databases;
 use self::kinds::{FileKind, MessageKind, Words, verb};
 pub use self::noted::NotedStep;
@@ -69,8 +70,8 @@ pub(crate) struct Places {
     cause: u64,
     /// The place of the last message to each node. The next one from there probably answers it.
     sent: BTreeMap<NodeId, u64>,
-    /// The family that is aimed at the arriving packet.
-    at_arrival: Option<Family>,
+    /// The family that is aimed at the arriving packet, with its parameter unless that is random.
+    at_arrival: Option<(Family, Option<u64>)>,
     /// A change that stays in the page cache, and the most further inputs with actions before the power fails.
     cached: Option<(Choice, u64)>,
     syncs: Syncs,
@@ -157,68 +158,6 @@ impl Places {
 
     fn allows(&self, node: NodeId, family: Family, sites: &Sites) -> bool {
         self.families.has(family) && sites.allows_on(node, family.row().point)
-    }
-
-    /// Passes the place of a packet before it arrives. Its statement may become the victim of a deadlock.
-    #[inline]
-    pub(crate) fn arrives<M: Machine>(
-        &mut self,
-        from: NodeId,
-        packet: &mut Packet,
-        kernel: &mut Kernel,
-        env: &mut Env<'_, M>,
-    ) {
-        let link = (from, env.node());
-        if let Some(sites) = env.sites().filter(|_| self.is_active()) {
-            self.at_arrival = self.fault_of_arrival(link, packet, kernel, sites);
-        }
-        if self.tap.is_always_on
-            && env.sites().is_some_and(|it| it.is_open())
-            && let Some(victim) = self.tap.victim(packet)
-            && kernel.decide_victim(packet, &mut |point| self.decide_arrival(point, env))
-        {
-            self.tap.refuse(packet, victim);
-        }
-    }
-
-    fn fault_of_arrival(
-        &mut self,
-        (from, node): (NodeId, NodeId),
-        packet: &Packet,
-        kernel: &Kernel,
-        sites: &mut Sites,
-    ) -> Option<Family> {
-        let (aims, request) = (sites.aims()?, self.sent.get(&from).copied().unwrap_or(0));
-        let pass = self.pass(aims, Class::Arrival, ("receives", MessageKind::of(packet)?), request);
-        self.cause = pass.place;
-        if self.names_steps
-            && let Some(family) = self.break_arrival((from, packet), kernel, sites)
-        {
-            return Some(family);
-        }
-        self.choose(sites.aims()?, [pass].into_iter())?;
-        let (is_stream, mut families) =
-            (matches!(packet.segment, Segment::Data { .. }), AT_ARRIVAL.to_vec());
-        families
-            .retain(|it| self.allows(node, *it, sites) && (is_stream || *it == Family::LATE_WAKE));
-        draw(sites.aims()?, &families)
-    }
-
-    /// Decides a fault of the packet that [arrives](Places::arrives).
-    #[inline]
-    pub(crate) fn decide_arrival<M: Machine>(
-        &self,
-        point: &Point,
-        env: &mut Env<'_, M>,
-    ) -> Option<[u64; 4]> {
-        match self.at_arrival {
-            Some(family) if family.row().point.shares_family(point) => {
-                // The first worker is the one that gets the packet.
-                let is_kill = family == Family::KILLED_WORKER;
-                self.fire(self.cause, &if is_kill { point.aimed_with(0) } else { *point }, env)
-            }
-            _ => env.fires(point),
-        }
     }
 
     /// Decides the faults of the call that waits for that. Returns false if there is none.

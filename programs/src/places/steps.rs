@@ -169,11 +169,15 @@ impl Places {
         (from, packet): (NodeId, &Packet),
         kernel: &Kernel,
         sites: &mut Sites,
-    ) -> Option<Family> {
+    ) -> Option<(Way, Family)> {
         let (node, passage) = (kernel.node(), passage(from, packet));
         let is_stream = passage.connection.is_some();
+        let may_close =
+            is_stream && passage.is_reply && self.allows(node, Family::CONNECTION_RESET, sites);
         let all = [
             (Way::Error, Family::CONNECTION_RESET, is_stream),
+            (Way::Close(0), Family::CONNECTION_CLOSED, may_close),
+            (Way::Close(50), Family::CONNECTION_CLOSED, may_close),
             (Way::Victim, Family::DEADLOCK_VICTIM, self.tap.victim(packet).is_some()),
             (Way::Stop, Family::GRACEFUL_STOP, true),
             (Way::KillWorker, Family::KILLED_WORKER, is_stream && kernel.has_workers()),
@@ -190,7 +194,7 @@ impl Places {
         {
             tracker(sites)?.note_answer();
         }
-        all.into_iter().find(|it| Some(it.0) == chosen).map(|it| it.1)
+        all.into_iter().find(|it| Some(it.0) == chosen).map(|it| (it.0, it.1))
     }
 
     /// The fault of a call, if it gets this one. Other faults of timing are left to seeds, which combine many of them.
@@ -270,6 +274,9 @@ impl Places {
                 (Act::File(operation), _) => {
                     let call = Occurrence::of_call(node, (verb(operation), FileKind(&path)), 0);
                     let action = match operation {
+                        FileOperation::Append
+                        | FileOperation::HeaderWrite
+                        | FileOperation::Overwrite => steps::Action::WritesFile,
                         FileOperation::Removal => steps::Action::RemovesFile,
                         _ => steps::Action::ChangesFile,
                     };
@@ -307,7 +314,16 @@ fn distinct_faults(
         |action: &Action| if let Action::Send { to, .. } = action { Some(*to) } else { None };
     let is_first_to = |to| actions[..position].iter().all(|it| receiver(it) != Some(to));
     // A sync that has nothing to write is no action, so its position may be the end.
-    let is_last_message = actions.iter().skip(position + 1).all(|it| receiver(it).is_none());
+    let later = || actions.iter().skip(position + 1);
+    let is_last_message = !later()
+        .any(|it| matches!(it, Action::Send { packet, .. } if MessageKind::of(packet).is_some()));
+    // The end of a connection may follow, without which the client would not take the answer.
+    let after_close = |fault| match fault {
+        Fault::After(harm @ Harm::POWER_FAILURE) if later().any(|it| receiver(it).is_some()) => {
+            Fault::AfterStep(harm)
+        }
+        _ => fault,
+    };
     let way_of = |fault: Fault| match (fault, act) {
         // It holds all messages of the input to that node.
         (Fault::Before(Harm::Delay(to)), _) => is_first_to(to).then_some(Way::Delay(to)),
@@ -326,5 +342,5 @@ fn distinct_faults(
         _ => None,
     };
     let distinct = all.iter().enumerate().filter(|(nth, it)| !all[..*nth].contains(it));
-    distinct.filter_map(|(_, fault)| Some((way_of(*fault)?, *fault))).collect()
+    distinct.filter_map(|(_, fault)| Some((way_of(*fault)?, after_close(*fault)))).collect()
 }

@@ -37,6 +37,14 @@ impl Tables {
         })
     }
 
+    /// The executables among the files of a node, if a seed has looked for their sites, and none has any.
+    /// A shell that only starts a server needs no mention.
+    pub(crate) fn without_sites<'p>(&self, files: impl Iterator<Item = &'p Path>) -> Vec<&'p Path> {
+        let all = self.all();
+        let decoded = Vec::from_iter(files.filter(|it| all.contains_key(*it)));
+        if decoded.iter().all(|it| all[*it].0.is_empty()) { decoded } else { Vec::new() }
+    }
+
     /// A file that has a place, with its sites.
     pub(super) fn with(&self, place: PreemptionPoint) -> Option<(PathBuf, Arc<Sites>)> {
         let all = self.all();

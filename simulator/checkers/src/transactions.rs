@@ -112,8 +112,9 @@ fn draw_steps(
     let mut steps = Vec::new();
     for value in number * 10 + 1..=number * 10 + 1 + rng.below(4) {
         let key = keys.draw(number, rng);
+        let (read, key) = (key, keys.changed.unwrap_or(key));
         match (data, rng.below(6)) {
-            (_, 0..3) => steps.push(Step::Read(key)),
+            (_, 0..3) => steps.push(Step::Read(read)),
             (Data::Lists, _) => steps.push(Step::Append(key, value)),
             (_, 3) => steps.push(Step::Write(key, value)),
             // The read shows which value the write replaces.

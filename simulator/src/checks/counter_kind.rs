@@ -78,10 +78,12 @@ pub enum ScopePart {
     Matched,
     /// An event of the run that weakens the verdict.
     Doubt,
+    /// An executable that has no instruction at which a thread can be preempted.
+    WithoutSites,
 }
 
 impl ScopePart {
-    const NAMES: [(Self, &str); 8] = [
+    const NAMES: [(Self, &str); 9] = [
         (Self::Compared, "compared"),
         (Self::LeftOut, "left out"),
         (Self::Dropped, "dropped"),
@@ -90,6 +92,7 @@ impl ScopePart {
         (Self::Accepts, "accepts"),
         (Self::Matched, "matched"),
         (Self::Doubt, "doubt"),
+        (Self::WithoutSites, "without sites"),
     ];
 
     /// The counter of an item.

@@ -7,7 +7,7 @@ use stormglass_machine::FaultSwitch;
 
 use crate::faults::RequestOf;
 use crate::strategy::Strategy;
-use crate::{Asked, Deviation, Scenario, Settings, Tuned, World};
+use crate::{Asked, Clog, Deviation, Scenario, Settings, Tuned, World};
 
 /// The workload and the surroundings of a run without random faults.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
@@ -22,6 +22,8 @@ pub struct Schedule {
     pub date: Option<Tuned>,
     /// The position among the [families](Strategy::families) of one that occurs at each of its calls.
     pub constant_family: Option<u32>,
+    /// The clogs that stall its requests.
+    pub clogs: Vec<Clog>,
 }
 
 /// A request of a [`Schedule`].
@@ -33,6 +35,8 @@ pub enum Ask {
     DoubleClick(Example),
     /// A client sends the [note](Variation::notes) with these positions about an example, to the node of the first client.
     Varied(Example, [u32; 2]),
+    /// A client sends a random transaction on the two keys of a round. The kind is its position in that round.
+    Rival(Example),
     /// One of the [procedures](crate::strategy::Workload::procedures) begins at a time.
     Procedure(u32, Duration),
 }
@@ -93,7 +97,7 @@ impl Ask {
     /// Its time.
     pub fn at(&self) -> Duration {
         match *self {
-            Ask::Request(it) | Ask::DoubleClick(it) | Ask::Varied(it, _) => it.at,
+            Ask::Request(it) | Ask::DoubleClick(it) | Ask::Varied(it, _) | Ask::Rival(it) => it.at,
             Ask::Procedure(_, at) => at,
         }
     }
@@ -133,6 +137,7 @@ impl Schedule {
                     ..asked
                 })
             }
+            Ask::Rival(example) => last.rival(example),
             Ask::Procedure(nth, at) => last.procedure(nth, at),
         }));
     }
@@ -148,8 +153,8 @@ impl Schedule {
             let all = it.asks.as_ref()?.iter().copied();
             Some(Vec::from_iter(all.filter(|it| it.at() <= until)))
         };
-        (&self.date, self.constant_family, so_far(self))
-            == (&other.date, other.constant_family, so_far(other))
+        (&self.date, self.constant_family, &self.clogs, so_far(self))
+            == (&other.date, other.constant_family, &other.clogs, so_far(other))
     }
 }
 

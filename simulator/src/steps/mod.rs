@@ -72,7 +72,9 @@ pub enum Action {
     Sends(Passage),
     /// It receives one.
     Receives(Passage),
-    /// It changes or syncs a file, whose path is in the [writes](Meaning::writes) of its meaning.
+    /// It writes bytes to a file, whose path is in the [writes](Meaning::writes) of its meaning.
+    WritesFile,
+    /// It syncs such a file, or changes its name or its length.
     ChangesFile,
     /// It removes such a file.
     RemovesFile,
@@ -101,7 +103,7 @@ impl Action {
 
     /// True if it concerns a file.
     pub fn is_on_file(self) -> bool {
-        matches!(self, Action::ChangesFile | Action::RemovesFile)
+        matches!(self, Action::WritesFile | Action::ChangesFile | Action::RemovesFile)
     }
 }
 
@@ -110,6 +112,8 @@ impl Action {
 pub enum Way {
     /// A call fails, or a connection is reset.
     Error,
+    /// The connection is closed in good order, after so many percent of an answer.
+    Close(u8),
     /// A database refuses a statement, since its transaction is the victim of a deadlock.
     Victim,
     /// The messages to this node are late.

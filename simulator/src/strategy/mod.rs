@@ -124,6 +124,8 @@ pub struct Workload {
     pub is_drawn: bool,
     /// Two requests can be in flight.
     pub has_second_client: bool,
+    /// Number of the keys, if requests are transactions. Only those can be [rivals](crate::execution::Ask::Rival).
+    pub keys_of_transactions: Option<u64>,
     /// Each request makes the data that it needs, as a flow does.
     pub is_self_contained: bool,
     /// The clients that make no last requests, since another client sends the same ones to the same server.

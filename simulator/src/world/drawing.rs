@@ -108,6 +108,7 @@ impl<S: Scenario> World<'_, S> {
         if let Some(schedule) = schedule {
             plan.extend(Tuned::of_search(schedule.extension, hooks.profile()));
             plan.extend(schedule.date.clone().map(Deviation::Knob));
+            plan.extend(schedule.clogs.iter().cloned().map(Deviation::Clog));
         }
         if let Some(strategy) = strategy.filter(|_| !matches!(spec.plan, Plan::Drawn)) {
             let is_scheduled = schedule.is_some_and(|it| it.asks.is_some());

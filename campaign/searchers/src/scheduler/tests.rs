@@ -69,7 +69,7 @@ fn seeds_get_half_of_the_cost_after_the_head_start() {
                 'r'
             }
             Work::Seeds => {
-                scheduler.charge_seeds(2_000_000);
+                scheduler.charge_seeds(200_000);
                 'S'
             }
             other => panic!("{other:?}"),

@@ -10,10 +10,12 @@
 //! | `lists` | the steps of the runs without faults |
 //! | `reduced` | the runs that follow from the durable effects of an application |
 //! | `general` | each fault at each step, for servers and for the check of that reduction |
+//! | `discovery` | a second searcher, for the steps that only seeds reach |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths and sequels of the faults of one step |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
 
+pub(crate) mod discovery;
 mod faults;
 mod general;
 mod lists;

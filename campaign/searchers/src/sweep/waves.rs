@@ -8,10 +8,10 @@ use super::reduced::{Reduction, drop_needless};
 use super::trial::Trial;
 use crate::{Coverage, Depth, Proposal, Searcher, System, Target};
 
-/// The cost of about half a minute, in which most sweeps of servers end.
-const HEAD_START: u64 = 3_000_000;
+/// The cost of about fifteen seconds, in which the sweep finds most bugs of clients.
+const HEAD_START: u64 = 300_000;
 /// The same for flows. One of their seeds costs as much as twenty swept runs, and its failure takes minutes to shrink.
-const HEAD_START_OF_FLOWS: u64 = 10 * HEAD_START;
+const HEAD_START_OF_FLOWS: u64 = 100 * HEAD_START;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Wave {

@@ -23,6 +23,11 @@ impl Sites {
         !self.is_closed && !self.is_paused
     }
 
+    /// True if a list decides which calls fire.
+    pub fn is_listed(&self) -> bool {
+        matches!(self.rule, Rule::Listed(_))
+    }
+
     /// The seed of a run in which random calls fire.
     pub fn seed(&self) -> Option<u64> {
         if let Rule::Drawn(seed) = self.rule { Some(seed) } else { None }

@@ -21,6 +21,12 @@ row::families! {
     Error CONNECTION_RESET: FaultFamily = FaultFamily::new("connection reset", []),
         port(), label(Network);
 
+    /// A connection ends in good order before or within an answer, as when a proxy restarts. Only the sweep has this
+    /// fault, and only together with resets.
+    Error CONNECTION_CLOSED: FaultFamily<1> =
+        FaultFamily::new("the connection is closed after {} % of the answer", [0..=99]),
+        port(), spares_clients(), label(Network);
+
     /// No data passes in either direction any more, and neither side learns it.
     Error CONNECTION_FORGOTTEN: FaultFamily = FaultFamily::new("connection forgotten", []),
         port(), label(Network);

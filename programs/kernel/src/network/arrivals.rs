@@ -68,6 +68,25 @@ impl Kernel {
         self.ask(Family::DEADLOCK_VICTIM, subject, fires).is_some()
     }
 
+    /// Asks for [`CONNECTION_CLOSED`](crate::faults::CONNECTION_CLOSED) at a packet. If it occurs, the program gets a part of
+    /// the data, the packet becomes the end of the stream, and the sender gets a reset.
+    #[doc(hidden)]
+    pub fn decide_close(
+        &mut self,
+        from: NodeId,
+        packet: &mut Packet,
+        fires: &mut Fires<'_>,
+    ) -> Option<()> {
+        (packet.is_reply() && matches!(packet.segment, Segment::Data { .. })).then_some(())?;
+        let subject = self.subject(packet.kind);
+        let [percent, ..] = self.ask(Family::CONNECTION_CLOSED, subject, fires)?;
+        let (id, connection, bytes) = self.divisible(from, packet)?;
+        let part = bytes[..bytes.len() * percent as usize / 100].to_vec();
+        packet.segment = Segment::End { connection, nth: self.stream(id).receive_last(part) };
+        self.refuse(self.route_of(from, packet), connection);
+        Some(())
+    }
+
     /// Takes the first part of the data in a packet. The rest follows with
     /// [`deliver_rest`](Kernel::deliver_rest).
     pub fn deliver_part(&mut self, from: NodeId, packet: Packet) {

@@ -199,6 +199,15 @@ impl Stream {
         }
     }
 
+    /// Takes these bytes, and treats all further data as duplicates. Returns the number that the end of the stream must have.
+    pub(super) fn receive_last(&mut self, bytes: Vec<u8>) -> u32 {
+        if !bytes.is_empty() {
+            self.append(bytes);
+        }
+        self.input.next = u32::MAX - 1;
+        self.input.next
+    }
+
     /// Takes the late end of a segment, if its time has come. False otherwise.
     pub(super) fn receive_late(&mut self, now: Time) -> bool {
         let Some((_, bytes)) = self.input.late.take_if(|(due, _)| *due <= now) else {

@@ -60,6 +60,7 @@ impl Witness<'_> {
         let (connection, is_answer) = self.nodes.get(&node).and_then(|it| it.cause).unzip();
         let kind = match NamedFault::read(site).map(|it| it.family) {
             Some(Family::CONNECTION_RESET) if is_answer == Some(true) => FaultKind::LostAnswer,
+            Some(Family::CONNECTION_CLOSED) => FaultKind::LostAnswer,
             Some(Family::CONNECTION_RESET) => FaultKind::Reset,
             Some(Family::DEADLOCK_VICTIM) => FaultKind::Victim,
             Some(Family::CONNECTION_FORGOTTEN) => FaultKind::Silence,

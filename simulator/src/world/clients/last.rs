@@ -30,6 +30,11 @@ pub trait LastRequests<M: Machine, G> {
     /// The request of a [schedule](crate::execution::Schedule).
     fn example(&self, example: Example) -> Option<Asked<M::Request>>;
 
+    /// The request of a [rival](crate::execution::Ask::Rival).
+    fn rival(&self, _example: Example) -> Option<Asked<M::Request>> {
+        None
+    }
+
     /// The position of a request's type among the [examples](LastRequests::example).
     fn type_of(&self, request: &M::Request) -> Option<u32>;
 

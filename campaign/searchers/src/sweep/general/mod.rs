@@ -1,5 +1,6 @@
 //! Each fault at each step. It assumes nothing about a system, and costs a large application hours.
 
+mod convoys;
 pub(super) mod operators;
 mod order;
 #[cfg(test)]
@@ -34,7 +35,7 @@ pub(super) struct General {
 }
 
 /// The faults of a step. A power failure before a message differs from a kill only for the peer, which a silence tests.
-fn faults_of(step: &Step) -> impl Iterator<Item = StepFault> {
+pub(super) fn faults_of(step: &Step) -> impl Iterator<Item = StepFault> {
     let is_message = matches!(step.action, Action::Sends(_));
     // The log of a kill is easier to read.
     let (harsh, others): (Vec<_>, Vec<_>) =
@@ -67,6 +68,7 @@ fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
             Way::Error => {
                 runs.extend(with_repetition([Tactic::Reset, Tactic::RepeatedReset], fault))
             }
+            Way::Close(_) => runs.push((Tactic::Close, (fault, Sequel::Nothing))),
             Way::Victim => runs
                 .extend(with_repetition([Tactic::FailedCall, Tactic::RepeatedFailedCall], fault)),
             Way::Delay(to) => {
@@ -131,9 +133,12 @@ impl General {
             if has_procedures { procedures(system, targets) } else { Default::default() };
         // The requests come before the idle system.
         let requests = (0..system.types()).map(Some).chain([None]);
+        let is_store = is_store(system, &lists);
         let mut steps = Vec::from_iter(
-            requests.flat_map(|request| first_faults_of(system, &lists, request, targets)),
+            requests.flat_map(|it| first_faults_of((system, is_store), &lists, it, targets)),
         );
+        let convoys = lists.get(1).and_then(|it| convoys::runs(system, it, targets));
+        steps.extend(convoys.into_iter().flatten().map(|it| ((Tactic::Convoy, 0), it)));
         for (trial, listed) in &self.operators {
             steps.extend(operators::runs(system, &lists, (trial, listed), targets));
         }
@@ -169,14 +174,13 @@ impl General {
 
 /// The runs that break the steps of one list, with their ranks.
 fn first_faults_of(
-    system: &System,
+    (system, is_store): (&System, bool),
     lists: &[Listed],
     request: Option<u32>,
     targets: &mut Targets,
 ) -> Vec<((Tactic, usize), Planned)> {
     let own = &lists[request.map_or(0, |it| it as usize + 1)];
-    let (mut silenced, mut runs) = (BTreeSet::new(), Vec::new());
-    let (is_store, mut turns) = (is_store(system, lists), Turns::default());
+    let (mut silenced, mut runs, mut turns) = (BTreeSet::new(), Vec::new(), Turns::default());
     for (nth, step) in own.steps.iter().enumerate() {
         if is_housekeeping(system, step, request.map(|_| own), &lists[0]) {
             continue;

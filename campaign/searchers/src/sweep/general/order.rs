@@ -9,6 +9,8 @@ use stormglass_simulator::internal::steps::{Action, Change, Step, Way};
 pub(super) enum Tactic {
     /// A store crashes at a change of a file, or an operator meets a crash or an error of the disk.
     Durability,
+    /// A transaction stalls while others pass it, in many rounds.
+    Convoy,
     Reset,
     Delay,
     /// Each request has only one for each node.
@@ -17,6 +19,8 @@ pub(super) enum Tactic {
     BesideCopy,
     /// A step of a flow is held, while its user sends it again.
     DoubleClick,
+    /// Most clients treat an orderly close like a reset.
+    Close,
     /// An error of the disk is rarer than one of the network, and often stops a server.
     FailedCall,
     /// Repeated faults come after single ones, whose failures need no shrinking.
@@ -34,7 +38,11 @@ impl Tactic {
         match self {
             Tactic::Reset | Tactic::BesideCopy | Tactic::DoubleClick => 1,
             Tactic::FailedCall | Tactic::Restart | Tactic::Durability => 2,
-            Tactic::Delay | Tactic::Silence | Tactic::BesideOther => 4,
+            Tactic::Delay
+            | Tactic::Silence
+            | Tactic::BesideOther
+            | Tactic::Close
+            | Tactic::Convoy => 4,
             Tactic::RepeatedReset | Tactic::RepeatedDelay | Tactic::RepeatedFailedCall => 32,
         }
     }
@@ -53,7 +61,7 @@ impl Turns {
 /// True if a step changes stored data: it changes a file, or sends a durable request or its reply.
 fn is_effect(step: &Step) -> bool {
     match step.action {
-        Action::ChangesFile | Action::RemovesFile => true,
+        Action::WritesFile | Action::ChangesFile | Action::RemovesFile => true,
         Action::Sends(_) => step.meaning.change == Change::Durable,
         Action::Receives(_) | Action::Calls => false,
     }
@@ -79,7 +87,7 @@ pub(super) fn distance(tactic: Tactic, steps: &[Step], nth: usize) -> usize {
 }
 
 /// Orders runs by their tactics and distances. The tactics of flows take turns, since each has hundreds of runs.
-/// The crashes of a store take turns with all other runs, or they would delay a cheap reset by minutes.
+/// The crashes of a store and the convoys take turns with all other runs, or they would delay a cheap reset by minutes.
 pub(super) fn in_order<T>(
     mut runs: Vec<((Tactic, usize), T)>,
     has_flows: bool,
@@ -87,7 +95,7 @@ pub(super) fn in_order<T>(
     runs.sort_by_key(|(rank, _)| *rank);
     let mut rounds = BTreeMap::<Option<Tactic>, usize>::new();
     for ((tactic, round), _) in &mut runs {
-        let queue = (has_flows || *tactic == Tactic::Durability).then_some(*tactic);
+        let queue = (has_flows || *tactic < Tactic::Reset).then_some(*tactic);
         let latest = rounds.entry(queue).or_default();
         *latest += if has_flows { tactic.period() } else { 1 };
         *round = *latest;

@@ -49,6 +49,7 @@ impl Use<'_> {
         match fault.way {
             _ if trial.is_race() => Hazard::Race,
             Way::Error if is_at_sender && item.exchange.is_some() => Hazard::LostAnswer,
+            Way::Close(_) => Hazard::LostAnswer,
             Way::Error | Way::Victim => Hazard::Error,
             _ if is_at_sender || item.kind == Kind::Request => Hazard::Kill,
             _ => Hazard::Outage,

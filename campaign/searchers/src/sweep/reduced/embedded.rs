@@ -3,7 +3,7 @@
 //! SQLite maps the index of that log, and the kill of a node with a mapped file keeps all writes of its input. So a plain kill
 //! cannot prevent the second commit.
 
-use stormglass_simulator::internal::steps::{Protocol, Step, StepFault, Way};
+use stormglass_simulator::internal::steps::{Action, Protocol, Step, StepFault, Way};
 
 use super::trace::{Kind, share_input};
 use super::uses::Use;
@@ -33,10 +33,8 @@ impl Use<'_> {
     fn hold_before(&self, commit: usize) -> Option<StepFault> {
         let (own, later) = self.steps()[commit..].split_first()?;
         let rest = || later.iter().take_while(|it| share_input(it, own));
-        let is_write = |it: &&Step| {
-            it.meaning.protocol == Protocol::Sqlite
-                && [" appends ", " overwrites "].iter().any(|verb| it.name.contains(verb))
-        };
+        let is_write =
+            |it: &&Step| it.meaning.protocol == Protocol::Sqlite && it.action == Action::WritesFile;
         let last = rest().filter(|it| it.object == "pwrite64").flat_map(fitting).last()?;
         let Way::HoldBefore { call, nth } = last.way else { return None };
         let nth = nth.checked_sub(rest().filter(is_write).count() as u32)?;

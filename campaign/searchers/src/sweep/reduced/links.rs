@@ -1,6 +1,6 @@
 //! The faults of the nodes that an application relies on, as the application sees them.
 //!
-//! A stock database has its own tests. For its client, it can only restart, stay silent, or answer late. The moment matters
+//! A stock database has its own tests. For its client, it can only close a connection, restart, stay silent, or answer late. The moment matters
 //! little, so each pair of nodes gets these faults once: at an effect, since the client then cannot know the outcome.
 
 use std::collections::BTreeSet;
@@ -64,8 +64,9 @@ impl Links {
         let lengths = used.system.profile.beyond_timeouts([caller; 2], latency, longest);
         let late = used.fault(exchange.replied, Way::Delay(caller)).zip(lengths.last());
         let late = late.map(|(fault, lasts)| StepFault { lasts: *lasts, ..fault });
+        let close = used.fault(exchange.answered, Way::Close(0));
         Some(
-            [restart, at_reply(Way::PowerFailure), at_reply(Way::Silence), late]
+            [close, restart, at_reply(Way::PowerFailure), at_reply(Way::Silence), late]
                 .into_iter()
                 .flatten()
                 .collect(),

@@ -34,8 +34,7 @@ use stormglass_simulator::internal::strategy::whole_millis;
 
 use self::links::Links;
 use self::reactions::{Phase, Reaction, Site};
-pub(super) use self::trace::drop_needless;
-use self::trace::has_stock_database;
+pub(super) use self::trace::{drop_needless, has_stock_database};
 use self::uses::Use;
 use super::lists::Listed;
 use super::procedures::procedures;

@@ -85,7 +85,7 @@ fn request_of(step: &Step) -> Option<Passage> {
 }
 
 /// True if the clients speak only HTTP, to an application that has a database.
-pub(super) fn has_stock_database(steps: &[Step]) -> bool {
+pub(in crate::sweep) fn has_stock_database(steps: &[Step]) -> bool {
     let mut of_clients = steps
         .iter()
         .filter(|it| it.actor == Actor::Client)
@@ -238,7 +238,10 @@ fn files(steps: &[Step], samples: &[bool]) -> impl Iterator<Item = Item> {
         let own @ (_, name) = &path(step);
         let is_temporary = name.is_empty()
             || folders.contains(&**name)
-            || matches!(histories[own][..], [Action::ChangesFile, .., Action::RemovesFile]);
+            || matches!(
+                histories[own][..],
+                [Action::WritesFile | Action::ChangesFile, .., Action::RemovesFile]
+            );
         let kind = match (step.meaning.protocol, step.meaning.change) {
             (Protocol::Sqlite, Change::Durable) => Kind::EmbeddedCommit,
             (Protocol::Sqlite, _) => return None,

@@ -10,7 +10,7 @@ use stormglass_simulator::internal::steps::{Protocol, StepFault, Way};
 
 use super::Entry;
 use super::plan::Plan;
-use super::trace::{Item, Kind};
+use super::trace::{Item, Kind, next_with};
 use super::uses::{Job, Use};
 use crate::System;
 use crate::sweep::faults::Breaker;
@@ -191,7 +191,17 @@ impl Plan<'_> {
         match item.kind {
             Kind::Commit | Kind::Write => self.used.fault(item.exchange?.received, Way::Error),
             Kind::Call => self.failing_calls(item).into_iter().next(),
-            _ => self.used.fault(Some(item.position), Way::Kill),
+            // The kill comes just after the commit before, if one input makes both.
+            Kind::EmbeddedCommit => {
+                let (used, step) = (self.used, self.used.step(item));
+                let earlier = used.commits_beside(step).into_iter().rfind(|it| *it < item.position);
+                let next =
+                    earlier.and_then(|it| next_with(used.steps(), (step.id.node, it), Way::Kill));
+                used.fault(next.or(Some(item.position)), Way::Kill)
+            }
+            Kind::File | Kind::Request | Kind::Statement => {
+                self.used.fault(Some(item.position), Way::Kill)
+            }
         }
     }
 }
