@@ -63,6 +63,13 @@ def route(method, path, token):
             mark = f"insert into a select '{order}' except select value from a"
             commit(mark, f"update stock set amount = amount + {1 if name == 'like' else 5}")
         ask()
+    if name == "double":
+        mark = f"insert into a select '{order}' except select value from a"
+        commit(mark, f"update orders set replies = replies * 2 + 2 where id = {order}")
+        ask()
+    if name == "price":
+        ask("POST /charges", order)
+        commit(f"update orders set closed = 7 where id = {order}")
     if name == "pair":
         commit(add("a"))
         with contextlib.suppress(sqlite3.Error):

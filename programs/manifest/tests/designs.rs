@@ -176,6 +176,11 @@ fn a_repetition_that_finds_its_work_done_changes_no_sum() {
     for step in ["PUT /like", "POST /refund"] {
         with("plain again", step).assert_run_fails(&fails_at(0), "[values: stock.amount", "");
     }
+    service("plain again", &format!("{ORDER}, 'POST /double/{{1.id}}'")).assert_run_fails(
+        &fails_at(0),
+        "[values: orders.replies",
+        "",
+    );
     with("plain none", "PUT /like").assert_run_passes(&fails_at(0));
     // It may count views beside their first visitors.
     with("plain again", "POST /like").assert_run_passes(&fails_at(0));
@@ -198,10 +203,8 @@ fn the_sweep_parts_two_commits_to_a_write_ahead_log() {
     let (kills, pair) = ("'crash', 'hold at call'", "'POST /pair'");
     for (faults, steps) in [(kills, pair), ("'failing sync'", pair), (kills, &[ORDER; 3].join(","))]
     {
-        let project = service("batch none", steps);
-        let text = std::fs::read_to_string(project.0.path().join("stormglass.toml")).unwrap();
-        project
-            .with("stormglass.toml", text.replace("'lost answer', 'rate limit'", faults))
+        service("batch none", steps)
+            .edited("'lost answer', 'rate limit'", faults)
             .assert_swept(&["steps take effect"]);
     }
 }
@@ -210,4 +213,20 @@ fn the_sweep_parts_two_commits_to_a_write_ahead_log() {
 #[ignore = "slow"]
 fn the_counts_in_a_json_object_are_compared() {
     service("plain none", "'POST /vote'").assert_run_fails(&fails_at(0), "a without polls", "");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_row_may_wait_for_the_number_that_a_call_with_a_key_returns() {
+    let lost = |nth| Event::Fault {
+        node: "outside-0",
+        name: "POST pay.test/charges: it takes effect, and the answer is lost",
+        nth,
+    };
+    service("plain none", &format!("{ORDER}, 'POST /price/{{1.id}}'")).assert_run_passes(&[
+        BUY,
+        lost(0),
+        lost(1),
+        lost(2),
+    ]);
 }

@@ -58,14 +58,12 @@ fn a_correct_application_survives_the_faults_at_its_commit() {
 
 #[test]
 #[ignore = "slow"]
-fn the_victim_of_a_deadlock_must_roll_back() {
-    tickets("aborted", "'deadlock victim'").assert_swept(&["victim of a deadlock"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_probe_finds_an_error_that_the_application_ignores() {
-    tickets("ignores", "'connection reset'").assert_swept(&["answered steps take effect once"]);
+fn probes_find_a_victim_without_a_rollback_and_an_ignored_error() {
+    let project = tickets("aborted", "'deadlock victim'");
+    project.assert_swept(&["victim of a deadlock"]);
+    project
+        .with("stormglass.toml", manifest("ignores", "'connection reset'", ""))
+        .assert_swept(&["answered steps take effect once"]);
 }
 
 #[test]
@@ -91,12 +89,12 @@ fn only_the_flows_with_a_changed_file_are_swept_again() {
 #[test]
 #[ignore = "slow"]
 fn the_first_steps_of_two_flows_are_swept_once_if_they_are_equal() {
-    let runs = |steps: &str| {
-        let text = manifest("none", "'connection reset'", "").replace("'GET /'", steps);
-        let report = tickets("none", "").with("stormglass.toml", text).swept();
-        report.scope().sweep.filter(|it| it.complete).expect("the sweep ends").runs
+    let runs = |it: &Project| {
+        it.swept().scope().sweep.filter(|it| it.complete).expect("the sweep ends").runs
     };
-    let [shared, apart] = ["'POST /', 'GET /'", "'GET /', 'POST /'"].map(runs);
+    let project = tickets("none", "'connection reset'").edited("'GET /'", "'POST /', 'GET /'");
+    let shared = runs(&project);
+    let apart = runs(&project.edited("'POST /', 'GET /'", "'GET /', 'POST /'"));
     assert!(shared < apart, "{shared} and {apart} runs");
 }
 
@@ -115,27 +113,18 @@ fn halls(flaw: &str, has_replica: bool) -> Project {
 
 #[test]
 #[ignore = "slow"]
-fn the_sweep_races_for_the_last_of_many_seats() {
-    halls("oversells", false)
-        .assert_swept(&["[limit: PUT /]", "halls.seats is enough for one user"]);
+fn the_sweep_races_for_the_last_of_many_seats_and_takes_locks_in_the_other_order() {
+    let project = halls("oversells", false);
+    project.assert_swept(&["[limit: PUT /]", "halls.seats is enough for one user"]);
+    project.edited("oversells", "unsorted").assert_swept(&["[race: PUT / gets 500]"]);
 }
 
 #[test]
 #[ignore = "slow"]
-fn the_sweep_takes_locks_in_the_other_order() {
-    halls("unsorted", false).assert_swept(&["[race: PUT / gets 500]"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn the_sweep_lets_a_replica_lag() {
-    halls("lags", true).assert_swept(&["[lag: GET /mine gets 404]", "replica-0 lags behind db-0"]);
-}
-
-#[test]
-#[ignore = "slow"]
-fn sorted_locks_and_a_second_read_from_the_primary_pass() {
-    let report = halls("none", true).swept();
+fn a_replica_lags_but_sorted_locks_and_a_second_read_from_the_primary_pass() {
+    let project = halls("lags", true);
+    project.assert_swept(&["[lag: GET /mine gets 404]", "replica-0 lags behind db-0"]);
+    let report = project.edited("lags", "none").swept();
     assert!(report.passed, "{report}");
 }
 
@@ -178,4 +167,56 @@ fn two_users_race_at_a_later_write_to_sqlite() {
 fn a_late_double_click_may_replace_a_later_edit() {
     let report = ballots("none", ["pick-tea", "pick-tea-milk"]).swept();
     assert!(report.passed && report.swept_runs() > 4, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_edit_must_not_lose_the_old_rows_if_its_user_gives_up() {
+    let report = kept_sweep(&ballots("apart", ["pick-tea", "pick-tea-milk"]));
+    assert!(
+        report.failures.iter().any(|it| it.signature.contains("[lost: POST /pick-tea-milk")),
+        "{report}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_power_fails_after_an_answer_that_closes_its_connection() {
+    ballots("unsynced", ["join", "vote"])
+        .edited("'kill', 'hold at call'", "'power failure'")
+        .assert_swept(&["namely too few"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_json_list_must_not_lose_an_item_but_may_keep_only_the_latest() {
+    ballots("early", ["sign", "join"]).assert_swept(&["values: recent.names"]);
+    let busy = ballots("none", ["sign", "join"]).edited("operations = 1", "operations = 12");
+    busy.assert_passes(1);
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_rows_must_not_keep_a_flag_that_only_one_has_in_turns() {
+    ballots("early", ["join", "chair"])
+        .assert_swept(&["[limit: POST /chair", "chairs.is_current is 2"]);
+    let correct = ballots("none", ["join", "chair"]).swept();
+    assert!(correct.passed, "{correct}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retry_must_complete_a_commit_that_only_a_page_shows() {
+    let steps = "{ request = 'POST /note/{fresh}', json = { text = '{fresh}' } }, 'POST /claim/{fresh}', 'GET /notes/{fresh}'";
+    let claims =
+        |flaw| ballots(flaw, ["a", "b"]).edited("'POST /a/{fresh}', 'POST /b/{fresh}'", steps);
+    claims("skips").assert_swept(&["[lost: POST /claim"]);
+    let correct = claims("none").swept();
+    assert!(correct.passed, "{correct}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_rows_must_not_have_the_same_running_balance() {
+    ballots("early", ["join", "spend"]).assert_swept(&["the same entries.balance"]);
 }

@@ -31,8 +31,8 @@ fn a_report_names_its_tables_its_dropped_writes_and_its_idle_lines() {
     assert_eq!(compared(&report), ["a in /tmp/app.db of web-0", "b in /tmp/app.db of web-0"]);
     let scope = report.scope();
     assert_eq!(
-        [&scope.left_out[0].name, &scope.dropped_requests[0].name],
-        ["c", "POST /cancelled"]
+        [&scope.left_out[0].name, &scope.left_out[1].name, &scope.dropped_requests[0].name],
+        ["a repeated POST /abc", "c", "POST /cancelled"]
     );
     assert_eq!(scope.unused_accepts, ["rows: d"]);
     assert!(scope.sweep.is_some_and(|it| it.complete));

@@ -28,6 +28,8 @@ const SECOND: u64 = 6;
 pub(crate) enum Detour {
     /// The user does not repeat this step, and makes no later one.
     GivesUp(usize),
+    /// The user repeats this step after an error, and makes no later one.
+    Retries(usize),
     /// The user loads the pages while this step is open, and makes no later one.
     Looks(usize),
     /// The user sends this step while an earlier one is open. If that one only reads, the user makes no later step.
@@ -166,6 +168,14 @@ impl Trip {
         [0, SECOND].map(|it| self.replay.number().wrapping_add(it))
     }
 
+    /// True if it only adds a second user, who makes the steps in their usual order.
+    pub(crate) fn has_usual_order(&self) -> bool {
+        matches!(
+            self.detours[..],
+            [Detour::Second] | [Detour::Gathers(_), Detour::Resumes, Detour::Second]
+        )
+    }
+
     /// The replay after a step of its own, if that has succeeded.
     pub(crate) fn after(&self, step: usize) -> Option<&Replay> {
         self.answers[0].iter().filter(|it| it.step == step).find_map(|it| it.success.as_ref())
@@ -174,7 +184,7 @@ impl Trip {
     /// The write after which its user has left, to come back to the pages later.
     pub(crate) fn last_write(&self) -> Option<usize> {
         match *self.detours.last()? {
-            Detour::GivesUp(step) | Detour::Looks(step) => Some(step),
+            Detour::GivesUp(step) | Detour::Retries(step) | Detour::Looks(step) => Some(step),
             Detour::Overtakes(step) if self.replay.flow().steps().get(self.open)?.is_query() => {
                 Some(step)
             }
@@ -204,7 +214,7 @@ fn gatherings(steps: &[Step]) -> impl Iterator<Item = Planned> {
     })
 }
 
-/// The detours at the writes that have pages.
+/// The overlaps of writes with their pages.
 fn around_pages(pages: &[Page], steps: &[Step]) -> Vec<Planned> {
     let mut all = Vec::new();
     for write in BTreeSet::from_iter(pages.iter().map(|it| it.write)) {
@@ -213,7 +223,6 @@ fn around_pages(pages: &[Page], steps: &[Step]) -> Vec<Planned> {
                 .iter()
                 .filter(|it| it.write == write && it.statuses.0.is_some() && !it.new.is_empty())
         };
-        all.push((write, Occasion::Failure(stage(steps, write)), vec![Detour::GivesUp(write)]));
         all.extend(
             changed()
                 .next()
@@ -235,11 +244,30 @@ impl Studied {
         (0..self.detours.len()).flat_map(|flow| self.variations_of(flows, flow)).collect()
     }
 
+    /// The detours that can show the harm of a step's failure, where the footprints cannot.
+    fn after_failure(&self, id @ StepId { flow, step }: StepId) -> impl Iterator<Item = Detour> {
+        let pages = Vec::from_iter(self.detours[flow].pages.iter().filter(|it| it.write == step));
+        let gives_up = !pages.is_empty() || self.footprints.dips_of(id).next().is_some();
+        // The retry of a step that adds up does all of its work again.
+        let retries = pages.iter().any(|it| !it.new.is_empty())
+            && self.footprints.has_unseen_commit(id)
+            && !self.footprints.adds_up(id);
+        gives_up
+            .then_some(Detour::GivesUp(step))
+            .into_iter()
+            .chain(retries.then_some(Detour::Retries(step)))
+    }
+
     fn variations_of(&self, flows: &Flows, flow: usize) -> Vec<Variation> {
         let (Detours { pages, orders, events, is_reversible, edges, .. }, steps) =
             (&self.detours[flow], flows.listed[flow].steps());
         let stage = |step| stage(steps, step);
-        let mut all = around_pages(pages, steps);
+        let failures = (0..steps.len()).flat_map(|step| {
+            let detours = self.after_failure(StepId { flow, step });
+            detours.map(move |it| (step, Occasion::Failure(stage(step)), vec![it]))
+        });
+        let mut all = Vec::from_iter(failures);
+        all.extend(around_pages(pages, steps));
         for &Order { first, second, .. } in orders {
             all.push((first, Occasion::Stall(stage(first)), vec![Detour::Overtakes(second)]));
             let are_events = [first, second]

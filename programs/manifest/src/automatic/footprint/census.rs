@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use stormglass_outside::{Effect, Repetition};
 use stormglass_stores::{Cell, Table};
@@ -133,13 +134,14 @@ impl Census {
             let is_foreign_key = table.foreign_keys.contains(column);
             for cell in rows.iter().map(|row| &row[position]).filter(|it| !is_empty(it)) {
                 filled += times;
-                match (amount_in(cell), cell) {
-                    // The id of the newest row grows like a counter, until a rollback skips one.
-                    (Some(number), _) if !is_foreign_key => sum = sum.wrapping_add(number),
-                    (_, Cell::Text(text)) if is_word(text) => {
-                        *words.entry(text).or_default() += times
-                    }
-                    _ => {}
+                // The id of the newest row grows like a counter, until a rollback skips one.
+                let amount =
+                    amount_in(cell).or_else(|| length_in(cell)).filter(|_| !is_foreign_key);
+                sum = sum.wrapping_add(amount.unwrap_or(0));
+                if let Cell::Text(text) = cell
+                    && is_word(text)
+                {
+                    *words.entry(text).or_default() += times;
                 }
             }
             let column = Column { table: name.to_owned(), name: column.clone() };
@@ -162,6 +164,11 @@ impl Census {
         self.0.get(quantity).copied().unwrap_or(0)
     }
 
+    /// Number of the rows that have a state, or a flag whose sum this is.
+    pub(super) fn rows_with(&self, quantity: &Quantity) -> i128 {
+        self.amount(quantity) / if quantity.is_sum() { ONE } else { 1 }
+    }
+
     /// The quantities that are not 0.
     pub(crate) fn quantities(&self) -> impl Iterator<Item = &Quantity> {
         self.0.keys()
@@ -180,6 +187,16 @@ pub(super) fn amount_in(cell: &Cell) -> Option<i128> {
         Cell::Text(text) if text.starts_with("{\"") => {
             let counts: BTreeMap<String, i64> = serde_json::from_str(text).ok()?;
             Some(counts.into_values().map(|it| i128::from(it) * ONE).sum())
+        }
+        _ => None,
+    }
+}
+
+/// The length of a JSON list in a cell, as an amount.
+pub(super) fn length_in(cell: &Cell) -> Option<i128> {
+    match cell {
+        Cell::Text(text) if text.starts_with('[') => {
+            Some(serde_json::from_str::<Vec<IgnoredAny>>(text).ok()?.len() as i128 * ONE)
         }
         _ => None,
     }

@@ -192,6 +192,7 @@ impl Checker {
         if matches!(verdict, Verdict::Fits) {
             all.extend(outcome.of_detour().into_iter().chain(outcome.lost_values(&self.automatic)));
             all.extend(outcome.double_numbers(&self.automatic));
+            all.extend(outcome.shared_states(&self.automatic));
         }
         all.splice(..0, outcome.foreign_values());
         all.extend(ledger.unusual.iter().map(|(step, Mishap { replay, text })| Finding {

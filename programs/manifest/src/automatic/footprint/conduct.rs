@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::census::{ONE, Quantity};
+use super::census::{Census, ONE, Quantity};
 use super::model::Work;
 use super::snapshot::Change;
 use super::states::Vocabulary;
@@ -57,8 +57,13 @@ impl Conduct {
         let subjects = Some(BTreeSet::from_iter(new.map(|it| it.table.clone())))
             .filter(|it| it.len() == 1 && is_about_new);
         let (prompt_commits, has_background) = (prompt.len() as u32, !later.is_empty());
-        let work =
-            Work { tables, subjects: subjects.unwrap_or_default(), prompt_commits, has_background };
+        let work = Work {
+            tables,
+            subjects: subjects.unwrap_or_default(),
+            prompt_commits,
+            dips: dips(prompt),
+            has_background,
+        };
         let commits = Vec::from_iter(prompt.iter().chain(later));
         for (position, commit) in commits.iter().enumerate() {
             let rest = &commits[position + 1..];
@@ -88,4 +93,15 @@ impl Conduct {
         sequels.insert(next.clone());
         self.attempts.extend((sequels.len() > 1).then(|| quantity.clone()));
     }
+}
+
+/// See [`Work::dips`].
+fn dips(commits: &[Change]) -> BTreeSet<Quantity> {
+    let (mut sum, mut lows) = (Census::default(), Vec::new());
+    for (quantity, amount) in commits.iter().flat_map(|it| it.amounts.iter()) {
+        sum.add(quantity.clone(), amount);
+        lows.push((quantity, sum.amount(quantity)));
+    }
+    lows.retain(|(quantity, low)| *low < sum.amount(quantity).min(0));
+    lows.into_iter().map(|it| it.0.clone()).collect()
 }

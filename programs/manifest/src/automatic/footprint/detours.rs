@@ -10,11 +10,10 @@ use stormglass_flows::{Flow, Replay, Sign};
 use super::census::{Column, ONE, Quantity};
 use super::finding::Finding;
 use super::model::{Footprints, Measure, Rule};
+use super::outcomes::Run;
 use super::round::Round;
-use super::serials::duplicate;
 use super::snapshot::Snapshot;
-use super::values::{flaw_of_page, names_in};
-use crate::automatic::Automatic;
+use super::values::flaw_of_page;
 use crate::flows::detour::{Detour, Edge, Order, Page, Trip};
 use crate::flows::study::Studied;
 use crate::flows::{Flows, Mishap, StepId};
@@ -33,7 +32,7 @@ pub(super) struct Outcome<'o> {
 }
 
 /// The opposite order of two writes that have overlapped, if both have succeeded at once. A refusal may report their conflict.
-fn order_of<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Order> {
+pub(super) fn order_of<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Order> {
     let mut all = studied.detours[trip.flow].orders.iter();
     let order =
         all.find(|it| it.first == trip.open && trip.detours == [Detour::Overtakes(it.second)])?;
@@ -87,12 +86,6 @@ fn forbid_repetition(footprints: &mut Footprints, step: StepId, logs: &BTreeSet<
     }
 }
 
-/// True if the manifest accepts any difference of a column, or of the rows of its table.
-fn is_accepted(automatic: &Automatic, column: &Column) -> bool {
-    let quantity = Quantity::Filled(column.clone());
-    quantity.rows().iter().chain([&quantity]).any(|it| automatic.accepts(&it.name()))
-}
-
 impl Outcome<'_> {
     /// The footprints of which any one may explain the data. There are none if the right data are unknown.
     pub(super) fn footprints(&self) -> Vec<Cow<'_, Footprints>> {
@@ -102,8 +95,8 @@ impl Outcome<'_> {
             return vec![own];
         };
         match (&trip.detours[..], order_of(self.studied, trip)) {
-            ([Detour::Second] | [Detour::Gathers(_), Detour::Resumes, Detour::Second], _)
-            | (_, Some(Order { is_possible: false, .. })) => {}
+            _ if trip.has_usual_order() => {}
+            (_, Some(Order { is_possible: false, .. })) => {}
             (&[Detour::Redelivers(step)], _) => {
                 let events = self.studied.detours[flow].events.iter().filter(|it| it.0 == step);
                 events.for_each(|(_, logs)| {
@@ -159,7 +152,7 @@ impl Outcome<'_> {
     }
 
     /// True if the application has recorded that some work has failed or is not finished.
-    fn has_open_work(&self, counts: impl Fn(&str) -> bool) -> bool {
+    pub(super) fn has_open_work(&self, counts: impl Fn(&str) -> bool) -> bool {
         let signs = self.studied.footprints.signs(&self.round.snapshot);
         signs.iter().any(|(table, it)| counts(table) && it.failed + it.unfinished + it.strange > 0)
     }
@@ -168,14 +161,44 @@ impl Outcome<'_> {
         let Some(trip) = &self.round.ledger.trip else { return Vec::new() };
         let pages =
             pages_of(self.studied, trip).into_iter().filter_map(|it| self.of_page(trip, it));
-        pages.chain(self.of_earlier_user(trip)).chain(self.of_edge(trip)).collect()
+        pages
+            .chain(self.of_earlier_user(trip))
+            .chain(self.of_dip(trip))
+            .chain(self.of_edge(trip))
+            .collect()
+    }
+
+    /// A step that a retry would complete may stay half done. But it must not lose data that exist before and after it,
+    /// unless a row shows that its work is open.
+    fn of_dip(&self, Trip { flow, detours, .. }: &Trip) -> Option<Finding> {
+        let (&[Detour::GivesUp(step)], Round { ledger, snapshot, .. }) = (&detours[..], self.round)
+        else {
+            return None;
+        };
+        let (step, footprints) =
+            (StepId { flow: *flow, step }, self.studied.footprints.valid_for(ledger));
+        footprints.signs(snapshot).values().all(|it| *it == Default::default()).then_some(())?;
+        let run = Run::new(&footprints, ledger, snapshot);
+        let lack = |it: &Measure| run.found(it) - it.allowed(ledger).low;
+        let measure @ Measure { quantity, .. } =
+            footprints.dips_of(step).find(|it| lack(it) < 0)?;
+        let (place, by) = (quantity.place(), quantity.change(lack(measure)));
+        let fact = format!(
+            "{} stays at {by} from its value before or after the step, unless the user retries",
+            quantity.subject()
+        );
+        let harm = format!("removes the old {place} without saving the new");
+        Some(
+            Finding::of(Flaw::Lost, (self.flows, step), &place, harm, vec![fact])
+                .in_table(quantity.owner()),
+        )
     }
 
     fn of_page(&self, trip @ Trip { flow, replay, .. }: &Trip, page: &Page) -> Option<Finding> {
         let [write, read] = [page.write, page.read].map(|step| StepId { flow: *flow, step });
         // After an error, a redirect may lead to its message.
-        let is_unseen = matches!(trip.detours[..], [Detour::GivesUp(_)])
-            && trip.answers[0].iter().any(|it| it.status >= 300);
+        let is_unseen = matches!(trip.detours[..], [Detour::GivesUp(_) | Detour::Retries(_)])
+            && trip.answers[0].last().is_some_and(|it| it.status >= 300);
         let is_written =
             trip.after(page.write).is_some() && !is_unseen && !self.has_open_work(|_| true);
         let (flaw, sign) = flaw_of_page(
@@ -301,99 +324,5 @@ impl Outcome<'_> {
             )
         };
         self.round.ledger.foreign.iter().map(finding).collect()
-    }
-
-    /// The texts of whole replays that their rows lack. A table with accepted findings may lack any.
-    pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
-        let (Round { ledger, snapshot, .. }, mut all) = (self.round, Vec::new());
-        let is_usual = |it: &Trip| {
-            matches!(it.detours[..], [Detour::Second | Detour::Redelivers(_)])
-                || order_of(self.studied, it).is_some_and(|it| it.has_usual_values)
-        };
-        for &(flow, number) in ledger
-            .whole
-            .iter()
-            .filter(|it| ledger.trip.iter().all(is_usual) && !ledger.doubled.contains_key(&it.1))
-        {
-            let replay = Replay::new(self.read[flow].clone(), number);
-            for (nth, column) in self.studied.values.lost(flow, &replay, snapshot) {
-                if !is_accepted(automatic, &column) && !self.has_open_work(|_| true) {
-                    let (quantity, (step, text)) =
-                        (Quantity::Filled(column), replay.texts().swap_remove(nth));
-                    let (place, at) = (quantity.place(), (self.flows, StepId { flow, step }));
-                    let (harm, fact) = (
-                        format!("loses a value of {place}"),
-                        format!("no row has {text:?}, although all steps have succeeded"),
-                    );
-                    all.push(
-                        Finding::of(Flaw::Lost, at, &place, harm, vec![fact])
-                            .in_table(quantity.owner()),
-                    );
-                }
-            }
-        }
-        all
-    }
-
-    /// The step that has probably written a column: one that has failed, or else one that fills it.
-    fn writer_of(&self, column: &Column) -> Option<StepId> {
-        let (footprints, filled) = (&self.studied.footprints, Quantity::Filled(column.clone()));
-        let filled = footprints.measures.iter().find(|it| it.quantity == filled);
-        let writers = footprints.works.iter().filter(|it| it.1.tables.contains(&column.table));
-        writers.map(|it| it.0).min_by_key(|step| {
-            let tally = self.round.ledger.of(*step);
-            (
-                tally.unanswered + tally.repeated == 0,
-                filled.is_none_or(|it| it.effect(*step).first <= 0),
-            )
-        })
-    }
-
-    /// The serial numbers that two rows have. A row of a further attempt may rightly repeat the number of its item.
-    pub(super) fn double_numbers(&self, automatic: &Automatic) -> Vec<Finding> {
-        let Round { ledger, snapshot, .. } = self.round;
-        if ledger.has_repetitions() || ledger.trip.is_some() {
-            return Vec::new();
-        }
-        let finding = |column @ Column { table, name }: &Column| {
-            let number = duplicate(column, snapshot).filter(|_| !is_accepted(automatic, column))?;
-            let rows = Quantity::Rows(table.clone());
-            let measure = self.studied.footprints.measures.iter().find(|it| it.quantity == rows)?;
-            let is_usual =
-                snapshot.census().amount(&rows) == measure.base + measure.of_answered(ledger);
-            (is_usual && !self.has_open_work(|_| true)).then_some(())?;
-            let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
-            let harm = format!("gives two rows the same {place}");
-            let fact = format!("two rows have {number}, and in turns each gets the next number");
-            Some(Finding::of(Flaw::OverLimit, at, &place, harm, vec![fact]).in_table(table))
-        };
-        self.studied.values.serials.iter().filter_map(finding).collect()
-    }
-
-    /// The rows of the run that name a missing or empty file. A row in a passing or failed state may do so.
-    pub(super) fn missing_files(&self, automatic: &Automatic) -> Vec<Finding> {
-        let Round { files: Some(files), snapshot, .. } = self.round else {
-            return Vec::new();
-        };
-        let rows = snapshot.written_since(self.base);
-        let missing = names_in(&rows).filter_map(|(column, name)| {
-            let (_, least) = self.studied.values.files.iter().find(|it| it.0 == column)?;
-            let name = name.filter(|it| files.get(*it) < Some(least))?;
-            (!is_accepted(automatic, &column)).then_some((column, name))
-        });
-        let finding = |(column, file): (Column, &str)| {
-            let (step, Column { table, name }) = (self.writer_of(&column)?, column);
-            let place = format!("{table}.{name}");
-            let state = if files.contains_key(file) { "is empty" } else { "does not exist" };
-            let (harm, fact) = (
-                format!("leaves a row in {table} without its file"),
-                format!("{place} names {file}, which {state}"),
-            );
-            (!self.has_open_work(|it| it == table)).then(|| {
-                Finding::of(Flaw::MissingFile, (self.flows, step), &place, harm, vec![fact])
-                    .in_table(&table)
-            })
-        };
-        missing.filter_map(finding).collect()
     }
 }

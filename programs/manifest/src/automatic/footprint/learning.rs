@@ -30,6 +30,9 @@ pub(crate) struct Trials {
     pub(crate) updated: BTreeSet<Column>,
     filled: BTreeSet<Column>,
     numbers: BTreeSet<Column>,
+    lists: BTreeSet<Column>,
+    /// The states and flags that steps take from one row to another.
+    handed_on: BTreeMap<Quantity, StepId>,
     at_rest: Vocabulary,
     /// The further trials only repeat the steps of the earlier ones.
     pub(crate) is_repeating: bool,
@@ -40,6 +43,7 @@ impl Trials {
     /// Adds the change that one answered step has made.
     pub(crate) fn add_step(&mut self, step: StepId, change: Change) {
         self.add_updates(&change, |_| true);
+        self.handed_on.extend(change.handed_on().map(|it| (it.clone(), step)));
         if self.firsts.contains_key(&step) {
             return self.add(Ledger::of_answered([step]), change);
         }
@@ -60,6 +64,7 @@ impl Trials {
     pub(crate) fn add_updates(&mut self, change: &Change, counts: impl Fn(&&Column) -> bool) {
         self.updated.extend(change.updated.iter().filter(&counts).cloned());
         self.filled.extend(change.filled.iter().filter(&counts).cloned());
+        self.lists.extend(change.lists.iter().filter(&counts).cloned());
         self.numbers.extend(change.numbers.iter().filter(&counts).cloned());
     }
 
@@ -101,12 +106,23 @@ impl Trials {
                 && self.firsts.values().all(is_equal)
         };
         let mut done = first.quantities().filter(is_untouched);
-        !is_recorded && amount == first.amount(sum) && done.any(|it| is_amount || counts(it))
+        !is_recorded
+            && amount.signum() == first.amount(sum).signum()
+            && done.any(|it| is_amount || counts(it))
     }
 
     pub(crate) fn add(&mut self, steps: Ledger, change: Change) {
         self.at_rest.add(&change, self.is_repeating);
         self.tests.push((steps, change.amounts));
+    }
+
+    /// See [`Values::exclusive`](super::values::Values::exclusive). `latest` has the data after many replays.
+    pub(crate) fn exclusive(&self, latest: &Snapshot) -> Vec<(Quantity, StepId)> {
+        let census = latest.census();
+        let is_steady = |it| self.firsts.values().all(|change| change.amount(it) == 0);
+        let all =
+            self.handed_on.iter().filter(|(it, _)| census.rows_with(it) == 1 && is_steady(it));
+        all.map(|(it, step)| (it.clone(), *step)).collect()
     }
 
     /// The quantities that any step changes.
@@ -193,16 +209,20 @@ impl Trials {
         let effects = effects.filter(|it| (it.first, it.again) != (0, 0)).collect();
         let is_bookkeeping = conduct.tokens.contains(quantity.owner())
             || quantity.rows().iter().chain([&quantity]).any(|it| conduct.attempts.contains(it));
+        let is_length = matches!(&quantity, Quantity::Sum(it) if self.lists.contains(it));
         let rule = match &quantity {
             _ if conduct.tries.contains(&quantity) => Rule::AtLeast,
             Quantity::Rows(_) | Quantity::Sum(_) if is_bookkeeping => Rule::Bookkeeping,
+            // A list may also record a failed attempt.
+            _ if is_length => Rule::Atomic,
             Quantity::Rows(_) | Quantity::Sum(_) => Rule::Exact,
             _ if is_bookkeeping => Rule::AtLeast,
             Quantity::Calls { may_repeat: true, .. } => Rule::AtLeast,
             Quantity::Word(column, _) if !self.updated.contains(column) => Rule::AtLeast,
             _ => Rule::Atomic,
         };
-        let measure = Measure { quantity, rule, base: 0, effects, bears_repetitions: true };
+        let measure =
+            Measure { quantity, rule, base: 0, effects, is_length, bears_repetitions: true };
         Measure { bears_repetitions: measure.fits(&self.after_repetitions), ..measure }
     }
 }

@@ -16,6 +16,7 @@
 //! | `residue` | describes that defect in the application's terms |
 //! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
 //! | `serials` | finds the columns that number their rows, and a number that two rows have |
+//! | `rows` | the findings about those texts, files and numbers |
 //! | `detours` | the right outcomes if a user has left the course of a flow |
 //! | `checker`, `round`, `finding` | the agent that does so after the faults, until the system has caught up |
 
@@ -31,6 +32,7 @@ pub(crate) mod model;
 mod outcomes;
 mod residue;
 mod round;
+mod rows;
 pub(crate) mod serials;
 pub(crate) mod snapshot;
 mod states;

@@ -11,6 +11,9 @@ use super::snapshot::Snapshot;
 use super::states::{Signs, States};
 use crate::flows::{Ledger, StepId};
 
+/// A list may keep only its latest items. The study shows that it has room for those of so many replays.
+const FEW_REPLAYS: usize = 4;
+
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Footprints {
     pub(crate) measures: Vec<Measure>,
@@ -34,7 +37,9 @@ pub(crate) struct Measure {
     /// Its amount before the first request.
     pub(super) base: i128,
     pub(super) effects: Vec<Effect>,
-    /// They also hold after a repeated step. The lines of an order do not, if an item gets into its cart twice.
+    /// It adds up the lengths of lists.
+    pub(super) is_length: bool,
+    /// The effects also hold after a repeated step. The lines of an order do not, if an item gets into its cart twice.
     pub(super) bears_repetitions: bool,
 }
 
@@ -72,6 +77,8 @@ pub(super) struct Work {
     pub(super) subjects: BTreeSet<String>,
     /// Number of its commits before the answer.
     pub(super) prompt_commits: u32,
+    /// The quantities that are lower between those commits than before and after them, as when it deletes rows and adds new ones.
+    pub(super) dips: BTreeSet<Quantity>,
     /// It goes on after the answer.
     pub(super) has_background: bool,
 }
@@ -110,8 +117,12 @@ impl Footprints {
     /// The footprints that hold for the requests of a ledger.
     pub(super) fn valid_for(&self, ledger: &Ledger) -> Cow<'_, Footprints> {
         let mut valid = Cow::Borrowed(self);
-        if ledger.has_repetitions() && self.measures.iter().any(|it| !it.bears_repetitions) {
-            valid.to_mut().measures.retain(|it| it.bears_repetitions);
+        let holds = |it: &Measure| {
+            (it.bears_repetitions || !ledger.has_repetitions())
+                && (!it.is_length || ledger.begun <= FEW_REPLAYS)
+        };
+        if !self.measures.iter().all(holds) {
+            valid.to_mut().measures.retain(holds);
         }
         valid
     }
@@ -119,6 +130,20 @@ impl Footprints {
     /// The steps that change any data.
     pub(crate) fn steps(&self) -> impl Iterator<Item = StepId> {
         self.works.iter().map(|it| it.0)
+    }
+
+    /// True if a step has a later commit that changes no compared quantity, as when it gives a row another parent.
+    pub(crate) fn has_unseen_commit(&self, step: StepId) -> bool {
+        let commits = self.works.iter().find(|it| it.0 == step).map_or(0, |it| it.1.prompt_commits);
+        (1..commits).any(|stage| self.measures.iter().all(|it| it.effect(step).stage != stage))
+    }
+
+    /// The compared rows and sums that a step lowers in passing.
+    pub(crate) fn dips_of(&self, step: StepId) -> impl Iterator<Item = &Measure> {
+        let work = self.works.iter().find(|it| it.0 == step);
+        self.measures.iter().filter(move |it| {
+            it.rule == Rule::Exact && work.is_some_and(|(_, own)| own.dips.contains(&it.quantity))
+        })
     }
 
     /// True if a step changes more than bookkeeping.

@@ -114,12 +114,7 @@ impl<'r> Run<'r> {
                 Span::up_to(effect.first).with(effect.again) * u32::from(!it.is_atomic())
             }));
             // A row that still waits for its payment records the open call, and any repetition completes both.
-            if self
-                .footprints
-                .measures
-                .iter()
-                .all(|it| it.rule != Rule::Exact || it.effect(step).first == 0)
-            {
+            if self.only_completes_rows(step) {
                 all.push(self.choice(step, tally.unanswered, |it, effect| {
                     Span::up_to(effect.first) * (it.quantity.is_call() && effect.again == 0).into()
                 }));
@@ -140,6 +135,14 @@ impl<'r> Run<'r> {
             }
         }
         all
+    }
+
+    /// True if a step only sets states and fills empty columns, and neither adds a row nor moves an amount.
+    fn only_completes_rows(&self, step: StepId) -> bool {
+        let own = || self.footprints.measures.iter().filter(|it| it.effect(step).first != 0);
+        let is_filled =
+            |column| own().any(|it| matches!(&it.quantity, Quantity::Filled(its) if its == column));
+        own().all(|it| it.rule != Rule::Exact || it.quantity.column().is_some_and(is_filled))
     }
 
     /// Number of the double clicks that may have come after a later step had undone their step, as a logout undoes a login.

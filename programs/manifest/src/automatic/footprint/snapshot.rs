@@ -6,7 +6,7 @@ use std::sync::Arc;
 use stormglass_outside::{Effect, Repetition};
 use stormglass_stores::{Cell, Contents, Table};
 
-use super::census::{Census, Column, Quantity, amount_in, is_empty};
+use super::census::{Census, Column, ONE, Quantity, amount_in, is_empty, is_word, length_in};
 
 /// Most rows of a table whose earlier versions are looked for in one change.
 const MOST_PAIRED: usize = 100;
@@ -38,6 +38,10 @@ pub(crate) struct Change {
     pub(crate) filled: BTreeSet<Column>,
     /// Those in which a number has changed.
     pub(crate) numbers: BTreeSet<Column>,
+    /// Those in which that number is the length of a list.
+    pub(crate) lists: BTreeSet<Column>,
+    /// The states and flags that a row has lost.
+    pub(crate) cleared: BTreeSet<Quantity>,
     /// The new and the updated rows.
     pub(crate) written: Vec<Row>,
     pub(crate) calls: Vec<Effect>,
@@ -138,7 +142,16 @@ impl Change {
                 let column = Column { table: name.to_owned(), name: column.to_owned() };
                 self.filled.extend(cells.into_iter().any(is_empty).then(|| column.clone()));
                 let has_number = !is_key && cells.iter().any(|it| amount_in(it).is_some());
-                self.numbers.extend(has_number.then(|| column.clone()));
+                let has_list = length_in(cells[0]) != length_in(cells[1]);
+                self.lists.extend(has_list.then(|| column.clone()));
+                self.numbers.extend((has_number || has_list).then(|| column.clone()));
+                self.cleared.extend(match cells {
+                    [_, Cell::Text(word)] if is_word(word) => {
+                        Some(Quantity::Word(column.clone(), word.clone()))
+                    }
+                    [Cell::Number(0), Cell::Number(ONE)] => Some(Quantity::Sum(column.clone())),
+                    _ => None,
+                });
                 self.updated.insert(column);
             }
         }
@@ -152,6 +165,11 @@ impl Change {
             Quantity::Filled(column) => self.filled.get(column),
             _ => None,
         })
+    }
+
+    /// The states and flags that have gone from one row to another.
+    pub(super) fn handed_on(&self) -> impl Iterator<Item = &Quantity> {
+        self.cleared.iter().filter(|it| self.amounts.amount(it) == 0)
     }
 
     /// The quantities that have changed, with the sums in which an amount has only moved between rows.

@@ -10,7 +10,7 @@ use stormglass_machine::NodeId;
 use stormglass_process::internal::Peers;
 use stormglass_stores::Cell;
 
-use super::census::Column;
+use super::census::{Column, Quantity};
 use super::snapshot::{Row, Snapshot};
 use crate::flows::StepId;
 use crate::flows::detour::Page;
@@ -35,6 +35,8 @@ pub(crate) struct Values {
     pub(crate) files: Vec<(Column, Stored)>,
     /// The columns that give each row the next number.
     pub(crate) serials: BTreeSet<Column>,
+    /// The states and flags that only one row has at a time, such as `live`, each with the step that hands it on.
+    pub(crate) exclusive: Vec<(Quantity, StepId)>,
 }
 
 /// The state of a file or an object.

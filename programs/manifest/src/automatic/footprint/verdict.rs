@@ -135,7 +135,7 @@ impl Run<'_> {
         for measure @ Measure { quantity, effects, .. } in &self.footprints.measures {
             let involved = self.works().filter(|(step, work)| match effects.is_empty() {
                 true => work.tables.contains(quantity.owner()),
-                false => effects.iter().any(|it| it.step == *step),
+                false => effects.iter().any(|it| it.step == *step) || work.dips.contains(quantity),
             });
             let involved = Vec::from_iter(involved);
             let steps = Vec::from_iter(involved.iter().map(|it| it.0));

@@ -160,9 +160,11 @@ impl Client {
             _ => {}
         }
         match detour {
-            Detour::GivesUp(_) | Detour::Looks(_) | Detour::Overtakes(_) | Detour::Repeats => {
-                self.errands.answers.push((new.id, Answer::Done))
-            }
+            Detour::GivesUp(_)
+            | Detour::Retries(_)
+            | Detour::Looks(_)
+            | Detour::Overtakes(_)
+            | Detour::Repeats => self.errands.answers.push((new.id, Answer::Done)),
             _ => self.open.push(new),
         }
     }
@@ -248,7 +250,7 @@ impl Client {
             return Turn::Stop((now >= open.deadline).then_some(None));
         }
         let Some(step) = step else { return Turn::Usual };
-        if last.is_some_and(|it| step > it || open.errors > 0) {
+        if last.is_some_and(|it| step > it || open.errors > 0 && detour != Detour::Retries(it)) {
             return Turn::Stop(Some(Some(remark("the user leaves"))));
         } else if matches!(detour, Detour::Approaches(edge, _) if edge == step) {
             self.errands.parked = Some(open.replay.clone());

@@ -12,6 +12,7 @@ use crate::Manifest;
 use crate::automatic::footprint::census::{Column, Quantity};
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::model::{Footprints, Measure, Rule};
+use crate::flows::{Flows, StepId};
 use crate::gaps::warn;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -33,6 +34,7 @@ pub(super) enum Reason {
     LateWork,
     Detours,
     SameKey,
+    AddsUp,
     Failed,
     Large,
     Expiring,
@@ -62,6 +64,7 @@ impl fmt::Display for Reason {
             Reason::LateWork => "the flows have too many writes, or fail when a user leaves halfway",
             Reason::Detours => "the system has failed while they were tried in turns",
             Reason::SameKey => "all replays send one idempotency key, so only the first call takes effect",
+            Reason::AddsUp => "it takes effect again even without faults (`event = true` in its step forbids that)",
             Reason::Failed => "the application has recorded a failure",
             Reason::Large => "the table is so large that its rows are only counted",
             Reason::Expiring => "the keys expire",
@@ -159,6 +162,15 @@ impl Extent {
         let effects = BTreeSet::from_iter(trials.quantities().iter().map(Quantity::place));
         self.left_out.extend(
             patterns.into_iter().filter(|it| !effects.contains(it)).map(|it| (it, Reason::SameKey)),
+        );
+    }
+
+    /// Notes the steps that a retry or a double click may apply twice.
+    pub(super) fn leave_out_repetitions(&mut self, flows: &Flows, footprints: &Footprints) {
+        let is_free = |it: &StepId| !flows.step(*it).is_read() && flows.step(*it).once().is_none();
+        let steps = footprints.steps().filter(|it| footprints.adds_up(*it)).filter(is_free);
+        self.left_out.extend(
+            steps.map(|it| (format!("a repeated {}", flows.operation(it)), Reason::AddsUp)),
         );
     }
 

@@ -101,6 +101,7 @@ impl Student<'_, '_> {
         Ok(Values {
             kept,
             serials: serials::columns(&bench.latest, &bench.survey.base),
+            exclusive: self.trials.exclusive(&bench.latest),
             files: self.references.columns(),
             has_shared_pages: !bench.seen.shared.is_empty(),
             private: Vec::new(),

@@ -104,6 +104,7 @@ impl<'s, 'l> Student<'s, 'l> {
             (Extent::of(&self.bench, trials, &footprints), survey.stores.clone());
         values.kept.iter().flatten().for_each(|it| extent.add_texts(&it.1));
         extent.leave_out_access_logs(logs);
+        extent.leave_out_repetitions(self.flows, &footprints);
         extent.leave_out_repeated(self.bench.repeated_calls(), trials);
         if has_late_work && late.is_none() {
             extent.leave_out_late_work();

@@ -1,0 +1,142 @@
+//! Finds the rows whose texts, numbers, states or files are not those of requests in turns.
+
+use stormglass_findings::Flaw;
+use stormglass_flows::Replay;
+
+use super::census::{Column, Quantity};
+use super::detours::{Outcome, order_of};
+use super::finding::Finding;
+use super::round::Round;
+use super::serials::duplicate;
+use super::values::names_in;
+use crate::automatic::Automatic;
+use crate::flows::StepId;
+use crate::flows::detour::{Detour, Trip};
+
+/// True if the manifest accepts any difference of a column, or of the rows of its table.
+fn is_accepted(automatic: &Automatic, column: &Column) -> bool {
+    let quantity = Quantity::Filled(column.clone());
+    quantity.rows().iter().chain([&quantity]).any(|it| automatic.accepts(&it.name()))
+}
+
+impl Outcome<'_> {
+    /// The texts of whole replays that their rows lack. A table with accepted findings may lack any.
+    pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
+        let (Round { ledger, snapshot, .. }, mut all) = (self.round, Vec::new());
+        let is_usual = |it: &Trip| {
+            matches!(it.detours[..], [Detour::Second | Detour::Redelivers(_)])
+                || order_of(self.studied, it).is_some_and(|it| it.has_usual_values)
+        };
+        for &(flow, number) in ledger
+            .whole
+            .iter()
+            .filter(|it| ledger.trip.iter().all(is_usual) && !ledger.doubled.contains_key(&it.1))
+        {
+            let replay = Replay::new(self.read[flow].clone(), number);
+            for (nth, column) in self.studied.values.lost(flow, &replay, snapshot) {
+                if !is_accepted(automatic, &column) && !self.has_open_work(|_| true) {
+                    let (quantity, (step, text)) =
+                        (Quantity::Filled(column), replay.texts().swap_remove(nth));
+                    let (place, at) = (quantity.place(), (self.flows, StepId { flow, step }));
+                    let (harm, fact) = (
+                        format!("loses a value of {place}"),
+                        format!("no row has {text:?}, although all steps have succeeded"),
+                    );
+                    all.push(
+                        Finding::of(Flaw::Lost, at, &place, harm, vec![fact])
+                            .in_table(quantity.owner()),
+                    );
+                }
+            }
+        }
+        all
+    }
+
+    /// The step that has probably written a column: one that has failed, or else one that fills it.
+    fn writer_of(&self, column: &Column) -> Option<StepId> {
+        let (footprints, filled) = (&self.studied.footprints, Quantity::Filled(column.clone()));
+        let filled = footprints.measures.iter().find(|it| it.quantity == filled);
+        let writers = footprints.works.iter().filter(|it| it.1.tables.contains(&column.table));
+        writers.map(|it| it.0).min_by_key(|step| {
+            let tally = self.round.ledger.of(*step);
+            (
+                tally.unanswered + tally.repeated == 0,
+                filled.is_none_or(|it| it.effect(*step).first <= 0),
+            )
+        })
+    }
+
+    /// The serial numbers that two rows have. A row of a further attempt may rightly repeat the number of its item.
+    pub(super) fn double_numbers(&self, automatic: &Automatic) -> Vec<Finding> {
+        let Round { ledger, snapshot, .. } = self.round;
+        if ledger.has_repetitions() || ledger.trip.iter().any(|it| !it.has_usual_order()) {
+            return Vec::new();
+        }
+        let finding = |column @ Column { table, name }: &Column| {
+            let number = duplicate(column, snapshot).filter(|_| !is_accepted(automatic, column))?;
+            let rows = Quantity::Rows(table.clone());
+            let measure = self.studied.footprints.measures.iter().find(|it| it.quantity == rows)?;
+            let is_usual =
+                snapshot.census().amount(&rows) == measure.base + measure.of_answered(ledger);
+            (is_usual && !self.has_open_work(|_| true)).then_some(())?;
+            let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
+            let harm = format!("gives two rows the same {place}");
+            let fact = format!("two rows have {number}, and in turns each gets the next number");
+            Some(Finding::of(Flaw::OverLimit, at, &place, harm, vec![fact]).in_table(table))
+        };
+        self.studied.values.serials.iter().filter_map(finding).collect()
+    }
+
+    /// The exclusive states that several rows have. A step without an answer may have stopped between two of them.
+    pub(super) fn shared_states(&self, automatic: &Automatic) -> Vec<Finding> {
+        let Round { ledger, snapshot, .. } = self.round;
+        let finding = |(quantity, step): &(Quantity, StepId)| {
+            let (rows, place) = (snapshot.census().rows_with(quantity), quantity.place());
+            let mut writers = self
+                .studied
+                .footprints
+                .works
+                .iter()
+                .filter(|it| it.1.tables.contains(quantity.owner()));
+            let is_settled =
+                writers.all(|it| ledger.of(it.0).unanswered == 0) && !self.has_open_work(|_| true);
+            let has_grown = rows > self.base.census().rows_with(quantity).max(1);
+            (has_grown && is_settled && !is_accepted(automatic, quantity.column()?))
+                .then_some(())?;
+            let harm = format!("sets {place} in {rows} rows at once");
+            let fact = format!("{} is {rows}, and in turns it stays 1", quantity.subject());
+            Some(
+                Finding::of(Flaw::OverLimit, (self.flows, *step), &place, harm, vec![fact])
+                    .in_table(quantity.owner()),
+            )
+        };
+        self.studied.values.exclusive.iter().filter_map(finding).collect()
+    }
+
+    /// The rows of the run that name a missing or empty file. A row in a passing or failed state may do so.
+    pub(super) fn missing_files(&self, automatic: &Automatic) -> Vec<Finding> {
+        let Round { files: Some(files), snapshot, .. } = self.round else {
+            return Vec::new();
+        };
+        let rows = snapshot.written_since(self.base);
+        let missing = names_in(&rows).filter_map(|(column, name)| {
+            let (_, least) = self.studied.values.files.iter().find(|it| it.0 == column)?;
+            let name = name.filter(|it| files.get(*it) < Some(least))?;
+            (!is_accepted(automatic, &column)).then_some((column, name))
+        });
+        let finding = |(column, file): (Column, &str)| {
+            let (step, Column { table, name }) = (self.writer_of(&column)?, column);
+            let place = format!("{table}.{name}");
+            let state = if files.contains_key(file) { "is empty" } else { "does not exist" };
+            let (harm, fact) = (
+                format!("leaves a row in {table} without its file"),
+                format!("{place} names {file}, which {state}"),
+            );
+            (!self.has_open_work(|it| it == table)).then(|| {
+                Finding::of(Flaw::MissingFile, (self.flows, step), &place, harm, vec![fact])
+                    .in_table(&table)
+            })
+        };
+        missing.filter_map(finding).collect()
+    }
+}
