@@ -1,7 +1,7 @@
 //! The packages of the workspace, with the inputs of their tests.
 //!
-//! Cargo rebuilds exactly the programs that a change of code can affect, also through `include_str!` and `#[path]`. So
-//! the built programs stand for all code. The other inputs are the files that tests read while they run.
+//! The built programs stand for all code, also for the files of `include_str!` and `#[path]`. The linker drops unused functions,
+//! so a program stays the same if it calls none of the changed ones. The other inputs are the files that tests read while they run.
 
 use std::collections::BTreeMap;
 use std::fs;

@@ -2,11 +2,13 @@
 
 use std::collections::BTreeSet;
 use std::path::PathBuf;
+use std::process::Command;
 use std::{env, fs};
 
 use crate::Result;
 use crate::checks::FILE;
 use crate::mirror::Mirror;
+use crate::process::output;
 
 /// The files that can change the result of any check.
 const CONFIGURATION: [&str; 2] = [FILE, ".config/nextest.toml"];
@@ -21,7 +23,7 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    /// Describes the files that match a list of pathspecs by their contents, and the built programs by their dates.
+    /// Describes the files that match a list of pathspecs, and the built programs, by their contents.
     pub fn of(
         mirror: &Mirror,
         name: &str,
@@ -32,9 +34,9 @@ impl Inputs {
         for pathspecs in files {
             description += &mirror.contents(pathspecs)?;
         }
-        for program in programs {
-            let date = program.metadata().and_then(|it| it.modified()).ok();
-            description += &format!("{date:?} {}\n", program.display());
+        let built = Vec::from_iter(programs.iter().filter(|it| it.exists()));
+        if !built.is_empty() {
+            description += &output(Command::new("cksum").args(built))?;
         }
         // Variables such as STORMGLASS_SEEDS change the runs of tests.
         let variables =

@@ -12,8 +12,11 @@ fn the_daily_command_runs_only_the_checks_that_a_change_affects() {
     let mut project = Project::new();
     assert_eq!(project.passes("test"), ["base", "lint", "other", "user"]);
     assert_eq!(project.passes("test"), [""; 0]);
-    project.write("base/lib.rs", "pub fn answer() -> u8 { 6 * 7 }");
+    let code = "pub fn answer() -> u8 { std::hint::black_box(42) }";
+    project.write("base/lib.rs", code);
     assert_eq!(project.passes("test"), ["base", "user"]);
+    project.write("base/lib.rs", &format!("{code} // The test of `user` stays the same."));
+    assert_eq!(project.passes("test"), ["base"]);
     project.write("base/data.txt", "a file that only the tests of its package read");
     assert_eq!(project.passes("test"), ["base"]);
     project.write("manual.md", "a good page");
