@@ -44,6 +44,13 @@ pub struct Request {
     pub exceptions: Vec<Exception>,
 }
 
+impl Request {
+    /// The time of its answer. Without one, it stays open.
+    pub(crate) fn end(&self) -> Duration {
+        self.answer.as_ref().map_or(Duration::MAX, |it| it.at)
+    }
+}
+
 /// An exception that the application has printed.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Exception {
@@ -166,6 +173,12 @@ pub struct Fault {
     pub request: Option<usize>,
 }
 
+impl Fault {
+    pub(crate) fn is_delay(&self) -> bool {
+        matches!(self.kind, FaultKind::Delay | FaultKind::LateAnswer)
+    }
+}
+
 /// The kinds of faults.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum FaultKind {
@@ -226,6 +239,24 @@ impl Account {
         let commits =
             |it: &Act| it.is_commit() && it.has_succeeded() && transaction(it) == transaction(act);
         act.has_succeeded() && (act.meaning.transaction.is_none() || self.acts.iter().any(commits))
+    }
+
+    pub(crate) fn has_only_delays(&self) -> bool {
+        self.faults.iter().all(Fault::is_delay)
+    }
+
+    /// The positions of the other requests that overlap with a request.
+    pub(crate) fn rivals_of(&self, request: usize) -> Vec<usize> {
+        let own = &self.requests[request];
+        let overlaps = |it: &Request| it.sent < own.end() && own.sent < it.end();
+        let others = (0..self.requests.len()).filter(|it| *it != request);
+        others.filter(|it| overlaps(&self.requests[*it])).collect()
+    }
+
+    /// The position of the request that the first double click repeats.
+    pub(crate) fn double_clicked(&self) -> Option<usize> {
+        let click = self.requests.iter().position(|it| it.is_double_click)?;
+        self.attempts(&self.requests[click]).take_while(|it| *it < click).last()
     }
 
     /// The work for a request.

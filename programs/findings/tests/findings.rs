@@ -314,6 +314,20 @@ fn a_race_has_both_requests_side_by_side() {
 }
 
 #[test]
+fn a_double_click_that_has_missed_the_delayed_step_is_named_after_its_own_step() {
+    let mut run = double_click();
+    run.requests.iter_mut().for_each(|it| (it.step, it.number) = (1, 2));
+    run.requests.insert(0, Request { label: "POST /login".into(), ..request(1, [0, 0], 200) });
+    run.acts.iter_mut().for_each(|it| it.request = it.request.map(|it| it + 1));
+    run.acts.insert(0, act(0, 0, "INSERT sessions", "auth.py:login:4"));
+    run.faults = vec![fault(0, FaultKind::Delay, 0)];
+    let finding = explain(&Harm::Race(500), [&run, &Account::default()]);
+    assert_eq!(finding.title, "POST /orders gets 500 after a double click");
+    assert_eq!(lines(&finding), [("views.py", 18), ("views.py", 20)]);
+    assert_eq!(finding.recipe.unwrap().steps, ["POST /login", "POST /orders"]);
+}
+
+#[test]
 fn a_repeated_call_is_another_cause_than_a_lost_one() {
     let lost = half_done("views.py:buy:20", "views.py:buy:24");
     let repeated =

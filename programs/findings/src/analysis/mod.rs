@@ -15,7 +15,7 @@ use std::time::Duration;
 use self::interruption::Interruption;
 use self::race::Race;
 use self::source::Source;
-use crate::account::{Account, Act, ActId, Exception, Fault, FaultKind, Request};
+use crate::account::{Account, Act, ActId, Exception, Fault, Request};
 use crate::{Finding, Harm};
 
 /// The statements of one background job follow each other within this time.
@@ -62,9 +62,8 @@ impl<'a> Analysis<'a> {
             _ => false,
         };
         let fault = run.faults.iter().min_by_key(|it| {
-            let is_late = matches!(it.kind, FaultKind::Delay | FaultKind::LateAnswer);
             let lacks = |sign: &dyn Fn(&usize) -> bool| !it.request.iter().any(sign);
-            (lacks(&is_harmed), lacks(&is_named), is_late, it.act.is_none())
+            (lacks(&is_harmed), lacks(&is_named), it.is_delay(), it.act.is_none())
         });
         let named = (0..run.requests.len()).filter(is_named);
         let is_earlier = |it: &usize| fault.is_none_or(|fault| run.requests[*it].sent <= fault.at);
@@ -75,6 +74,10 @@ impl<'a> Analysis<'a> {
             .filter_map(|it| it.request);
         let earlier = named.clone().rfind(is_earlier).or(writing.rfind(is_earlier));
         let request = fault.and_then(|it| it.request).or(named.clone().find(is_harmed)).or(earlier);
+        // A step may be answered in spite of its delay. A double click then meets the next step, which has no fault.
+        let clicked = run.double_clicked().filter(|it| run.has_only_delays() && is_named(it));
+        let is_beside = clicked.is_some() && request.is_some_and(|it| run.rivals_of(it).is_empty());
+        let (fault, request) = if is_beside { (None, clicked) } else { (fault, request) };
         let tables = run.residue.iter().flat_map(|it| it.tables.clone()).collect();
         Analysis { harm, run, control, fault, request, tables }
     }
@@ -96,7 +99,8 @@ impl<'a> Analysis<'a> {
             is_same(it)
                 && it.request.is_none_or(|it| words::has_succeeded(&self.control.requests[it]))
         };
-        act.refusal.is_some() && !(self.fault.is_some() && self.control.acts.iter().any(is_usual))
+        let has_control = !self.run.faults.is_empty();
+        act.refusal.is_some() && !(has_control && self.control.acts.iter().any(is_usual))
     }
 
     /// The last unusual exception of the harmed request, or of a side of a race.

@@ -1,13 +1,12 @@
 //! The conflicting statements of two requests that overlap.
 
 use std::collections::BTreeSet;
-use std::time::Duration;
 
 use stormglass_simulator::internal::steps::Protocol;
 
 use super::words::answer;
 use super::{Analysis, Cited};
-use crate::account::{Act, Exception, FaultKind, Request, is_same_table};
+use crate::account::{Act, Exception, Request, is_same_table};
 use crate::finding::{LaneEntry, Lanes, Role};
 use crate::{Flaw, Harm};
 
@@ -24,10 +23,6 @@ pub(super) struct Side<'a> {
     /// Its last write to the wrong data, if that repeats the first with other values.
     rewrite: Option<&'a Act>,
     commit: Option<&'a Act>,
-}
-
-fn end(request: &Request) -> Duration {
-    request.answer.as_ref().map_or(Duration::MAX, |it| it.at)
 }
 
 impl<'a> Side<'a> {
@@ -101,14 +96,10 @@ impl<'a> Race<'a> {
     /// `None` unless the run has only delays, and another request overlaps the stalled one.
     pub(super) fn of(analysis: &Analysis<'a>) -> Option<Self> {
         let (run, own, first) = (analysis.run, analysis.request?, analysis.request()?);
-        if run.faults.iter().any(|it| !matches!(it.kind, FaultKind::Delay | FaultKind::LateAnswer))
-        {
+        if !run.has_only_delays() {
             return None;
         }
-        let overlaps = |it: &Request| it.sent < end(first) && first.sent < end(it);
-        let others = Vec::from_iter(
-            (0..run.requests.len()).filter(|it| *it != own && overlaps(&run.requests[*it])),
-        );
+        let others = run.rivals_of(own);
         let mut work = [own].into_iter().chain(others.clone()).flat_map(|it| run.work_for(it));
         let refused = work.find(|it| analysis.is_refused(it) && it.is_write());
         let is_written = run.work_for(own).any(|it| it.writes_any(&analysis.tables));
@@ -159,7 +150,7 @@ impl<'a> Race<'a> {
             changes.retain(|it| !it.is_of_plain_file());
         }
         let during = |of: &'a Request| {
-            changes.iter().copied().filter(move |it| (of.sent..end(of)).contains(&it.at))
+            changes.iter().copied().filter(move |it| (of.sent..of.end()).contains(&it.at))
         };
         let [own, rival] = &mut self.sides;
         own.write = own.write.or(during(own.request).next());
@@ -255,7 +246,7 @@ impl<'a> Race<'a> {
                 .for_each(|it| add(it.at, Role::Fault, "(is delayed)"));
             // The first wrong status ends the run, so the other request may have had no time.
             if request.answer.is_some() || !matches!(analysis.harm, Harm::Race(_)) {
-                add(end(request), Role::Plain, &format!("→ {}", answer(request)));
+                add(request.end(), Role::Plain, &format!("→ {}", answer(request)));
             }
         }
         all.sort_by_key(|(at, _)| *at);
