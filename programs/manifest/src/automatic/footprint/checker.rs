@@ -18,7 +18,7 @@ use super::census::Quantity;
 use super::detours::{Outcome, reads_of};
 use super::difference::Difference;
 use super::finding::Finding;
-use super::outcomes::Run;
+use super::outcomes::{Run, Totals};
 use super::round::Round;
 use super::snapshot::{Snapshot, made_by_two_nodes};
 use super::values::file_names;
@@ -153,15 +153,17 @@ impl Checker {
         });
         let doubled = doubled.map(|(step, quantity)| Difference::Doubled { step: *step, quantity });
         let mut all = Vec::from_iter(doubled.map(|it| self.describe(&[it], ledger)));
+        let totals = &Totals::of(snapshot, footprints);
         let outcome = Outcome {
             flows,
             read: &self.read,
             studied: &self.studied,
             round,
+            totals,
             base: &self.notes.snapshots[0],
         };
         let allowed = outcome.footprints();
-        let runs = Vec::from_iter(allowed.iter().map(|it| Run::new(it, ledger, snapshot)));
+        let runs = Vec::from_iter(allowed.iter().map(|it| Run::new(it, ledger, totals)));
         let verdicts =
             runs.iter().map(|run| run.verdict(|it| self.automatic.accepts(&it.name(flows))));
         let verdict =

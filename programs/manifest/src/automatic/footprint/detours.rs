@@ -10,7 +10,7 @@ use stormglass_flows::{Flow, Replay, Sign};
 use super::census::{Column, ONE, Quantity};
 use super::finding::Finding;
 use super::model::{Footprints, Measure, Rule};
-use super::outcomes::Run;
+use super::outcomes::{Run, Totals};
 use super::round::Round;
 use super::snapshot::Snapshot;
 use super::values::flaw_of_page;
@@ -27,6 +27,7 @@ pub(super) struct Outcome<'o> {
     pub(super) read: &'o [Arc<Flow>],
     pub(super) studied: &'o Studied,
     pub(super) round: &'o Round,
+    pub(super) totals: &'o Totals,
     /// The data before the first request.
     pub(super) base: &'o Snapshot,
 }
@@ -153,8 +154,10 @@ impl Outcome<'_> {
 
     /// True if the application has recorded that some work has failed or is not finished.
     pub(super) fn has_open_work(&self, counts: impl Fn(&str) -> bool) -> bool {
-        let signs = self.studied.footprints.signs(&self.round.snapshot);
-        signs.iter().any(|(table, it)| counts(table) && it.failed + it.unfinished + it.strange > 0)
+        self.totals
+            .signs
+            .iter()
+            .any(|(table, it)| counts(table) && it.failed + it.unfinished + it.strange > 0)
     }
 
     pub(super) fn of_detour(&self) -> Vec<Finding> {
@@ -171,14 +174,13 @@ impl Outcome<'_> {
     /// A step that a retry would complete may stay half done. But it must not lose data that exist before and after it,
     /// unless a row shows that its work is open.
     fn of_dip(&self, Trip { flow, detours, .. }: &Trip) -> Option<Finding> {
-        let (&[Detour::GivesUp(step)], Round { ledger, snapshot, .. }) = (&detours[..], self.round)
-        else {
+        let (&[Detour::GivesUp(step)], Round { ledger, .. }) = (&detours[..], self.round) else {
             return None;
         };
         let (step, footprints) =
             (StepId { flow: *flow, step }, self.studied.footprints.valid_for(ledger));
-        footprints.signs(snapshot).values().all(|it| *it == Default::default()).then_some(())?;
-        let run = Run::new(&footprints, ledger, snapshot);
+        self.totals.signs.values().all(|it| *it == Default::default()).then_some(())?;
+        let run = Run::new(&footprints, ledger, self.totals);
         let lack = |it: &Measure| run.found(it) - it.allowed(ledger).low;
         let measure @ Measure { quantity, .. } =
             footprints.dips_of(step).find(|it| lack(it) < 0)?;

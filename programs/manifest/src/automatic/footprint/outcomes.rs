@@ -10,12 +10,25 @@ use super::snapshot::Snapshot;
 use super::states::Signs;
 use crate::flows::{Ledger, StepId};
 
+/// The numbers that describe the data of a snapshot. They cost a pass over all rows, so the checks of a round share them.
+pub(super) struct Totals {
+    pub(super) census: Census,
+    /// The signs of faults that each table has got since the first request.
+    pub(super) signs: BTreeMap<String, Signs>,
+}
+
+impl Totals {
+    pub(super) fn of(snapshot: &Snapshot, footprints: &Footprints) -> Totals {
+        Totals { census: snapshot.census(), signs: footprints.signs(snapshot) }
+    }
+}
+
 /// The requests of a run, and the data that they have left.
 pub(super) struct Run<'r> {
     pub(super) footprints: &'r Footprints,
     pub(super) ledger: &'r Ledger,
-    census: Census,
-    signs: BTreeMap<String, Signs>,
+    census: &'r Census,
+    signs: &'r BTreeMap<String, Signs>,
 }
 
 /// Requests of a step whose work has ended in a recorded failure.
@@ -31,8 +44,8 @@ pub(super) struct GivenUp<'r> {
 }
 
 impl<'r> Run<'r> {
-    pub(super) fn new(footprints: &'r Footprints, ledger: &'r Ledger, snapshot: &Snapshot) -> Self {
-        Run { footprints, ledger, census: snapshot.census(), signs: footprints.signs(snapshot) }
+    pub(super) fn new(footprints: &'r Footprints, ledger: &'r Ledger, totals: &'r Totals) -> Self {
+        Run { footprints, ledger, census: &totals.census, signs: &totals.signs }
     }
 
     pub(super) fn found(&self, measure: &Measure) -> i128 {
@@ -223,7 +236,7 @@ impl<'r> Run<'r> {
             if self.footprints.events.contains(&step) && is_redelivered && !work.has_background {
                 continue;
             }
-            for (table, signs) in &self.signs {
+            for (table, signs) in self.signs {
                 let times = signs.failed * u32::from(work.tables.contains(table))
                     + signs.strange * u32::from(work.has_background);
                 let is_companion = !work.subjects.contains(table)

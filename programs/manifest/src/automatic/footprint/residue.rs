@@ -5,7 +5,7 @@ use stormglass_findings::account::Residue;
 use super::census::Quantity;
 use super::difference::{Difference, listed, sides};
 use super::model::Footprints;
-use super::outcomes::Run;
+use super::outcomes::{Run, Totals};
 use super::snapshot::Snapshot;
 use super::verdict::Verdict;
 use crate::flows::{Flows, Ledger};
@@ -36,8 +36,8 @@ impl Footprints {
         snapshot: &Snapshot,
         flows: &Flows,
     ) -> Option<Residue> {
-        let valid = self.valid_for(ledger);
-        let run = Run::new(&valid, ledger, snapshot);
+        let (valid, totals) = (self.valid_for(ledger), Totals::of(snapshot, self));
+        let run = Run::new(&valid, ledger, &totals);
         if let Verdict::Differs(all) = run.verdict(|_| false) {
             Some(of(&all, flows))
         } else {

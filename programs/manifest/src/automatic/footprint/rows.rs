@@ -24,7 +24,8 @@ impl Outcome<'_> {
     pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
         let (Round { ledger, snapshot, .. }, mut all) = (self.round, Vec::new());
         let is_usual = |it: &Trip| {
-            matches!(it.detours[..], [Detour::Second | Detour::Redelivers(_)])
+            it.has_usual_order()
+                || matches!(it.detours[..], [Detour::Redelivers(_)])
                 || order_of(self.studied, it).is_some_and(|it| it.has_usual_values)
         };
         for &(flow, number) in ledger
@@ -77,7 +78,7 @@ impl Outcome<'_> {
             let rows = Quantity::Rows(table.clone());
             let measure = self.studied.footprints.measures.iter().find(|it| it.quantity == rows)?;
             let is_usual =
-                snapshot.census().amount(&rows) == measure.base + measure.of_answered(ledger);
+                self.totals.census.amount(&rows) == measure.base + measure.of_answered(ledger);
             (is_usual && !self.has_open_work(|_| true)).then_some(())?;
             let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
             let harm = format!("gives two rows the same {place}");
@@ -89,9 +90,9 @@ impl Outcome<'_> {
 
     /// The exclusive states that several rows have. A step without an answer may have stopped between two of them.
     pub(super) fn shared_states(&self, automatic: &Automatic) -> Vec<Finding> {
-        let Round { ledger, snapshot, .. } = self.round;
+        let ledger = &self.round.ledger;
         let finding = |(quantity, step): &(Quantity, StepId)| {
-            let (rows, place) = (snapshot.census().rows_with(quantity), quantity.place());
+            let (rows, place) = (self.totals.census.rows_with(quantity), quantity.place());
             let mut writers = self
                 .studied
                 .footprints
@@ -100,7 +101,7 @@ impl Outcome<'_> {
                 .filter(|it| it.1.tables.contains(quantity.owner()));
             let is_settled =
                 writers.all(|it| ledger.of(it.0).unanswered == 0) && !self.has_open_work(|_| true);
-            let has_grown = rows > self.base.census().rows_with(quantity).max(1);
+            let has_grown = rows > 1 && rows > self.base.census().rows_with(quantity);
             (has_grown && is_settled && !is_accepted(automatic, quantity.column()?))
                 .then_some(())?;
             let harm = format!("sets {place} in {rows} rows at once");
