@@ -150,6 +150,7 @@ fn a_finding_has_its_line_in_each_form_and_shows_on_real_linux() {
     let shown = shop.confirm(log, "order", 0);
     assert!(
         shown.errors.lines().next().unwrap().contains("WRITES DATA")
+            && shown.errors.contains("with fault   503")
             && shown.out.starts_with("confirmed: POST /orders"),
         "{shown:?}"
     );

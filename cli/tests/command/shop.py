@@ -14,7 +14,7 @@ BROKEN = threading.Event()
 def ask(link: socket.socket, *words: str) -> bytes:
     link.sendall((f"*{len(words)}\r\n" + "".join(f"${len(it)}\r\n{it}\r\n" for it in words)).encode())
     if not (reply := link.recv(999)):
-        raise ConnectionError
+        raise EOFError
     return reply
 
 
@@ -52,6 +52,8 @@ def serve(client: socket.socket) -> None:
                 status = (order if action == "orders" else pay)(link, str(int(name.encode().hex(), 16)))
         except (OSError, IndexError):
             status = 503
+        except EOFError:
+            status = 502
         except RuntimeError:
             traceback.print_exc()
             BROKEN.set()

@@ -186,6 +186,8 @@ pub enum FaultKind {
     Reset,
     /// A connection breaks before the answer to a message arrives.
     LostAnswer,
+    /// A connection is closed in good order before or within that answer.
+    Close,
     /// A database refuses a statement as the victim of a deadlock.
     Victim,
     /// A node is killed.

@@ -98,6 +98,8 @@ pub enum Break {
     Reset,
     /// The connection breaks in place of its answer.
     LostAnswer,
+    /// The connection is closed in good order in place of its answer.
+    Close,
     /// The server refuses it as the victim of a deadlock.
     Victim,
     /// Its answer never comes.

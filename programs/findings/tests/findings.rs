@@ -135,6 +135,15 @@ error[data]: POST /orders saves orders without items
 }
 
 #[test]
+fn an_orderly_close_is_another_fault_than_a_reset() {
+    let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
+    run.faults = vec![fault(2, FaultKind::Close, 1)];
+    let finding = explain(&Harm::HalfDone, [&run, &control]);
+    assert_eq!(facts(&finding, "fault"), ["db closes the connection just after INSERT orders"]);
+    assert_eq!(finding.recipe.unwrap().fault, Break::Close);
+}
+
+#[test]
 fn a_write_whose_transaction_has_no_commit_is_not_saved() {
     let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
     run.acts[1].meaning =

@@ -38,6 +38,7 @@ impl<'a> Analysis<'a> {
             _ if self.faults().len() > 1 => return None,
             (_, FaultKind::Reset) => Break::Reset,
             (_, FaultKind::LostAnswer) => Break::LostAnswer,
+            (_, FaultKind::Close) => Break::Close,
             (_, FaultKind::Victim) => Break::Victim,
             (_, FaultKind::Silence | FaultKind::PowerFailure) if fault.node != hit.node => {
                 Break::Silence

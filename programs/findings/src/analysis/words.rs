@@ -86,6 +86,7 @@ impl<'a> Analysis<'a> {
         let (event, link) = match kind {
             FaultKind::Reset => (format!("the connection to {server} breaks"), "before"),
             FaultKind::LostAnswer => (format!("the connection to {server} breaks"), "just after"),
+            FaultKind::Close => (format!("{server} closes the connection"), "just after"),
             FaultKind::Victim => (format!("{server} reports a deadlock"), "for"),
             FaultKind::Kill => (
                 format!("{node} is killed"),

@@ -52,7 +52,7 @@ fn steps(
         }
         return [all, vec![last]].concat();
     }
-    let moment = if *fault == Break::LostAnswer { "after" } else { "before" };
+    let moment = if matches!(fault, Break::LostAnswer | Break::Close) { "after" } else { "before" };
     all.push(format!(
         "Add a breakpoint or a sleep just {moment} this statement: {}",
         code(statement)
@@ -64,6 +64,7 @@ fn steps(
             "End its connection to {server}, as with `pg_terminate_backend` of PostgreSQL, `KILL` of MySQL or `CLIENT KILL` of Redis."
         ),
         Break::LostAnswer => "Raise the driver's error for a lost connection, although the statement has succeeded.".to_owned(),
+        Break::Close => "Let the driver read an end of file in place of the answer, as when a proxy restarts.".to_owned(),
         Break::Victim => "Raise the driver's error for a deadlock in place of the statement.".to_owned(),
         Break::Silence => format!("Drop all packets of its connection to {server}, as with a firewall."),
         Break::DoubleClick => "Send the last request a second time, and let that one run.".to_owned(),

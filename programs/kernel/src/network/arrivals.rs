@@ -80,7 +80,7 @@ impl Kernel {
         (packet.is_reply() && matches!(packet.segment, Segment::Data { .. })).then_some(())?;
         let subject = self.subject(packet.kind);
         let [percent, ..] = self.ask(Family::CONNECTION_CLOSED, subject, fires)?;
-        let (id, connection, bytes) = self.divisible(from, packet)?;
+        let (id, connection, bytes) = self.readable(from, packet)?;
         let part = bytes[..bytes.len() * percent as usize / 100].to_vec();
         packet.segment = Segment::End { connection, nth: self.stream(id).receive_last(part) };
         self.refuse(self.route_of(from, packet), connection);
@@ -150,8 +150,17 @@ impl Kernel {
         }
     }
 
-    /// The socket, the connection and the bytes of a packet, if the program could read a part of them now.
+    /// Like [`readable`](Kernel::readable), if the packet has more than one byte.
     fn divisible<'a>(
+        &mut self,
+        from: NodeId,
+        packet: &'a mut Packet,
+    ) -> Option<(ObjectId, u32, &'a mut Vec<u8>)> {
+        self.readable(from, packet).filter(|(.., bytes)| bytes.len() > 1)
+    }
+
+    /// The socket, the connection and the bytes of a packet, if the program could read them now.
+    fn readable<'a>(
         &mut self,
         from: NodeId,
         packet: &'a mut Packet,
@@ -159,7 +168,6 @@ impl Kernel {
         let (id, connection) = self.connection_of(from, packet)?;
         let Segment::Data { nth, bytes, .. } = &mut packet.segment else { return None };
         let stream = self.stream(id);
-        let is_divisible = stream.is_next(*nth) && !stream.is_forgotten && bytes.len() > 1;
-        is_divisible.then_some((id, connection, bytes))
+        (stream.is_next(*nth) && !stream.is_forgotten).then_some((id, connection, bytes))
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_kernel::faults::{SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS};
+use stormglass_kernel::faults::{CONNECTION_CLOSED, SHORT_READ, SLOW_SEGMENT, SMALL_BUFFERS};
 use stormglass_kernel::internal::Families;
 use stormglass_kernel::{Errno, Kernel, Packet};
 use stormglass_machine::{FaultFamily, NodeId, Rng, Time};
@@ -10,11 +10,16 @@ use stormglass_machine::{FaultFamily, NodeId, Rng, Time};
 use super::{Network, read};
 
 impl Network {
+    fn allow<const N: usize>(&mut self, node: usize, family: &FaultFamily<N>) {
+        let kernel =
+            std::mem::replace(&mut self.0[node], Kernel::new(NodeId(0), 2, Rng::new(0, "", 0)));
+        self.0[node] = kernel.with_faults(Families::of(&[family.on()], |_| false));
+    }
+
     /// Delivers the only packet of node 0 with a fault.
     fn deliver_with<const N: usize>(&mut self, family: FaultFamily<N>, values: [u64; 4]) {
         let [packet] = <[Packet; 1]>::try_from(self.sent(0)).unwrap();
-        let node = std::mem::replace(&mut self.0[1], Kernel::new(NodeId(1), 2, Rng::new(0, "", 0)));
-        self.0[1] = node.with_faults(Families::of(&[family.on()], |_| false));
+        self.allow(1, &family);
         self.0[1].deliver_with_faults(NodeId(0), packet, &mut |point| {
             point.description.ends_with(family.name()).then_some(values)
         });
@@ -94,6 +99,20 @@ fn a_close_resets_the_connection_while_a_fault_holds_data_back() {
         assert_eq!(read(&mut network.0[1], server), Ok(b"ab".to_vec()));
         network.0[1].close(server).unwrap();
         assert_eq!(network.deliver(), ["reset of 80"]);
+    }
+}
+
+#[test]
+fn a_connection_is_closed_within_an_answer_of_any_length() {
+    for (answer, part) in [("abcd", "ab"), ("a", "")] {
+        let (mut network, client, server) = Network::connected();
+        network.0[1].write(server, answer.as_bytes()).unwrap();
+        let mut packet = network.sent(1).remove(0);
+        network.allow(0, &CONNECTION_CLOSED);
+        let node = &mut network.0[0];
+        node.decide_close(NodeId(1), &mut packet, &mut |_| Some([50, 0, 0, 0]));
+        node.deliver(NodeId(1), packet);
+        assert_eq!([read(node, client), read(node, client)], [Ok(part.into()), Ok(Vec::new())]);
     }
 }
 

@@ -7,6 +7,7 @@ use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
 use std::thread;
 use std::time::Duration;
 
+use rustix::net::sockopt::set_socket_linger;
 use stormglass_conversations::{Conversation, Message};
 use stormglass_findings::{Break, Recipe};
 use stormglass_stores::Address;
@@ -32,7 +33,7 @@ pub(super) struct State {
 #[derive(Default)]
 struct Line {
     conversation: Conversation,
-    /// The fault of the next answer.
+    /// The fault that takes the place of the next answer.
     fault: Option<Break>,
     /// The bytes that take the place of the next answer.
     replacement: Option<Vec<u8>>,
@@ -105,8 +106,12 @@ impl Proxy {
             while let Ok(count @ 1..) = from.read(&mut block)
                 && pass(&block[..count]).is_some_and(|it| to.write_all(&it).is_ok())
             {}
+            // A socket that does not linger sends a reset when it is dropped. An end of file must not come before that.
+            let resets = matches!(lock(line).fault, Some(Break::Reset | Break::LostAnswer))
+                && set_socket_linger(client, Some(Duration::ZERO)).is_ok();
             // The other direction may have ended them already.
-            let _ = [client, server].map(|it| it.shutdown(Shutdown::Both));
+            let _ = client.shutdown(if resets { Shutdown::Read } else { Shutdown::Both });
+            let _ = server.shutdown(Shutdown::Both);
         };
         thread::scope(|scope| {
             scope.spawn(|| pump(server, client, &|bytes| lock(line).pass_answer(bytes)));
@@ -119,7 +124,10 @@ impl Proxy {
     fn pass_request(&self, line: &Mutex<Line>, bytes: &[u8]) -> Option<Vec<u8>> {
         let message = lock(line).conversation.read(bytes, false);
         match self.fault_of(&message) {
-            Some(Break::Reset) => return None,
+            Some(Break::Reset) => {
+                lock(line).fault = Some(Break::Reset);
+                return None;
+            }
             Some(Break::Victim) => {
                 let victim = message.as_victim(bytes)?;
                 lock(line).replacement = victim.reply;

@@ -60,7 +60,7 @@ impl Witness<'_> {
         let (connection, is_answer) = self.nodes.get(&node).and_then(|it| it.cause).unzip();
         let kind = match NamedFault::read(site).map(|it| it.family) {
             Some(Family::CONNECTION_RESET) if is_answer == Some(true) => FaultKind::LostAnswer,
-            Some(Family::CONNECTION_CLOSED) => FaultKind::LostAnswer,
+            Some(Family::CONNECTION_CLOSED) => FaultKind::Close,
             Some(Family::CONNECTION_RESET) => FaultKind::Reset,
             Some(Family::DEADLOCK_VICTIM) => FaultKind::Victim,
             Some(Family::CONNECTION_FORGOTTEN) => FaultKind::Silence,
@@ -83,7 +83,9 @@ impl Witness<'_> {
             Some(_) => return None,
         };
         let fault = self.fault(kind, node, connection);
-        if let (FaultKind::LostAnswer, Some(request)) = (&fault.kind, fault.request) {
+        if let (FaultKind::LostAnswer | FaultKind::Close, Some(request)) =
+            (&fault.kind, fault.request)
+        {
             self.account.requests[request].answer = Some(broken(self.now));
         }
         Some(fault)
@@ -118,9 +120,11 @@ impl Witness<'_> {
                 is_near(it) && it.at >= fault.at && it.ended.is_none_or(|_| it.refusal.is_some())
             });
             let of_node = match fault.kind {
-                FaultKind::Delay | FaultKind::Lag(_) | FaultKind::Reset | FaultKind::LostAnswer => {
-                    None
-                }
+                FaultKind::Delay
+                | FaultKind::Lag(_)
+                | FaultKind::Reset
+                | FaultKind::LostAnswer
+                | FaultKind::Close => None,
                 FaultKind::Other(_) => unfinished.or(latest),
                 _ => latest,
             };
