@@ -47,6 +47,7 @@ struct Reply {
     /// The request whose reply has begun in an earlier segment.
     continued: Option<Arc<Request>>,
     status: Option<Status>,
+    has_no_rows: bool,
     /// Data that answers no request.
     pushed: Option<(Request, Option<Status>)>,
 }
@@ -126,6 +127,11 @@ impl<E> Exchanges<E> {
         }
     }
 
+    /// Notes whether the statement that has just ended has matched any row.
+    pub(crate) fn end_rows(&mut self, are_none: bool) {
+        self.reply.has_no_rows = are_none;
+    }
+
     /// Notes the end of the next reply.
     pub(crate) fn complete(&mut self) -> Option<E> {
         self.answer(Status::Done);
@@ -170,6 +176,7 @@ impl<E> Exchanges<E> {
                 }
             };
         self.reply.begun.clear();
-        Message { content: Content::Known(request), is_reply: true, is_continuation, status }
+        let (content, has_no_rows) = (Content::Known(request), take(&mut self.reply.has_no_rows));
+        Message { content, is_reply: true, is_continuation, status, has_no_rows }
     }
 }

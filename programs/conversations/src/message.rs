@@ -19,6 +19,7 @@ pub struct Message {
     pub(crate) is_reply: bool,
     pub(crate) is_continuation: bool,
     pub(crate) status: Option<Status>,
+    pub(crate) has_no_rows: bool,
 }
 
 /// The request that a message is, continues or answers.
@@ -37,7 +38,7 @@ pub(crate) enum Content {
 
 impl Message {
     pub(crate) fn new(content: Content, is_reply: bool) -> Message {
-        Message { content, is_reply, is_continuation: false, status: None }
+        Message { content, is_reply, ..Message::default() }
     }
 
     /// The part that stays the same in other runs. It needs only a scan of the statements.
@@ -69,7 +70,8 @@ impl Message {
             Content::Known(request) | Content::Rest(request, _) => request.meaning(),
             Content::Empty | Content::Unknown(_) | Content::Unrequested(_) => Meaning::default(),
         };
-        Meaning { status: self.status, is_continuation: self.is_continuation, ..meaning }
+        let Message { status, has_no_rows, is_continuation, .. } = *self;
+        Meaning { status, has_no_rows, is_continuation, ..meaning }
     }
 }
 

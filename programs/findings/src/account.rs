@@ -101,7 +101,7 @@ pub struct Act {
     pub ended: Option<Duration>,
     /// The error with which the server has refused it.
     pub refusal: Option<String>,
-    /// The server has answered that no row matches. Only PostgreSQL and Redis are understood.
+    /// The server has answered that no row matches.
     pub finds_nothing: bool,
     /// Its stack from the innermost frame on, if that was asked for.
     pub stack: Vec<Frame>,

@@ -29,6 +29,8 @@ pub struct Meaning {
     pub writes: BTreeSet<String>,
     /// The result, if this message is the beginning of a reply.
     pub status: Option<Status>,
+    /// This reply says that its last statement has matched no row. The replies of MongoDB never say so.
+    pub has_no_rows: bool,
     /// The server may wait for other clients before it replies, as with `BLPOP`.
     pub is_blocking: bool,
     /// It only continues the previous message of its sender, as the rest of a long body does.

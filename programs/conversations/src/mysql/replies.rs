@@ -36,6 +36,7 @@ pub(super) enum Next {
     /// So many definitions of the columns of a result.
     Columns(u64),
     ColumnsEnd,
+    FirstRow,
     Rows,
     /// So many packets that describe a prepared statement.
     Definitions(u64),
@@ -58,9 +59,14 @@ impl State {
         self.exchanges.answer(Status::Done);
         let is_end = first == Some(EOF) && packet.length < LONGEST_PACKET;
         match (self.next, self.exchanges.next()?) {
-            (Next::Rows, _) | (Next::First, Expected::Rows | Expected::Results) if is_end => {
+            (Next::FirstRow | Next::Rows, _)
+            | (Next::First, Expected::Rows | Expected::Results)
+                if is_end =>
+            {
+                self.exchanges.end_rows(matches!(self.next, Next::FirstRow));
                 self.end_result(self.flags_of_end(fields)?);
             }
+            (Next::FirstRow, _) => self.next = Next::Rows,
             (Next::Rows, _) | (Next::First, Expected::Rows) => {}
             (Next::First, Expected::Results) => self.begin_result(packet.content)?,
             (Next::First, Expected::Login) => self.login(packet.content)?,
@@ -72,7 +78,7 @@ impl State {
             (Next::Columns(count), _) => self.next = self.columns(count - 1),
             (Next::ColumnsEnd, _) => match self.flags_of_end(fields)? {
                 flags if flags & CURSOR_EXISTS != 0 => self.end_result(flags),
-                _ => self.next = Next::Rows,
+                _ => self.next = Next::FirstRow,
             },
         }
         Some(())
@@ -115,7 +121,10 @@ impl State {
 
     fn begin_result(&mut self, content: &[u8]) -> Option<()> {
         match content {
-            [OK, rest @ ..] => self.end_result(flags_of_ok(Fields(rest))?),
+            [OK, rest @ ..] => {
+                self.exchanges.end_rows(Fields(rest).count()? == 0);
+                self.end_result(flags_of_ok(Fields(rest))?);
+            }
             [FILE_REQUEST, ..] => {
                 self.phase = Phase::File;
                 self.complete();
@@ -134,7 +143,7 @@ impl State {
     fn columns(&self, count: u64) -> Next {
         match count {
             0 if self.capabilities.has_eof() => Next::ColumnsEnd,
-            0 => Next::Rows,
+            0 => Next::FirstRow,
             _ => Next::Columns(count),
         }
     }

@@ -32,7 +32,7 @@ const REQUESTS: Format = Format {
 const REPLIES: Format = Format {
     header: 5,
     length: content_length,
-    kept: |start| if start[0] == b'A' { NAMES } else { 4 },
+    kept: |start| if matches!(start[0], b'A' | b'C') { NAMES } else { 4 },
 };
 
 fn content_length(header: &[u8]) -> Option<usize> {

@@ -19,6 +19,10 @@ impl Expected {
 
 impl State {
     pub(super) fn read_reply(&mut self, frame: &Frame<'_>) -> Result<(), Lost> {
+        if frame.header[0] == b'C' {
+            // The tag of a statement ends with the number of its rows.
+            self.exchanges.end_rows(frame.content.ends_with(b" 0\0"));
+        }
         match (frame.header[0], self.exchanges.next()) {
             (b'Z', _) => self.ready(frame.content),
             (b'E', _) => self.error(),

@@ -145,6 +145,7 @@ impl Redis {
         }
         let is_error = matches!((kind, expected), (b'-' | b'!', _) | (b'_', Some(Expected::Exec)));
         let status = if is_error { Status::Refused } else { Status::Done };
+        self.exchanges.end_rows(b"*~%".contains(&kind) && !self.replies.has_elements());
         match expected {
             None => _ = self.exchanges.push(Some(status)),
             Some(_) => self.exchanges.answer(status),

@@ -98,6 +98,11 @@ impl Values {
         self.is_within_value || self.lines.is_within_line
     }
 
+    /// True if the value that has just begun has further values.
+    pub(super) fn has_elements(&self) -> bool {
+        self.missing_values > 0
+    }
+
     /// Returns nothing once all bytes are used. Only a client may write inline commands.
     pub(super) fn next(
         &mut self,

@@ -4,6 +4,7 @@ mod captures;
 mod commands;
 mod http;
 mod limits;
+mod rows;
 mod sessions;
 mod sqlite;
 mod statements;

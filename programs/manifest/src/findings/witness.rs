@@ -129,12 +129,6 @@ fn settle_change(act: &mut Act) {
     }
 }
 
-/// True for PostgreSQL's answer to a statement that matches no row, and for an empty list of Redis.
-fn has_no_row(reply: &str) -> bool {
-    let tag = reply.rsplit("; ").next().unwrap_or(reply);
-    ["SELECT 0", "UPDATE 0", "DELETE 0", "INSERT 0 0", "(empty)"].contains(&tag)
-}
-
 /// The status of an answer, with its target or with a body that is no page.
 pub(crate) fn answer_in_words(response: &Response) -> String {
     let kind = header(&response.headers, "content-type").unwrap_or_default();
@@ -375,7 +369,8 @@ impl<'m> Witness<'m> {
         for position in self.lines.get_mut(&connection)?.open.drain(..) {
             let act = &mut self.account.acts[position];
             act.ended = Some(self.now);
-            act.finds_nothing = text_of(packet, meaning).is_some_and(|it| has_no_row(&it));
+            // MySQL counts no rows for a commit.
+            act.finds_nothing = meaning.has_no_rows && !act.is_commit();
             act.refusal =
                 is_refused.then(|| one_line(&text_of(packet, meaning).unwrap_or_default()));
             self.contents.entry(position).and_modify(|it| it.extend(bytes));
