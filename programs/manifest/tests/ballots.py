@@ -14,6 +14,7 @@ create table if not exists voters(name unique, has_voted default 0);
 create table if not exists picks(voter, pick);
 create table if not exists polls as select 0 as votes;
 create table if not exists recent as select '[]' as names;
+create table if not exists wall as select '' as text;
 create table if not exists entries as select 9000 as balance, 0 as amount;
 create table if not exists chairs(name unique, is_current);
 create table if not exists notes(voter references voters, text unique);
@@ -23,6 +24,7 @@ create table if not exists notes(voter references voters, text unique);
 def work(sql, action, name):
     early = sql("select votes from polls").fetchall()
     names = sql("select names from recent").fetchall()
+    wall = sql("select text from wall").fetchall()
     chairs = sql("select name from chairs where is_current").fetchall()
     [balance] = sql("select min(balance) from entries").fetchall()
     sql("begin immediate")
@@ -44,6 +46,9 @@ def work(sql, action, name):
     elif action == "sign":
         [[names]] = names if sys.argv[1] == "early" else sql("select names from recent").fetchall()
         sql("update recent set names = ?", [json.dumps([*json.loads(names), name][-8:])])
+    elif action.startswith("post-"):
+        [[text]] = wall if sys.argv[1] == "early" else sql("select text from wall").fetchall()
+        sql("update wall set text = ?", [text + name + "." * int(action[5:])])
     elif action == "join":
         sql("insert or ignore into voters(name) values (?)", [name])
     elif action.startswith("pick-"):

@@ -4,6 +4,7 @@ use stormglass_campaign::internal::Extras;
 use stormglass_campaign::{Options, Report, Runnable as _};
 
 use crate::Project;
+use crate::written::Event;
 
 const SCHEMA: &str =
     "create table prices(n int); create table tickets(n int); create table payments(n int);";
@@ -193,6 +194,34 @@ fn a_json_list_must_not_lose_an_item_but_may_keep_only_the_latest() {
     ballots("early", ["sign", "join"]).assert_swept(&["values: recent.names"]);
     let busy = ballots("none", ["sign", "join"]).edited("operations = 1", "operations = 12");
     busy.assert_passes(1);
+}
+
+/// A flow with these steps, and a last one that sends a text.
+fn with_text(flaw: &str, earlier: &str, action: &str) -> Project {
+    let last = format!("{{ request = 'POST /{action}/{{fresh}}', json.text = '{{fresh}}' }}");
+    ballots(flaw, ["a", "b"])
+        .edited("'POST /a/{fresh}', 'POST /b/{fresh}'", &format!("{earlier}{last}"))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_text_is_not_lost_in_a_list_of_the_latest_or_in_a_long_value() {
+    for action in ["sign", "post-300"] {
+        let project = with_text("none", "", action).edited("'kill', 'hold at call'", "");
+        let replay =
+            |nth: u32| Event::Request { client: nth, name: "vote", at: 100 * u64::from(nth) };
+        project
+            .edited("operations = 1", "count = 16")
+            .assert_run_passes(&Vec::from_iter((0..16).map(replay)));
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_text_must_not_be_lost_at_a_write_that_follows_other_writes_and_queries() {
+    let query = "{ request = 'POST /notes/x', json.query = 'query Notes { id }' }, ".repeat(5);
+    let earlier = format!("'POST /join/{{fresh}}', {query}");
+    with_text("early", &earlier, "post-1").assert_swept(&["[lost: POST /post-1"]);
 }
 
 #[test]

@@ -17,6 +17,7 @@ pub const MAX_BYTES: usize = 64 << 20;
 const LONG: usize = 4096;
 /// Number of characters that are kept of a longer value.
 const PREFIX: usize = 100;
+const BEFORE_DIGEST: &str = "… sha256:";
 const MILLION: u128 = 1_000_000;
 
 /// Names of the tables whose rows are only counted.
@@ -77,7 +78,12 @@ impl Cell {
             Some(text) => text.chars().take(PREFIX).collect(),
             None => format!("\\x{}", hex(&value[..PREFIX / 2])),
         };
-        Self::Text(format!("{prefix}… sha256:{}", hex(&Sha256::digest(value)[..12])))
+        Self::Text(format!("{prefix}{BEFORE_DIGEST}{}", hex(&Sha256::digest(value)[..12])))
+    }
+
+    /// True if it has only the beginning and the digest of a long value.
+    pub fn is_shortened(&self) -> bool {
+        matches!(self, Self::Text(text) if text.contains(BEFORE_DIGEST))
     }
 
     /// Parses a decimal number. NaN, infinities and numbers beyond 10^32 stay text.

@@ -207,7 +207,7 @@ fn stage(steps: &[Step], step: usize) -> Stage {
 /// must have made the earlier writes before.
 fn gatherings(steps: &[Step]) -> impl Iterator<Item = Planned> {
     const MOST: usize = 4;
-    let writes = (0..steps.len()).filter(|it| !steps[*it].is_read());
+    let writes = (0..steps.len()).filter(|it| !steps[*it].is_query());
     writes.skip(1).take(MOST).map(|step| {
         let detours = vec![Detour::Gathers(step), Detour::Resumes, Detour::Second];
         (step, Occasion::Prepared(Duration::ZERO), detours)

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::census::{Census, Quantity};
+use super::census::{Census, Column, Quantity};
 use super::leeway::Span;
 use super::snapshot::Snapshot;
 use super::states::{Signs, States};
@@ -125,6 +125,12 @@ impl Footprints {
             valid.to_mut().measures.retain(holds);
         }
         valid
+    }
+
+    /// True if a column has lists that may have dropped their oldest items by now.
+    pub(super) fn may_be_trimmed(&self, column: &Column, ledger: &Ledger) -> bool {
+        let is_its_length = |it: &Measure| it.is_length && it.quantity.column() == Some(column);
+        ledger.begun > FEW_REPLAYS && self.measures.iter().any(is_its_length)
     }
 
     /// The steps that change any data.

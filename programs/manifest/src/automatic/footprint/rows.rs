@@ -2,12 +2,14 @@
 
 use stormglass_findings::Flaw;
 use stormglass_flows::Replay;
+use stormglass_stores::Cell;
 
 use super::census::{Column, Quantity};
 use super::detours::{Outcome, order_of};
 use super::finding::Finding;
 use super::round::Round;
 use super::serials::duplicate;
+use super::snapshot::Row;
 use super::values::names_in;
 use crate::automatic::Automatic;
 use crate::flows::StepId;
@@ -35,7 +37,7 @@ impl Outcome<'_> {
         {
             let replay = Replay::new(self.read[flow].clone(), number);
             for (nth, column) in self.studied.values.lost(flow, &replay, snapshot) {
-                if !is_accepted(automatic, &column) && !self.has_open_work(|_| true) {
+                if !is_accepted(automatic, &column) && !self.may_lack_texts(&column) {
                     let (quantity, (step, text)) =
                         (Quantity::Filled(column), replay.texts().swap_remove(nth));
                     let (place, at) = (quantity.place(), (self.flows, StepId { flow, step }));
@@ -51,6 +53,16 @@ impl Outcome<'_> {
             }
         }
         all
+    }
+
+    /// True if a correct application may have no row with an acknowledged text in a column, or if a reading cannot show the text.
+    fn may_lack_texts(&self, column @ Column { table, name }: &Column) -> bool {
+        let Round { ledger, snapshot, .. } = self.round;
+        let is_shortened =
+            |row: &Row| row.table == *table && row.cells.get(name).is_some_and(Cell::is_shortened);
+        self.has_open_work(|_| true)
+            || self.studied.footprints.may_be_trimmed(column, ledger)
+            || snapshot.written_since(self.base).iter().any(is_shortened)
     }
 
     /// The step that has probably written a column: one that has failed, or else one that fills it.

@@ -181,7 +181,7 @@ impl Client {
         self.errands.lowered.is_some()
             || self
                 .trip_of(open)
-                .is_some_and(|it| !matches!(it.detours[..], [Detour::Second | Detour::Reversed]))
+                .is_some_and(|it| !it.has_usual_order() && it.detours != [Detour::Reversed])
     }
 
     /// True for an unhandled error of one of two writes that overlap. They get none in either order.
