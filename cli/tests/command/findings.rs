@@ -226,6 +226,17 @@ fn a_failure_without_any_fault_cannot_join_the_baseline() {
 
 #[test]
 #[ignore = "slow"]
+fn a_job_that_is_repeated_after_a_pause_is_confirmed() {
+    let shop = Shop::new("job", "connection reset", "");
+    let findings = shop.campaign("--json", 1).object()["findings"].take();
+    let is_repeated = |it: &&Value| it["text"].as_str().unwrap().contains("just after HINCRBY");
+    let finding = findings.as_array().unwrap().iter().find(is_repeated);
+    let log = finding.unwrap_or_else(|| panic!("{findings:#}"))["log"].as_str().unwrap();
+    assert!(shop.confirm(log, "job", 0).out.contains("totals"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_fault_that_no_proxy_can_make_is_named() {
     let shop = Shop::new("order", "kill", "");
     let log = only_finding(&shop.campaign("--json --fail-fast -j1", 1))["log"].take();

@@ -4,6 +4,7 @@ import os
 import socket
 import sys
 import threading
+import time
 import traceback
 from pathlib import Path
 
@@ -32,6 +33,16 @@ def order(link: socket.socket, name: str) -> int:
     return 201
 
 
+def count() -> None:
+    """A job that is repeated after any error, although it may have taken effect."""
+    try:
+        with socket.create_connection((sys.argv[2], int(sys.argv[3])), timeout=9) as link:
+            ask(link, "HINCRBY", "totals", "payments", "7")
+    except OSError:
+        time.sleep(2)
+        count()
+
+
 def pay(link: socket.socket, name: str) -> int:
     if ask(link, "HEXISTS", f"payment:{name}", "note") == b":1\r\n":
         return 409
@@ -50,6 +61,8 @@ def serve(client: socket.socket) -> None:
             _, action, name = client.recv(999).decode().split(" ")[1].split("/")
             with socket.create_connection((sys.argv[2], int(sys.argv[3])), timeout=9) as link:
                 status = (order if action == "orders" else pay)(link, str(int(name.encode().hex(), 16)))
+            if "job" in FLAWS and action == "payments" and status == 201:
+                threading.Timer(0.1, count).start()
         except (OSError, IndexError):
             status = 503
         except EOFError:

@@ -153,10 +153,13 @@ impl Bench<'_> {
             visit.answers.iter().find(|it| fits(&it.1)).map(|it| self.describe(it))
         };
         Ok(match self.explained.finding.harm {
-            Harm::Race(status) => (
-                answer(&|it| it.as_ref().is_ok_and(|it| it.status == status)),
-                "no request gets that status",
-            ),
+            Harm::Race(status) => {
+                // Another step may expect this status, as the first page of a guest does.
+                let has_failed = |step| visit.ledger.errors.keys().any(|it| it.0 == step);
+                let mut own = visit.answers.iter().filter(|it| status >= 500 || has_failed(it.0));
+                let found = own.find(|it| it.1.as_ref().is_ok_and(|it| it.status == status));
+                (found.map(|it| self.describe(it)), "no request gets that status")
+            }
             Harm::Hang | Harm::MissingTimeout(..) => {
                 (answer(&|it| matches!(it, Err(Failure::TimedOut))), "each request ends in time")
             }
@@ -271,8 +274,12 @@ impl Bench<'_> {
                 self.recipe.statement
             ));
         }
-        let (evidence, otherwise) = if self.explained.finding.harm == Harm::Stuck {
+        let harm = &self.explained.finding.harm;
+        // The data may be right until a job is repeated.
+        if matches!(harm, Harm::Stuck | Harm::WrongAmount) {
             thread::sleep(self.manifest.phases.recovery.min(self.wait));
+        }
+        let (evidence, otherwise) = if *harm == Harm::Stuck {
             let later = self.visit(self.step.flow, &|_, _| {});
             say(&format!("  later        {}", later.statuses()));
             let refused = later.answers.last().filter(|_| !later.is_complete);
