@@ -32,6 +32,7 @@ pub(crate) struct Draft {
     /// Lines for the user.
     pub(crate) notes: Vec<String>,
     pub(crate) can_be_tried: bool,
+    pub(crate) has_flows: bool,
 }
 
 /// Manifests and their scenarios.

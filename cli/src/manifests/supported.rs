@@ -106,8 +106,9 @@ pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem
 }
 
 pub(crate) fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Problem> {
-    let draft = stormglass_manifest::internal::draft(folder, servers)?;
-    Ok(Draft { text: draft.text, notes: draft.notes, can_be_tried: draft.can_be_tried })
+    let stormglass_manifest::internal::Draft { text, notes, can_be_tried, has_flows } =
+        stormglass_manifest::internal::draft(folder, servers)?;
+    Ok(Draft { text, notes, can_be_tried, has_flows })
 }
 
 /// Runs a manifest once without faults, and returns its problems.

@@ -272,6 +272,20 @@ except ChildProcessError: print('none')";
 }
 
 #[test]
+fn new_advises_a_whole_sweep_once_there_is_a_flow() {
+    let folder = tempdir().expect("a folder");
+    fs::write(folder.path().join("Procfile"), "web: sleep 99").expect("it is writable");
+    let out = stormglass(folder.path(), "new --no-run").out;
+    assert!(out.ends_with("stormglass.toml --seeds 50 --fail-fast\n"), "{out}");
+    fs::remove_file(folder.path().join("stormglass.toml")).expect("it exists");
+    let entry = r#"{"request": {"method": "POST", "url": "http://localhost/a"}, "response": {"status": 200}}"#;
+    fs::write(folder.path().join("a.har"), format!(r#"{{"log": {{"entries": [{entry}]}}}}"#))
+        .expect("it is writable");
+    let out = stormglass(folder.path(), "new --no-run").out;
+    assert!(out.ends_with("stormglass.toml --fail-fast\n"), "{out}");
+}
+
+#[test]
 fn new_tries_its_draft_and_says_what_is_missing() {
     let drafted = |line: &str| {
         let folder = tempdir().expect("a folder");

@@ -1,5 +1,6 @@
 //! What a step expects of its answer.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use crate::document::Document;
@@ -76,6 +77,7 @@ impl Expected {
     pub(crate) fn of(exchange: &Exchange, first: Option<&Exchange>) -> Self {
         let first = first.filter(|f| (f.status, &f.answer) != (exchange.status, &exchange.answer));
         let before = first.and_then(|first| json::leaves(&first.answer));
+        let before = BTreeMap::from_iter(before.iter().flatten().map(|it| (&it.path, &it.value)));
         let mut states = Vec::new();
         for leaf in json::leaves(&exchange.answer).into_iter().flatten() {
             // Ids, times and counts differ between replays, and lists show the work of other replays.
@@ -83,9 +85,8 @@ impl Expected {
                 && !is_id(&leaf.value)
                 && leaf.value.bytes().all(|b| b.is_ascii_alphabetic() || b"_- ".contains(&b));
             let is_state = ends_with_any(leaf.key(), &["status", "state", "phase"]);
-            let has_changed = before.iter().flatten().any(|old| {
-                old.path == leaf.path && old.value != leaf.value && (is_state || !leaf.is_string)
-            });
+            let has_changed = before.get(&leaf.path).is_some_and(|old| **old != leaf.value)
+                && (is_state || !leaf.is_string);
             let is_guessed = is_state && first.is_none() && leaf.path.len() <= 2;
             let is_final = is_word && !is_in_progress(&leaf.value);
             if exchange.is_read()

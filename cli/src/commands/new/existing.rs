@@ -39,7 +39,7 @@ pub(super) fn new(session: &mut Session, servers: &[String], tries: bool) -> Res
             "run the command in a folder that can be written to",
         ),
     };
-    let Draft { text, notes, can_be_tried } =
+    let Draft { text, notes, can_be_tried, has_flows } =
         manifests::draft(&std::env::current_dir().map_err(|it| failed(".", it))?, servers)?;
     let written = File::create_new(MANIFEST).and_then(|mut file| file.write_all(text.as_bytes()));
     written.map_err(|error| failed(MANIFEST, error))?;
@@ -60,7 +60,9 @@ pub(super) fn new(session: &mut Session, servers: &[String], tries: bool) -> Res
             Some([]) => "all nodes start, and the run passes".to_owned(),
             Some(problems) => format!("{}correct that in {MANIFEST}", indented(problems)),
         };
-        format!("{advice}; next:\n  {program} campaign {MANIFEST} --seeds 50 --fail-fast\n")
+        // A number of seeds would also limit the sweep of flows.
+        let size = if has_flows { "" } else { " --seeds 50" };
+        format!("{advice}; next:\n  {program} campaign {MANIFEST}{size} --fail-fast\n")
     });
     Ok(Exit::Fine)
 }

@@ -49,6 +49,14 @@ fn a_poll_is_one_step_that_waits_for_a_limited_time() {
 }
 
 #[test]
+fn a_poll_may_have_a_long_answer() {
+    let answer =
+        |state| format!(r#"200 || {{"items": {:?}, "state": "{state}"}}"#, vec!["a"; 30_000]);
+    let flow = recorded(&[("GET /job", &answer("open")), ("GET /job", &answer("done"))]);
+    assert_eq!(User::of(&flow).difference(&answer("lost")), "`state` is lost instead of done");
+}
+
+#[test]
 fn a_state_that_was_read_once_is_awaited_only_while_work_goes_on() {
     for (old, new, waits) in
         [("paid", "pending", true), ("paid", "shipped", false), ("queued", "running", false)]

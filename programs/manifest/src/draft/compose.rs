@@ -42,7 +42,7 @@ pub(super) fn draft(
     let names = Vec::from_iter(services.keys().map(String::as_str));
     let notes = Vec::from_iter(names.iter().map(|name| format!("found {name} in {file}")));
     let (mut draft, mut application) = (
-        Draft { text, notes, can_be_tried: false },
+        Draft { text, notes, can_be_tried: false, has_flows: false },
         Application::of(repository, &names, recordings.port()),
     );
     // Many Compose files have only the databases of an application that runs outside of them.

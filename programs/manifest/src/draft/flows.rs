@@ -74,6 +74,7 @@ pub(super) fn write(found: &Recordings, server: Option<&str>, has_checks: bool, 
         .replace("<host>", host.as_deref().unwrap_or("localhost"));
     draft.notes.extend_from_slice(notes);
     let checks = if has_checks { "" } else { CHECKS };
+    draft.has_flows = server.is_some();
     let table = if !recordings.is_empty() {
         let flows =
             Vec::from_iter(recordings.iter().map(|file| json!(file).to_string())).join(", ");
@@ -81,6 +82,7 @@ pub(super) fn write(found: &Recordings, server: Option<&str>, has_checks: bool, 
     } else if let Some(flows) = openapi::flows(repository, &mut draft.notes) {
         format!("# The flows that clients go through.\n{clients}{flows}{checks}")
     } else {
+        draft.has_flows = false;
         let port = server.and_then(|it| it.rsplit(':').next()).unwrap_or("8000");
         draft.notes.push(format!(
             "found no recorded flow; start your application, and record one with \

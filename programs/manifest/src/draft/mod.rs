@@ -66,6 +66,8 @@ pub struct Draft {
     pub notes: Vec<String>,
     /// It has processes of the application, and needs no images, so a trial is of use and downloads nothing.
     pub can_be_tried: bool,
+    /// Its clients go through flows, so a campaign needs no number of seeds.
+    pub has_flows: bool,
 }
 
 /// Drafts a manifest for the application in an absolute folder, with the nodes of these servers. Without any, a
@@ -124,7 +126,8 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     if application.processes.is_empty() {
         text += PLACEHOLDER;
     }
-    let mut draft = Draft { text, notes, can_be_tried: !application.processes.is_empty() };
+    let mut draft =
+        Draft { text, notes, can_be_tried: !application.processes.is_empty(), has_flows: false };
     application.write(&mut draft);
     application.write_missing(&mut draft);
     draft.text += LATENCY;
