@@ -85,7 +85,7 @@ pub struct Progress {
     pub samples: u64,
     /// The [weight](Proposal::weight) of the runs that have a result, and that of those that are expected.
     pub weights: [u64; 2],
-    /// For each type of request, the number of its runs that are left, and of those that have failed.
+    /// For each type of request, the number of its runs that may be left, and of those that have failed.
     pub unsettled: BTreeMap<u32, [u64; 2]>,
 }
 
@@ -380,6 +380,9 @@ impl Scheduler {
             all.coverage.requests = all.coverage.requests.max(requests);
             all.coverage.unlisted += unlisted;
             all.coverage.discovered += discovered;
+            claims
+                .iter()
+                .for_each(|it| all.unsettled.entry(it.request).or_default()[0] += it.to_come);
             all.coverage.claims.extend(claims);
             all.weights[1] += weight_to_come;
             it.add_to(&mut all);

@@ -163,10 +163,16 @@ pub struct Claim {
     pub calls: u64,
     /// Number of the files that it changes.
     pub files: u64,
-    /// Number of the runs with an error, such as a lost connection.
+    /// Number of its first steps that an earlier type has, too. Their effects and runs count only there.
+    pub shared: u64,
+    /// Number of the runs with a lost connection.
+    pub resets: u64,
+    /// Number of those with another error, as of a disk or a provider.
     pub errors: u64,
-    /// Number of those with a crash.
+    /// Number of those with a crash of the application.
     pub crashes: u64,
     /// Number of those with a second request.
     pub races: u64,
+    /// Most runs that may follow from the results of the latest wave.
+    pub to_come: u64,
 }

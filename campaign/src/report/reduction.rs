@@ -60,8 +60,20 @@ impl Report {
 
     /// The sentence on a type of request.
     fn claim(&self, name: &str, is_listed: bool) -> String {
-        let [commits, writes, calls, files, errors, crashes, races, left, failing, skips] =
-            SweptPart::OF_REQUEST.map(|it| self.of_sweep(&format!("{it} of {name}")).total);
+        let [
+            commits,
+            writes,
+            calls,
+            files,
+            shared,
+            resets,
+            errors,
+            crashes,
+            races,
+            left,
+            failing,
+            skips,
+        ] = SweptPart::OF_REQUEST.map(|it| self.of_sweep(&format!("{it} of {name}")).total);
         let effects = [
             (commits, "commit"),
             (writes, "write"),
@@ -72,24 +84,29 @@ impl Report {
         let (name, is_plural) = (shown(name), effects.iter().map(|it| it.0).sum::<u64>() > 1);
         let subject = match joined(phrases) {
             Some(effects) => format!("the {effects} of `{name}`"),
+            None if shared > 0 => format!("the rest of `{name}`"),
             None => format!("`{name}`, which stores nothing,"),
         };
-        let faults = [(errors, "lost connections"), (crashes, "kills"), (races, "a second user")];
+        let faults = [
+            (resets, "lost connections"),
+            (errors, "failed calls"),
+            (crashes, "kills"),
+            (races, "a second user"),
+        ];
         let faults = joined(faults.map(|(runs, words)| (runs > 0).then(|| words.to_owned())));
         let [survive, fail, need] =
             ["survive", "fail", "need"].map(|it| it.to_owned() + if is_plural { "" } else { "s" });
         let verdict = match (failing, left, faults) {
             (1.., ..) => format!("{subject} {fail} in {}", counted(failing, "run")),
-            (_, 1.., _) => format!("{subject} {need} {} more", counted(left, "run")),
+            (_, 1.., _) => format!("{subject} {need} up to {} more", counted(left, "run")),
             _ if !is_listed => format!("`{name}` may have further effects"),
             (.., Some(faults)) => format!("{subject} {survive} {faults}"),
             (.., None) => format!("no allowed fault fits `{name}`"),
         };
-        verdict
-            + if skips > 0 {
-                "; not swept again, since no file of its runs has changed"
-            } else {
-                ""
-            }
+        let shared = (shared > 0)
+            .then(|| format!("it begins with {} of an earlier flow", counted(shared, "step")));
+        let skipped = (skips > 0)
+            .then(|| "not swept again, since no file of its runs has changed".to_owned());
+        Vec::from_iter([verdict].into_iter().chain(shared).chain(skipped)).join("; ")
     }
 }

@@ -60,11 +60,13 @@ impl SweptPart {
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
     /// The figures of each of its types of requests. The name of the type follows `of`.
-    pub(crate) const OF_REQUEST: [&str; 10] = [
+    pub(crate) const OF_REQUEST: [&str; 12] = [
         "commits",
         "writes",
         "outside calls",
         "files",
+        "shared steps",
+        "resets",
         "errors",
         "crashes",
         "races",
@@ -87,8 +89,10 @@ impl SweptPart {
                 Self::OF_REQUEST.map(|figure| format!("{figure} of {}", it.name)),
                 self.skipped.contains(&Some(it.request)).into(),
             );
-            let (effects, faults) =
-                ([it.commits, it.writes, it.calls, it.files], [it.errors, it.crashes, it.races]);
+            let (effects, faults) = (
+                [it.commits, it.writes, it.calls, it.files, it.shared],
+                [it.resets, it.errors, it.crashes, it.races],
+            );
             names.into_iter().zip(effects.into_iter().chain(faults).chain([left, failing, skips]))
         };
         let missed = self.missed.iter().map(|it| (format!("{}{it}", Self::MISSED), 1));

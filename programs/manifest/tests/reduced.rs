@@ -90,12 +90,15 @@ fn only_the_flows_with_a_changed_file_are_swept_again() {
 #[test]
 #[ignore = "slow"]
 fn the_first_steps_of_two_flows_are_swept_once_if_they_are_equal() {
-    let runs = |it: &Project| {
-        it.swept().scope().sweep.filter(|it| it.complete).expect("the sweep ends").runs
-    };
+    let runs = |it: Report| it.scope().sweep.filter(|it| it.complete).expect("the sweep ends").runs;
     let project = tickets("none", "'connection reset'").edited("'GET /'", "'POST /', 'GET /'");
-    let shared = runs(&project);
-    let apart = runs(&project.edited("'POST /', 'GET /'", "'GET /', 'POST /'"));
+    let report = project.swept();
+    assert_eq!(
+        claim(&report, "terms"),
+        "no allowed fault fits `terms`; it begins with 1 step of an earlier flow"
+    );
+    let shared = runs(report);
+    let apart = runs(project.edited("'POST /', 'GET /'", "'GET /', 'POST /'").swept());
     assert!(shared < apart, "{shared} and {apart} runs");
 }
 

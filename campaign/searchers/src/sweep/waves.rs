@@ -72,6 +72,15 @@ pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
 }
 
 impl Sweep {
+    /// Number of the operators whose runs without faults have not listed all their steps.
+    fn unlisted_operators(&self) -> u64 {
+        let workload = &self.system.workload;
+        let are_due =
+            self.wave > Some(Wave::LaterLists) && self.reduction.is_none() && !workload.is_drawn;
+        let listed = self.general.operators.iter().filter(|it| it.1.is_whole).count();
+        if are_due { (workload.operators.len() - listed) as u64 } else { 0 }
+    }
+
     fn plan(&mut self, wave: Wave) -> Vec<Planned> {
         let Sweep { system, lists, reduction, general, targets, .. } = self;
         let listing = |trial: Trial| Planned { spec: trial.listing(system), trial, target: None };
@@ -142,7 +151,8 @@ impl Searcher for Sweep {
     }
 
     fn coverage(&self) -> Coverage {
-        let unlisted = self.lists.iter().filter(|it| !it.is_whole).count() as u64;
+        let unlisted =
+            self.lists.iter().filter(|it| !it.is_whole).count() as u64 + self.unlisted_operators();
         let of_reduction = self.reduction.as_ref().map(Reduction::coverage).unwrap_or_default();
         Coverage { requests: self.system.types().into(), unlisted, ..of_reduction }
     }

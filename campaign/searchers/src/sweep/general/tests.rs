@@ -1,8 +1,8 @@
 use stormglass_simulator::internal::execution::{Ask, Plan};
 use stormglass_simulator::internal::steps::Way;
 
-use crate::toy_system::{DB, scheduler, search, unlimited};
-use crate::{Results, Run};
+use crate::toy_system::{DB, scheduler, search, system, unlimited};
+use crate::{Results, Run, SEARCHERS, Scheduler};
 
 fn all_runs() -> Vec<Run> {
     search(&mut scheduler(unlimited(), Results::default()), 1)
@@ -42,4 +42,15 @@ fn a_recovery_and_each_retry_get_one_second_fault() {
     let runs = all_runs();
     assert_eq!(targets(&runs, &[Way::Kill, Way::Kill]), ["db recovers"]);
     assert_eq!(targets(&runs, &[Way::Error, Way::Error]), targets(&runs, &[Way::Error]));
+}
+
+#[test]
+fn an_operator_that_never_ends_leaves_the_sweep_incomplete() {
+    for (operators, unlisted) in [(vec![], 0), (vec!["compact".to_owned()], 1)] {
+        let mut system = system();
+        system.workload.operators = operators;
+        let mut scheduler = Scheduler::new(SEARCHERS, &system, unlimited(), Results::default());
+        search(&mut scheduler, 1);
+        assert_eq!(scheduler.progress().coverage.unlisted, unlisted);
+    }
 }

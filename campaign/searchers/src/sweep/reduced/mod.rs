@@ -29,7 +29,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_simulator::internal::execution::{End, Observed};
-use stormglass_simulator::internal::steps::Way;
+use stormglass_simulator::internal::steps::{Step, Way};
 use stormglass_simulator::internal::strategy::whole_millis;
 
 use self::links::Links;
@@ -41,7 +41,7 @@ use super::procedures::procedures;
 use super::trial::Trial;
 use super::waves::{Planned, Targets};
 use crate::searcher::{RESTART, WHOLE};
-use crate::{Claim, Coverage, System};
+use crate::{Claim, Coverage, Hazard, System};
 
 /// The time from the end of a first use to the beginning of a later one.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -151,7 +151,9 @@ impl Reduction {
             own.extend(prepared.flat_map(|(trial, listed)| {
                 Use::new(system, lists, trial.clone(), listed).last_races(targets)
             }));
-            self.claims.extend(request.map(|it| claim(first.claim(it, later.as_ref()), &own)));
+            let effects = request.map(|it| first.claim(it, later.as_ref(), shared));
+            let steps = later.iter().chain([&first]).flat_map(|it| it.steps());
+            self.claims.extend(effects.map(|it| claim(it, &own, steps)));
             all.extend(own);
         }
         all.sort_by_key(|it| it.prediction.unwrap_or(usize::MAX));
@@ -202,23 +204,44 @@ impl Reduction {
         let known = self.sequels.iter().filter(|it| it.0.is_none()).count();
         let weight_to_come =
             (kills + known) as u64 * (WHOLE + RESTART) + stretches.len() as u64 * WHOLE;
-        Coverage { weight_to_come, claims: self.claims.clone(), ..Coverage::default() }
+        let claim = |it: &Claim| Claim { to_come: self.most_sequels(it.request), ..it.clone() };
+        Coverage {
+            weight_to_come,
+            claims: self.claims.iter().map(claim).collect(),
+            ..Coverage::default()
+        }
+    }
+
+    /// Most runs that a type of request may get in the second wave, until that is proposed.
+    fn most_sequels(&self, request: u32) -> u64 {
+        let possible = self.entries.iter().filter_map(|it| it.sequel.as_ref());
+        let is_new = |class: &Option<u64>| class.is_none_or(|it| !self.classes.contains(&it));
+        let due = self.sequels.iter().filter(|it| is_new(&it.0)).map(|it| &it.1);
+        possible.chain(due).filter(|it| it.trial.request == Some(request)).count() as u64
     }
 }
 
-/// Adds the numbers of the runs to the effects of a type of request.
-fn claim(effects: Claim, entries: &[Entry]) -> Claim {
-    let trials = || {
-        entries
-            .iter()
-            .flat_map(|it| [&it.run].into_iter().chain(it.sequel.as_ref()))
-            .map(|it| &it.trial)
+/// Adds the numbers of the runs to the effects of a type of request, whose uses have these steps.
+fn claim<'s>(effects: Claim, entries: &[Entry], steps: impl Iterator<Item = &'s Step>) -> Claim {
+    let messages =
+        BTreeSet::from_iter(steps.filter(|it| it.action.passage().is_some()).map(|it| it.id.key));
+    let runs = || entries.iter().flat_map(|it| [&it.run].into_iter().chain(it.sequel.as_ref()));
+    let count = |has: &dyn Fn(&Planned) -> bool| runs().filter(|it| has(it)).count() as u64;
+    let errors = |is_reset: bool| {
+        count(&|it| {
+            let fault = &it.trial.faults[0];
+            fault.way == Way::Error && messages.contains(&fault.step.key) == is_reset
+        })
     };
-    let count = |has: &dyn Fn(&Trial) -> bool| trials().filter(|it| has(it)).count() as u64;
+    let hits_application = |run: &Planned| {
+        let cell = run.target.as_ref().and_then(|it| it.cell.as_ref());
+        cell.is_none_or(|it| it.hazard != Hazard::Outage)
+    };
     Claim {
-        errors: count(&|it| it.faults[0].way == Way::Error),
-        crashes: count(&|it| it.faults[0].way.is_crash()),
-        races: count(&Trial::is_race),
+        resets: errors(true),
+        errors: errors(false),
+        crashes: count(&|it| it.trial.faults[0].way.is_crash() && hits_application(it)),
+        races: count(&|it| it.trial.is_race()),
         ..effects
     }
 }

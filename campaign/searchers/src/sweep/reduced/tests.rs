@@ -12,7 +12,7 @@ use stormglass_simulator::internal::steps::{
 use stormglass_simulator::{Failure, Outcome, Violation};
 
 use crate::toy_system::{DB, WEB, system, unlimited};
-use crate::{Depth, Made, Results, Rules, Run, SEARCHERS, Scheduler, Work};
+use crate::{Depth, Made, Results, Rules, Run, SEARCHERS, Scheduler, System, Work};
 
 const CLIENT: NodeId = NodeId(2);
 
@@ -137,10 +137,20 @@ fn execute(spec: &RunSpec, failing: &[&str]) -> Made {
     Made { observed, fatal: None, is_partial: false }
 }
 
-fn scheduler(depth: Depth, rules: Rules, results: Results) -> Scheduler {
-    let mut system = crate::System { depth, ..system() };
+/// A shop with these flows. They all make the same request.
+fn shop(flows: &[&str]) -> System {
+    let mut system = System { depth: Depth::Reduced, ..system() };
+    system.workload.requests = flows.iter().map(|it| (*it).to_owned()).collect();
     system.workload.is_self_contained = true;
-    Scheduler::new(SEARCHERS, &system, rules, results)
+    system
+}
+
+fn scheduler(depth: Depth, rules: Rules, results: Results) -> Scheduler {
+    Scheduler::new(SEARCHERS, &System { depth, ..shop(&["buy"]) }, rules, results)
+}
+
+fn whole_sweep_of(system: &System) -> Scheduler {
+    Scheduler::new(SEARCHERS, system, unlimited(), Results::default())
 }
 
 fn search(scheduler: &mut Scheduler, failing: &[&str]) -> Vec<Run> {
@@ -250,7 +260,9 @@ fn parts_and_stored_results_give_the_whole_sweep() {
     search(&mut whole, &failing);
     let claim = &whole.progress().coverage.claims[0];
     assert!(
-        claim.commits == 2 && claim.errors.min(claim.crashes).min(claim.races) > 0,
+        claim.commits == 2
+            && claim.resets.min(claim.crashes).min(claim.races) > 0
+            && claim.errors == 0,
         "{claim:?}"
     );
     for parts in 1..6 {
@@ -263,4 +275,33 @@ fn parts_and_stored_results_give_the_whole_sweep() {
         }
         assert_eq!(scheduler(Depth::Reduced, unlimited(), results).progress(), whole.progress());
     }
+}
+
+#[test]
+fn a_flow_is_unsettled_until_its_last_run() {
+    let (mut sweep, mut is_settled) = (whole_sweep_of(&shop(&["buy", "sell"])), false);
+    while let Work::Run(run) = sweep.next(false) {
+        assert!(!is_settled || run.proposal.request != Some(0), "{run:?}");
+        sweep.add(&run, execute(&run.proposal.spec, &[]));
+        let progress = sweep.progress();
+        is_settled = !progress.coverage.claims.is_empty() && progress.unsettled[&0][0] == 0;
+    }
+    assert!(is_settled);
+}
+
+#[test]
+fn the_crash_of_a_database_is_no_kill_of_the_application() {
+    let mut sweep = whole_sweep_of(&shop(&["buy"]));
+    let mut has_power_failure = false;
+    while let Work::Run(run) = sweep.next(false) {
+        let mut made = execute(&run.proposal.spec, &[]);
+        made.observed
+            .steps
+            .iter_mut()
+            .filter(|it| it.id.node == WEB)
+            .for_each(|it| it.ways.retain(|it| !it.is_crash()));
+        has_power_failure |= run.proposal.spec.faults.iter().any(|it| it.way == Way::PowerFailure);
+        sweep.add(&run, made);
+    }
+    assert!(has_power_failure && sweep.progress().coverage.claims[0].crashes == 0);
 }

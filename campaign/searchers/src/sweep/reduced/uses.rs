@@ -91,12 +91,13 @@ impl<'u> Use<'u> {
         jobs
     }
 
-    /// The numbers of the effects of a first use.
-    pub(super) fn claim(&self, request: u32, later: Option<&Use<'_>>) -> Claim {
+    /// The numbers of the effects of a first use after so many `shared` steps.
+    pub(super) fn claim(&self, request: u32, later: Option<&Use<'_>>, shared: u32) -> Claim {
+        let own =
+            Vec::from_iter(self.items.iter().filter(|it| self.job(it) >= Job::Request(shared)));
         let count =
-            |kinds: &[Kind]| self.items.iter().filter(|it| kinds.contains(&it.kind)).count() as u64;
-        let files =
-            self.items.iter().filter(|it| it.kind == Kind::File && !self.is_first_file(it, later));
+            |kinds: &[Kind]| own.iter().filter(|it| kinds.contains(&it.kind)).count() as u64;
+        let files = own.iter().filter(|it| it.kind == Kind::File && !self.is_first_file(it, later));
         Claim {
             request,
             name: self.system.workload.requests[request as usize].clone(),
@@ -104,6 +105,7 @@ impl<'u> Use<'u> {
             writes: count(&[Kind::Write]),
             calls: count(&[Kind::Call]),
             files: BTreeSet::from_iter(files.map(|it| &self.step(it).meaning.writes)).len() as u64,
+            shared: shared.into(),
             ..Claim::default()
         }
     }
