@@ -75,11 +75,6 @@ impl System {
         affordable_extension(&self.settings, self.warm_up, &self.profile)
     }
 
-    /// The longest outage from a time on.
-    pub(crate) fn room(&self, at: Duration) -> Duration {
-        self.strategy.room(at, self.latest())
-    }
-
     /// True for a time after the usual fault phase, up to which flows have their late work listed.
     pub(crate) fn is_late(&self, at: Duration) -> bool {
         self.workload.is_self_contained && at > self.settings.storm

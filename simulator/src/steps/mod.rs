@@ -142,6 +142,11 @@ pub enum Way {
 }
 
 impl Way {
+    /// True if the step only waits.
+    pub fn is_stall(self) -> bool {
+        matches!(self, Way::Delay(_) | Way::Hold(_) | Way::HoldBefore { .. })
+    }
+
     /// True if processes end at once.
     pub fn is_crash(self) -> bool {
         matches!(self, Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter)

@@ -7,7 +7,7 @@ use stormglass_simulator::internal::steps::{Repetition, Step, StepFault, Way};
 use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
 
 use super::lists::Listed;
-use super::trial::Sequel;
+use super::trial::{Sequel, late_work};
 use crate::System;
 
 /// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
@@ -41,14 +41,21 @@ impl Breaker<'_> {
         self.lists[request as usize + 1].took().unwrap_or(self.system.settings.latency)
     }
 
+    /// The longest outage from its step on. A run lasts longer for late work, even if its fault phase has a fixed length.
+    fn room(&self) -> Duration {
+        let (system, at) = (self.system, self.step.at);
+        let end = system.settings.storm + late_work(system) * system.is_late(at).into();
+        system.strategy.room(at, end.max(system.latest()))
+    }
+
     pub(super) fn longest_delay(&self) -> Duration {
-        let (room, settings) = (self.system.room(self.step.at), &self.system.settings);
+        let (room, settings) = (self.room(), &self.system.settings);
         if settings.faults.clog { room } else { room.min(settings.latency * LONGEST_DELAY) }
     }
 
     /// Gives a silence its length.
     pub(super) fn with_length(&self, fault: StepFault) -> StepFault {
-        let lasts = whole_millis(SILENCE.min(self.system.room(self.step.at)));
+        let lasts = whole_millis(SILENCE.min(self.room()));
         if fault.way == Way::Silence { StepFault { lasts, ..fault } } else { fault }
     }
 
@@ -56,7 +63,7 @@ impl Breaker<'_> {
     pub(super) fn repeated(&self, fault: StepFault) -> Option<(StepFault, Sequel)> {
         let request = self.awaiting?;
         let interval = whole_millis(self.took(request) * 2 + fault.lasts) + MILLISECOND;
-        let room = self.system.room(self.step.at).saturating_sub(fault.lasts);
+        let room = self.room().saturating_sub(fault.lasts);
         let times = (room.as_millis() / interval.as_millis()).min(REPETITIONS.into()) as u32;
         let steps = self.lists[request as usize + 1].steps.iter();
         // If no other step of the request has this place, the fault may hit it in any context.

@@ -63,11 +63,8 @@ pub(super) enum Sequel {
 impl Trial {
     /// True if a second request overlaps with the one that it stalls.
     pub(super) fn is_race(&self) -> bool {
-        let is_stall = |it: &StepFault| {
-            matches!(it.way, Way::Delay(_) | Way::Hold(_) | Way::HoldBefore { .. })
-        };
         !matches!(self.sequel, Sequel::Nothing | Sequel::Repetition(_))
-            && self.faults.iter().any(is_stall)
+            && self.faults.iter().any(|it| it.way.is_stall())
     }
 
     /// The run of the last type of request, before which all others come.
@@ -214,6 +211,6 @@ pub(super) fn spec_of(schedule: Schedule) -> RunSpec {
 }
 
 /// The further time for which work is listed.
-fn late_work(system: &System) -> Duration {
+pub(super) fn late_work(system: &System) -> Duration {
     LATE_WORK.min(system.affordable_extension()) * system.workload.is_self_contained.into()
 }

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_machine::internal::hash_of;
-use stormglass_machine::{NodeId, Time};
+use stormglass_machine::{FaultFamily, NodeId, Time};
 use stormglass_simulator::internal::execution::{Ask, End, Observed, Plan, RunSpec};
 use stormglass_simulator::internal::steps::{
     Action, Actor, Change, Meaning, Passage, Protocol, Status, Step, StepId, Way,
 };
+use stormglass_simulator::internal::strategy::Theme;
 use stormglass_simulator::{Failure, Outcome, Violation};
 
 use crate::toy_system::{DB, WEB, system, unlimited};
@@ -154,9 +155,20 @@ fn whole_sweep_of(system: &System) -> Scheduler {
 }
 
 fn search(scheduler: &mut Scheduler, failing: &[&str]) -> Vec<Run> {
+    search_with(scheduler, failing, |_| {})
+}
+
+/// Makes all runs of a shop that differs from the usual one.
+fn search_with(
+    scheduler: &mut Scheduler,
+    failing: &[&str],
+    change: impl Fn(&mut Observed),
+) -> Vec<Run> {
     let mut all = Vec::new();
     while let Work::Run(run) = scheduler.next(false) {
-        scheduler.add(&run, execute(&run.proposal.spec, failing));
+        let mut made = execute(&run.proposal.spec, failing);
+        change(&mut made.observed);
+        scheduler.add(&run, made);
         all.push(*run);
     }
     all
@@ -292,16 +304,40 @@ fn a_flow_is_unsettled_until_its_last_run() {
 #[test]
 fn the_crash_of_a_database_is_no_kill_of_the_application() {
     let mut sweep = whole_sweep_of(&shop(&["buy"]));
-    let mut has_power_failure = false;
-    while let Work::Run(run) = sweep.next(false) {
-        let mut made = execute(&run.proposal.spec, &[]);
-        made.observed
-            .steps
-            .iter_mut()
-            .filter(|it| it.id.node == WEB)
-            .for_each(|it| it.ways.retain(|it| !it.is_crash()));
-        has_power_failure |= run.proposal.spec.faults.iter().any(|it| it.way == Way::PowerFailure);
-        sweep.add(&run, made);
-    }
+    let runs = search_with(&mut sweep, &[], |observed| {
+        let own = observed.steps.iter_mut().filter(|it| it.id.node == WEB);
+        own.for_each(|it| it.ways.retain(|it| !it.is_crash()));
+    });
+    let has_power_failure = !broken(&runs, Way::PowerFailure, false).is_empty();
     assert!(has_power_failure && sweep.progress().coverage.claims[0].crashes == 0);
+}
+
+#[test]
+fn a_step_after_a_fixed_fault_phase_is_stalled_for_some_time() {
+    let mut system = shop(&["buy"]);
+    system.strategy.extends = false;
+    let runs = search_with(&mut whole_sweep_of(&system), &[], |observed| {
+        observed.steps.iter_mut().for_each(|it| it.at += system.phase());
+        observed.requests.iter_mut().for_each(|it| it.end += system.phase());
+    });
+    let faults = runs.into_iter().flat_map(|it| it.proposal.spec.faults);
+    let stalls = Vec::from_iter(faults.filter(|it| it.way.is_stall()));
+    assert!(!stalls.is_empty() && stalls.iter().all(|it| !it.lasts.is_zero()), "{stalls:?}");
+}
+
+#[test]
+fn each_flow_meets_idle_connections() {
+    const IDLE: FaultFamily = FaultFamily::new("an idle connection is reset", []);
+    let mut system = shop(&["buy", "sell"]);
+    (system.strategy.families, system.profile.calls) =
+        (vec![(IDLE.on(), Theme::Constant)], vec![1]);
+    let flow = |run: Run| {
+        let Plan::Scheduled(schedule) = run.proposal.spec.plan else { return None };
+        let Some(Ask::Request(last)) = schedule.constant_family.and(schedule.asks?.pop()) else {
+            return None;
+        };
+        Some(last.kind)
+    };
+    let runs = search(&mut whole_sweep_of(&system), &[]);
+    assert_eq!(Vec::from_iter(runs.into_iter().filter_map(flow)), [0, 1]);
 }

@@ -154,7 +154,7 @@ impl<'u> Use<'u> {
         known.iter().position(|it| !it).unwrap_or(0) as u32
     }
 
-    /// Its runs, apart from those that a `later` use has, too, and those of so many `shared` steps.
+    /// Its runs, apart from those that a `later` use has, too, and the plain faults of so many `shared` steps.
     pub(super) fn entries(
         &self,
         later: Option<&Use<'_>>,
@@ -167,9 +167,12 @@ impl<'u> Use<'u> {
             plan.add_faults(item.position, &[Way::Kill]);
         }
         let new = self.new_items(later);
-        for (job, mut items) in self.jobs().split_off(&Job::Request(shared)) {
+        for (job, mut items) in self.jobs() {
             items.retain(|it| !self.is_first_file(it, later));
-            plan.add_job(job, &items, &|it| new.contains(&it.position));
+            if job >= Job::Request(shared) {
+                plan.add_job(job, &items, &|it| new.contains(&it.position));
+            }
+            // A detour at a shared step may involve the later steps of this flow.
             if later.is_none() {
                 plan.add_variations(job, &items);
             }
