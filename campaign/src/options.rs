@@ -17,6 +17,14 @@ const TIME_FOR_NEW: Duration = Duration::from_secs(300);
 /// The time that it leaves for the page of a known failure.
 const TIME_FOR_KNOWN: Duration = Duration::from_secs(15);
 
+/// A campaign of so many seeds also breaks the steps that only seeds reach.
+pub(crate) const MANY_SEEDS: u64 = 100;
+
+/// The seeds of a campaign that makes at least so many runs at such steps.
+pub(crate) fn seeds_to_discover(runs: u64) -> u64 {
+    runs.saturating_mul(MANY_SEEDS)
+}
+
 /// The size of a campaign, and the treatment of its failures.
 #[derive(Clone, Debug)]
 pub struct Options {

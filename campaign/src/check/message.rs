@@ -8,6 +8,7 @@ use stormglass_simulator::STEP_RETURNS;
 
 use super::context::Check;
 use super::environment;
+use crate::options::seeds_to_discover;
 use crate::report::{Found, Report};
 use crate::search::OUT_OF_TIME;
 use crate::words::{counted, quoted};
@@ -178,7 +179,9 @@ fn again(report: &Report, found: &Found) -> String {
     match report.swept_failures(found) {
         0 => format!("STORMGLASS_SEED={}", found.seed),
         // A sweep of a given size lacks the steps that only seeds reach.
-        _ if found.seed != 0 => format!("STORMGLASS_SEEDS=0..{}00", report.swept_runs()),
+        _ if found.seed != 0 => {
+            format!("STORMGLASS_SEEDS=0..{}", seeds_to_discover(report.swept_runs()))
+        }
         _ => format!("STORMGLASS_SWEEP={}", report.swept_runs()),
     }
 }

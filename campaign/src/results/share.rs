@@ -13,7 +13,7 @@ use stormglass_simulator::{
 use super::coverage::Coverage;
 use super::seed_set::SeedSet;
 use crate::needs::{Harsh, without_need};
-use crate::options::Options;
+use crate::options::{Options, seeds_to_discover};
 
 /// The results of a search: of one thread, or of several together.
 #[derive(Clone, Default, Serialize, Deserialize)]
@@ -96,7 +96,7 @@ impl Hit {
         match &self.swept {
             // Only a campaign of many seeds has the other searchers.
             Some(run) if run.searcher > 0 => {
-                format!("--seeds {}00 --fail-fast", run.position.saturating_add(1))
+                format!("--seeds {} --fail-fast", seeds_to_discover(run.position.saturating_add(1)))
             }
             Some(run) => format!("--seeds 1 --sweep {}", run.position.saturating_add(1)),
             None => format!("--seeds {}..{}", self.seed, self.seed.saturating_add(1)),

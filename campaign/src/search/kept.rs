@@ -9,7 +9,7 @@ use stormglass_searchers::Results;
 use stormglass_simulator::internal::KeptRuns;
 
 use super::context::Campaign;
-use super::searchers::{Searchers, Sources};
+use super::searchers::{Bases, Basis, Searchers};
 use crate::results::SweptPart;
 
 /// The results of runs, and the scope of their verdicts.
@@ -35,9 +35,9 @@ impl<'c> Cache<'c> {
         all.map(entry).collect::<Option<_>>().map(Cache)
     }
 
-    /// The results that are still valid, with their sources.
-    pub(super) fn read(&self) -> (SweptPart, Sources) {
-        let (mut part, mut sources) = (SweptPart::default(), Sources::new());
+    /// The results that are still valid, with their bases.
+    pub(super) fn read(&self) -> (SweptPart, Bases) {
+        let (mut part, mut bases) = (SweptPart::default(), Bases::new());
         for (request, entry) in &self.0 {
             let Some((json, read, accepts_more)) = entry.read() else { continue };
             let Ok((mut results, scope)) = serde_json::from_str::<Stored>(&json) else { continue };
@@ -46,20 +46,18 @@ impl<'c> Cache<'c> {
                 results.drop_failures();
             }
             part.results.merge(results);
-            part.scope.extend(scope);
+            part.scope.extend(scope.iter().cloned());
             part.skipped.insert(*request);
-            sources.insert(*request, read.into_iter().collect());
+            bases.insert(*request, Basis { sources: read.into_iter().collect(), scope });
         }
-        (part, sources)
+        (part, bases)
     }
 
     /// Replaces the entries that have new results.
-    pub(super) fn write(&self, Searchers { scheduler, part, sources }: &Searchers) {
+    pub(super) fn write(&self, Searchers { scheduler, part, bases }: &Searchers) {
         for (request, entry) in self.0.iter().filter(|it| !part.skipped.contains(&it.0)) {
-            let stored = (scheduler.results_of(*request), &part.scope);
-            if let Some((sources, json)) =
-                sources.get(request).zip(serde_json::to_string(&stored).ok())
-            {
+            let Some(Basis { sources, scope }) = bases.get(request) else { continue };
+            if let Ok(json) = serde_json::to_string(&(scheduler.results_of(*request), scope)) {
                 entry.write(&json, &mut sources.iter());
             }
         }

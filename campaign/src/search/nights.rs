@@ -45,13 +45,14 @@ impl KeptSweep {
     /// The sweep of the earlier nights, unless the file is of another build, or damaged as by a merge.
     pub(super) fn read(&self, progress: bool) -> Option<SweptPart> {
         let (build, part) = read_checked::<String, SweptPart>(&self.path)?;
-        let Some(part) = part.filter(|_| build == self.build) else {
+        let Some(mut part) = part.filter(|_| build == self.build) else {
             let reason = "a file, a program or a known failure has changed";
             progress.then(|| {
                 note(&format!("{}: the sweep begins anew, since {reason}", self.path.display()))
             });
             return None;
         };
+        part.results.drop_partial();
         Some(SweptPart { earlier_runs: part.results.count(), ..part })
     }
 
@@ -63,5 +64,30 @@ impl KeptSweep {
         {
             note(&format!("the next night will repeat the sweep: {error}"));
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_machine::Time;
+    use stormglass_searchers::Made;
+    use stormglass_simulator::Outcome;
+    use stormglass_simulator::internal::execution::{Observed, RunSpec};
+
+    use super::*;
+
+    #[test]
+    fn the_next_night_repeats_a_run_whose_worker_has_died() {
+        let (folder, mut part) = (tempfile::tempdir().unwrap(), SweptPart::default());
+        for (seed, is_partial) in [(0, false), (1, true)] {
+            let observed =
+                Observed::of(Outcome { failure: None, chain: 0, events: 1, time: Time::ZERO });
+            part.results.add(&RunSpec::of_seed(seed), Made { observed, fatal: None, is_partial });
+        }
+        let kept =
+            KeptSweep { path: folder.path().join("shop.checkpoint"), build: "same".to_owned() };
+        kept.write(&part);
+        let next = kept.read(false).unwrap();
+        assert!(next.earlier_runs == 1 && next.results.get(&RunSpec::of_seed(0)).is_some());
     }
 }

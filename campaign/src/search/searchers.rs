@@ -12,21 +12,25 @@ use stormglass_simulator::{Outcome, Signature};
 use super::context::{Campaign, Extras};
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
-use crate::options::Options;
+use crate::options::{MANY_SEEDS, Options};
 use crate::results::{Hit, Part, SweptPart};
 use crate::tested::Tested;
 use crate::worker::{Ended, Runner};
 
-/// For each type of request, the [sources](stormglass_simulator::internal::execution::Observed::sources) of its runs.
-pub(super) type Sources = BTreeMap<Option<u32>, BTreeSet<String>>;
+/// The files that some runs have read, and the scope of their verdicts.
+#[derive(Default)]
+pub(super) struct Basis {
+    pub(super) sources: BTreeSet<String>,
+    pub(super) scope: BTreeSet<String>,
+}
+
+/// The basis of the runs of each type of request.
+pub(super) type Bases = BTreeMap<Option<u32>, Basis>;
 
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
 /// Most swept runs for each seed by default. They cost about as much as the seed.
 const RUNS_PER_SEED: u64 = 5;
-
-/// A campaign of so many seeds also breaks the steps that only seeds reach.
-const MANY_SEEDS: u64 = 100;
 
 /// The user's choice of a sweep.
 #[derive(Clone, Copy, Debug, Default)]
@@ -58,8 +62,7 @@ pub struct Searchers {
     pub(super) scheduler: Scheduler,
     /// Its results are in the scheduler.
     pub(super) part: SweptPart,
-    /// The files that their runs have read.
-    pub(super) sources: Sources,
+    pub(super) bases: Bases,
 }
 
 /// The failure of a searcher's run, if it has one.
@@ -92,7 +95,7 @@ impl Searchers {
         };
         let results = std::mem::take(&mut part.results);
         let scheduler = Scheduler::new(SEARCHERS, &system, rules, results);
-        Some(Searchers { scheduler, part, sources: Sources::default() })
+        Some(Searchers { scheduler, part, bases: Bases::default() })
     }
 
     /// The searchers of a coordinator.
@@ -129,11 +132,10 @@ impl Searchers {
         took: Duration,
     ) -> Option<(Signature, Hit)> {
         let failure = hit_of(run, &made);
+        let basis = self.bases.entry(run.proposal.request).or_default();
+        basis.sources.extend(made.observed.sources.drain(..));
+        basis.scope.extend(made.observed.scope.iter().cloned());
         self.part.scope.extend(made.observed.scope.drain(..));
-        self.sources
-            .entry(run.proposal.request)
-            .or_default()
-            .extend(made.observed.sources.drain(..));
         self.part.skipped.remove(&run.proposal.request);
         self.part.elapsed = self.part.elapsed.saturating_add(took);
         self.scheduler.add(run, made);

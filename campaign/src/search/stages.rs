@@ -89,17 +89,7 @@ pub(crate) fn search(
         }
         _ => {}
     }
-    let wanted = options.seeds.end - options.seeds.start;
-    let end = match searched.part.share.seeds < wanted {
-        true if options.stopped() || done.fails_fast() => End::Interrupted,
-        true if done.runs_away() => End::Early,
-        _ if options.stopped()
-            && (stage.is_searching() || has_given_up.load(Ordering::Relaxed)) =>
-        {
-            End::Interrupted
-        }
-        _ => End::Whole,
-    };
+    let end = end_of(&stage, searched.part.share.seeds);
     searched.end = Some(end);
     if end != End::Interrupted && searched.part.elapsed >= SHORT {
         journal.advance(searched.clone());
@@ -107,6 +97,18 @@ pub(crate) fn search(
         journal.keep_swept(searched.part.swept.clone());
     }
     searched
+}
+
+/// The way in which a search has ended after so many seeds.
+fn end_of(stage @ Stage { campaign, done, has_given_up, .. }: &Stage<'_>, seeds: u64) -> End {
+    let options = campaign.options;
+    let has_runs_left = || stage.is_searching() || has_given_up.load(Ordering::Relaxed);
+    match seeds < options.seeds.end - options.seeds.start {
+        true if options.stopped() || done.fails_fast() => End::Interrupted,
+        true if done.runs_away() => End::Early,
+        _ if options.stopped() && has_runs_left() => End::Interrupted,
+        _ => End::Whole,
+    }
 }
 
 /// The place at which a sweep outlives its command.
@@ -124,7 +126,7 @@ fn searchers_of<'c>(
     let is_wanted = extras.swept_runs > 0 || searched.part.swept.is_some();
     scenario.hooks().strategy().filter(|it| is_wanted && it.workload.is_some())?;
     let resumed = searched.part.swept.clone().filter(|it| it.results.count() > 0);
-    let (keeper, earlier, sources) = match (KeptSweep::of(campaign), resumed) {
+    let (keeper, earlier, bases) = match (KeptSweep::of(campaign), resumed) {
         (Some(ledger), resumed) => {
             let earlier = resumed.or_else(|| ledger.read(options.progress));
             (Some(Keeper::Ledger(ledger)), earlier.unwrap_or_default(), Default::default())
@@ -133,11 +135,11 @@ fn searchers_of<'c>(
         (None, Some(resumed)) => (None, resumed, Default::default()),
         (None, None) => {
             let cache = Cache::of(campaign);
-            let (earlier, sources) =
+            let (earlier, bases) =
                 cache.as_ref().filter(|_| !extras.sweeps_anew).map(Cache::read).unwrap_or_default();
-            (cache.map(Keeper::Cache), earlier, sources)
+            (cache.map(Keeper::Cache), earlier, bases)
         }
     };
-    let searchers = Searchers { sources, ..Searchers::new(scenario, options, extras, earlier)? };
+    let searchers = Searchers { bases, ..Searchers::new(scenario, options, extras, earlier)? };
     Some((searchers.into(), keeper))
 }

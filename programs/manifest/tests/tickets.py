@@ -44,7 +44,7 @@ def sell():
         try:
             ask(link, "SELECT * FROM prices")
         except (OSError, struct.error):
-            if FLAW != "ignores":
+            if (open("flaw.txt").read() if FLAW == "file" else FLAW) != "ignores":
                 raise
             return
         ask(link, "INSERT INTO tickets VALUES (1)")
