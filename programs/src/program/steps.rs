@@ -60,6 +60,96 @@ where
         !self.is_alive() || !self.kernel().kill_worker() || self.run(env)
     }
 
+    /// Gives the kernel the time and the surroundings of a step.
+    #[inline]
+    fn begin_step(&mut self, input: &Input<Self>, env: &mut Env<'_, Self>) {
+        self.output.calls.borrow_mut().clear();
+        self.output.reports.clear();
+        self.output.is_new = false;
+        if !self.output.edges.is_empty() {
+            self.output.edges.clear();
+        }
+        self.places.begin_step(self.elapsed.get(), env.sites());
+        let packet = if let Input::Message { message, .. } = input { Some(message) } else { None };
+        self.places.tap.begin_input(packet, self.inspection.notes_activity.get());
+        self.kernel().begin_step(env.now(), env.wall());
+        self.stepped_at = env.now();
+        let (elapsed, warm_up) = (self.elapsed.get(), self.boot.warm_up);
+        self.kernel().set_disk_time(elapsed, elapsed < warm_up);
+        self.borrow_volumes(matches!(input, Input::Start));
+        let kernel = self.running.as_mut().expect("it has been started").kernel();
+        if !self.boot.names.moving.is_empty() {
+            kernel.set_moves(self.moves.get_mut());
+        }
+        if let Some(nodes) = self.operated.withdrawn.get_mut() {
+            kernel.set_withdrawn(nodes);
+        }
+        if env.fault(&THREAD_ORDER).is_some() {
+            kernel.swap_threads();
+        }
+    }
+
+    /// Passes an input to the kernel. An error has the place and the message with which the run fails.
+    #[inline]
+    fn take_input(
+        &mut self,
+        input: Input<Self>,
+        env: &mut Env<'_, Self>,
+    ) -> Result<(), (&'static str, String)> {
+        let kernel = self.running.as_mut().expect("it has been started").kernel();
+        match input {
+            Input::Start => {
+                if self.operated.replacement.is_some_and(|it| it.is_recreated) {
+                    kernel.recreate_container(&self.boot.layout);
+                // A run without faults has no restart, so the search would hardly try this by itself.
+                } else if self.boot.is_recreated
+                    && !self.elapsed.get().is_zero()
+                    && let point = NEW_CONTAINER.point().aimed_if(env.rng().below(2) == 0)
+                    && env.fires(&point).is_some()
+                {
+                    kernel.recreate_container(&self.boot.layout);
+                }
+                let damaged =
+                    self.boot.common.damaged.iter().filter(|(node, _)| *node == self.boot.node);
+                damaged.for_each(|(_, folder)| damage(kernel, folder, env));
+                self.boot.rewrite_files(kernel).map_err(|message| ("start", message))
+            }
+            Input::Timer(Wake) => {
+                self.armed = None;
+                kernel.decide_wake("timer", &mut |point| env.fires(point));
+                Ok(())
+            }
+            Input::Message { from, message } if message.is_letter() => {
+                kernel.deliver_letter(from, message);
+                Ok(())
+            }
+            Input::Message { from, message } if env.sites().is_none() => {
+                kernel.deliver(from, message);
+                Ok(())
+            }
+            Input::Message { from, mut message } => {
+                let is_data = matches!(message.segment, Segment::Data { .. });
+                self.places.arrives(from, &mut message, kernel, env);
+                let (kind, fires) =
+                    (message.kind, &mut |point: &Point| self.places.decide_arrival(point, env));
+                kernel.deliver_with_faults(from, message, fires);
+                if is_data {
+                    kernel.decide_kill(kind, fires);
+                }
+                kernel.decide_wake(kind, fires);
+                Ok(())
+            }
+            Input::Request { .. } if self.jobs.has_request.get() => Ok(()),
+            Input::Request { id, .. } if self.operated.has_orders() => {
+                self.skip_unless_ordered(id);
+                Ok(())
+            }
+            Input::Request { id, request } => {
+                self.take_request(id, request).map_err(|message| ("request", message))
+            }
+        }
+    }
+
     /// Turns the actions of a step into effects.
     fn finish_step(&mut self, env: &mut Env<'_, Self>) {
         if let Err(message) = self.desk.check_answers() {
@@ -123,82 +213,9 @@ where
             self.boot_as_ordered(env);
             self.start(env.now(), env.rng());
         }
-        self.output.calls.borrow_mut().clear();
-        self.output.reports.clear();
-        self.output.is_new = false;
-        if !self.output.edges.is_empty() {
-            self.output.edges.clear();
-        }
-        self.places.begin_step(self.elapsed.get(), env.sites());
-        let packet = if let Input::Message { message, .. } = &input { Some(message) } else { None };
-        self.places.tap.begin_input(packet, self.inspection.notes_activity.get());
         let is_first = matches!(input, Input::Start);
-        self.kernel().begin_step(env.now(), env.wall());
-        self.stepped_at = env.now();
-        let (elapsed, warm_up) = (self.elapsed.get(), self.boot.warm_up);
-        self.kernel().set_disk_time(elapsed, elapsed < warm_up);
-        self.borrow_volumes(is_first);
-        let kernel = self.running.as_mut().expect("it has been started").kernel();
-        if !self.boot.names.moving.is_empty() {
-            kernel.set_moves(self.moves.get_mut());
-        }
-        if let Some(nodes) = self.operated.withdrawn.get_mut() {
-            kernel.set_withdrawn(nodes);
-        }
-        if env.fault(&THREAD_ORDER).is_some() {
-            kernel.swap_threads();
-        }
-        let taken = match input {
-            Input::Start => {
-                if self.operated.replacement.is_some_and(|it| it.is_recreated) {
-                    kernel.recreate_container(&self.boot.layout);
-                // A run without faults has no restart, so the search would hardly try this by itself.
-                } else if self.boot.is_recreated
-                    && !self.elapsed.get().is_zero()
-                    && let point = NEW_CONTAINER.point().aimed_if(env.rng().below(2) == 0)
-                    && env.fires(&point).is_some()
-                {
-                    kernel.recreate_container(&self.boot.layout);
-                }
-                let damaged =
-                    self.boot.common.damaged.iter().filter(|(node, _)| *node == self.boot.node);
-                damaged.for_each(|(_, folder)| damage(kernel, folder, env));
-                self.boot.rewrite_files(kernel).map_err(|message| ("start", message))
-            }
-            Input::Timer(Wake) => {
-                self.armed = None;
-                kernel.decide_wake("timer", &mut |point| env.fires(point));
-                Ok(())
-            }
-            Input::Message { from, message } if message.is_letter() => {
-                kernel.deliver_letter(from, message);
-                Ok(())
-            }
-            Input::Message { from, message } if env.sites().is_none() => {
-                kernel.deliver(from, message);
-                Ok(())
-            }
-            Input::Message { from, mut message } => {
-                let is_data = matches!(message.segment, Segment::Data { .. });
-                self.places.arrives(from, &mut message, kernel, env);
-                let (kind, fires) =
-                    (message.kind, &mut |point: &Point| self.places.decide_arrival(point, env));
-                kernel.deliver_with_faults(from, message, fires);
-                if is_data {
-                    kernel.decide_kill(kind, fires);
-                }
-                kernel.decide_wake(kind, fires);
-                Ok(())
-            }
-            Input::Request { .. } if self.jobs.has_request.get() => Ok(()),
-            Input::Request { id, .. } if self.operated.has_orders() => {
-                self.skip_unless_ordered(id);
-                Ok(())
-            }
-            Input::Request { id, request } => {
-                self.take_request(id, request).map_err(|message| ("request", message))
-            }
-        };
+        self.begin_step(&input, env);
+        let taken = self.take_input(input, env);
         self.output.outside_answer = self.kernel().take_outside_answer();
         if let Err((place, message)) = taken {
             return self.ends.borrow_mut().fail(place.to_owned(), message);

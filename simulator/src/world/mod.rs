@@ -24,7 +24,7 @@ pub mod shared;
 pub(crate) mod typed;
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hasher;
 use std::ops::Deref;
 
@@ -113,6 +113,31 @@ impl<S: Scenario> Deref for World<'_, S> {
     }
 }
 
+fn assert_bounds(scenario: &impl Scenario, settings: &Settings) {
+    let nodes = scenario.nodes();
+    assert!(*nodes.start() > 0 && !nodes.is_empty(), "a cluster has at least one node");
+    settings.assert_bounds();
+    for (position, version) in scenario.versions().iter().enumerate() {
+        let others = &scenario.versions()[..position];
+        assert!(!others.contains(version), "two versions are called {version:?}");
+    }
+}
+
+/// The buggify points of a scenario, if it allows any, and true if its seeds may draw aimed faults.
+fn sites_of(scenario: &impl Scenario, settings: &Settings) -> (Option<Box<Sites>>, bool) {
+    let mut switches = scenario.fault_switches();
+    let by_default = scenario.hooks().aims_by_default() && settings.faults.sites;
+    let aims = AIMED_FAULTS.switched_by(&switches).unwrap_or(by_default);
+    // Programs aim through the buggify points, which exist only if some family is on.
+    let has_places = scenario.hooks().strategy().is_some_and(|it| it.tries_places || it.has_aims);
+    switches.extend(has_places.then(|| AIMED_FAULTS.on()));
+    let mut sites = Sites::reporting_to(announce).switched(settings.faults.sites, switches);
+    if let Some((sites, strategy)) = sites.as_mut().zip(scenario.hooks().strategy()) {
+        strategy.limits.spare(sites);
+    }
+    (sites.map(Box::new), aims)
+}
+
 impl<'s, S: Scenario> World<'s, S> {
     /// Creates a world for a scenario.
     ///
@@ -122,29 +147,12 @@ impl<'s, S: Scenario> World<'s, S> {
     /// of bounds.
     #[inline(never)]
     pub fn new(scenario: &'s S) -> Self {
-        let nodes = scenario.nodes();
-        assert!(*nodes.start() > 0 && !nodes.is_empty(), "a cluster has at least one node");
-        let settings = scenario.settings();
-        settings.assert_bounds();
-        let clients = scenario.clients();
+        let (settings, clients) = (scenario.settings(), scenario.clients());
+        assert_bounds(scenario, &settings);
         if let Some(clients) = &clients {
             clients.assert_bounds();
         }
-        for (position, version) in scenario.versions().iter().enumerate() {
-            let others = &scenario.versions()[..position];
-            assert!(!others.contains(version), "two versions are called {version:?}");
-        }
-        let mut switches = scenario.fault_switches();
-        let by_default = scenario.hooks().aims_by_default() && settings.faults.sites;
-        let aims = AIMED_FAULTS.switched_by(&switches).unwrap_or(by_default);
-        // Programs aim through the buggify points, which exist only if some family is on.
-        let has_places =
-            scenario.hooks().strategy().is_some_and(|it| it.tries_places || it.has_aims);
-        switches.extend(has_places.then(|| AIMED_FAULTS.on()));
-        let mut sites = Sites::reporting_to(announce).switched(settings.faults.sites, switches);
-        if let Some((sites, strategy)) = sites.as_mut().zip(scenario.hooks().strategy()) {
-            strategy.limits.spare(sites);
-        }
+        let (sites, aims) = sites_of(scenario, &settings);
         panic::install();
         let mut world = World {
             scenario,
@@ -171,7 +179,7 @@ impl<'s, S: Scenario> World<'s, S> {
             planner: Planner::default(),
             asked: Vec::new(),
             coverage: Coverage::default(),
-            sites: sites.map(Box::new),
+            sites,
             aims,
             counters: Counters::default(),
             liveness: Liveness::default(),
@@ -186,23 +194,27 @@ impl<'s, S: Scenario> World<'s, S> {
         world.cluster.warm = Time::ZERO + warm_up;
         world.cluster.time_to_start =
             scenario.hooks().strategy().map_or(warm_up, |it| it.time_to_start(warm_up));
-        let mut names = std::collections::BTreeSet::new();
-        for property in scenario.properties() {
+        world.declare_properties();
+        world
+    }
+
+    fn declare_properties(&mut self) {
+        let mut names = BTreeSet::new();
+        for property in self.scenario.properties() {
             let name = property.name;
             assert!(names.insert(name), "two properties are called {name:?}");
             match property.check {
-                Check::Always(check) => world.always.push((name, check)),
-                Check::Finally(check) => world.finally.push((name, check)),
+                Check::Always(check) => self.always.push((name, check)),
+                Check::Finally(check) => self.finally.push((name, check)),
                 Check::Eventually(asked) => {
-                    world.liveness.declare(name, asked, world.settings.calm);
+                    self.liveness.declare(name, asked, self.settings.calm);
                 }
                 Check::Sometimes(check) => {
-                    world.sometimes.push(check);
-                    world.sometimes_seen.push((name, 0));
+                    self.sometimes.push(check);
+                    self.sometimes_seen.push((name, 0));
                 }
             }
         }
-        world
     }
 
     /// Lets searches draw faults beyond what the scenario [tolerates](Scenario::tolerates), and
