@@ -50,6 +50,10 @@ fn replacement(before: &[Token<'_>], rest: &[Token<'_>]) -> Option<(usize, &'sta
         // The parser would take it for the table.
         return Some((1, ""));
     }
+    if rest[0].is("conflict") && follows("on") && rest.get(1).is_some_and(|it| it.is("(")) {
+        // The parser lacks the expressions and the predicate of an index, which have no subqueries.
+        return Some((rest.iter().position(|it| it.is("do"))?, "conflict "));
+    }
     REPLACED.iter().find_map(|(words, replacement)| {
         let mut tokens = rest.iter();
         let is_there = words.split(' ').all(|word| tokens.next().is_some_and(|it| it.is(word)));

@@ -37,6 +37,8 @@ fn statements_of_postgres_have_their_tables() {
         Pending #1 writes a b <= BEGIN; LOCK TABLE a, ONLY public.b IN SHARE MODE
         Pending writes a <= COPY a (x, y) FROM STDIN
         Durable writes a <= INSERT INTO a VALUES (1, '{}'::jsonb), (-2, NULL) ON CONFLICT (x) DO UPDATE SET y = excluded.y RETURNING x
+        Durable writes a <= INSERT INTO a (x) VALUES (1) ON CONFLICT (x) WHERE y IS NULL DO UPDATE SET y = excluded.y
+        Durable writes a <= INSERT INTO a (x) VALUES (1) ON CONFLICT (lower(x))DO NOTHING
         Durable writes a <= INSERT INTO a DEFAULT VALUES
         Durable writes a <= INSERT INTO a (x) OVERRIDING SYSTEM VALUE VALUES (1)
         Durable reads b writes a <= INSERT INTO a SELECT * FROM b
