@@ -43,12 +43,18 @@ fn replacement(before: &[Token<'_>], rest: &[Token<'_>]) -> Option<(usize, &'sta
         let separators = rest.iter().skip(2).step_by(2).take_while(|it| it.is_any(", .")).count();
         return Some((2 + 2 * separators, ""));
     }
-    if rest[0].is("only")
-        && follows("update from join table")
-        && rest.get(1).is_some_and(Token::is_name)
-    {
+    let is_modifier = rest[0].is("only") && follows("update from join table")
+        || rest[0].is_any("low_priority ignore") && follows("update low_priority");
+    if is_modifier && rest.get(1).is_some_and(Token::is_name) {
         // The parser would take it for the table.
         return Some((1, ""));
+    }
+    if rest[0].is(",")
+        && before.first().is_some_and(|first| first.is("update"))
+        && !before.iter().any(|it| it.is_any("set ("))
+    {
+        // The parser lacks MySQL's `UPDATE a, b SET`.
+        return Some((1, " cross join "));
     }
     if rest[0].is("conflict") && follows("on") && rest.get(1).is_some_and(|it| it.is("(")) {
         // The parser lacks the expressions and the predicate of an index, which have no subqueries.

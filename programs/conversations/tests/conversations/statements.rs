@@ -85,6 +85,9 @@ fn statements_of_mysql_have_their_tables() {
         Durable writes a <= REPLACE INTO a SET x = 1
         Durable reads a writes a <= /*!50000 DELETE FROM a ORDER BY x LIMIT 1 */
         Durable reads a b writes a b <= UPDATE a JOIN b ON a.id = b.id SET b.x = 1
+        Durable reads a b writes a b <= UPDATE a, b SET a.x = b.x, a.y = 1 WHERE a.id = b.id
+        Durable reads a writes a <= UPDATE IGNORE a SET x = 1
+        Durable reads a writes a <= UPDATE LOW_PRIORITY IGNORE a SET x = 1
         Durable writes a <= CREATE TABLE a (id bigint(20) unsigned NOT NULL auto_increment, KEY k (id)) DEFAULT CHARSET=utf8mb4
         Unknown <= SET GLOBAL read_only = 1
         Unknown <= SET @a = transfer(1)
