@@ -47,6 +47,8 @@ struct Reply {
     /// The request whose reply has begun in an earlier segment.
     continued: Option<Arc<Request>>,
     status: Option<Status>,
+    /// One of these requests has changed data, so the refusal of another part does not count.
+    has_change: bool,
     has_no_rows: bool,
     /// Data that answers no request.
     pushed: Option<(Request, Option<Status>)>,
@@ -114,7 +116,8 @@ impl<E> Exchanges<E> {
         self.expected.is_empty()
     }
 
-    /// Notes a part of the next reply. Only the first segment of a reply gets a status, and a refusal prevails.
+    /// Notes a part of the next reply. Only the first segment of a reply gets a status, and a refusal prevails
+    /// unless a change [is confirmed](Self::confirm_change).
     pub(crate) fn answer(&mut self, status: Status) {
         let Some(waiting) = self.waiting.front_mut() else { return };
         if !replace(&mut waiting.is_answered, true) {
@@ -122,8 +125,16 @@ impl<E> Exchanges<E> {
         }
         if self.reply.begun.is_empty() {
             self.reply.continued.get_or_insert_with(|| waiting.request.clone());
-        } else if self.reply.status.is_none() || status == Status::Refused {
+        } else if self.reply.status.is_none() || status == Status::Refused && !self.reply.has_change
+        {
             self.reply.status = Some(status);
+        }
+    }
+
+    /// Notes that the latest answer confirms a change which no refusal of another command undoes.
+    pub(crate) fn confirm_change(&mut self) {
+        if !self.reply.begun.is_empty() {
+            (self.reply.status, self.reply.has_change) = (Some(Status::Done), true);
         }
     }
 
@@ -176,6 +187,7 @@ impl<E> Exchanges<E> {
                 }
             };
         self.reply.begun.clear();
+        self.reply.has_change = false;
         let (content, has_no_rows) = (Content::Known(request), take(&mut self.reply.has_no_rows));
         Message { content, is_reply: true, is_continuation, status, has_no_rows }
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use stormglass_simulator::internal::steps::{Protocol, Status};
 
 use self::command::Command;
-use self::table::{lower_case, usage_of};
+use self::table::{lower_case, may_write, usage_of};
 use self::values::{Event, Strings, Values};
 use crate::conversation::Reader;
 use crate::exchanges::Exchanges;
@@ -58,6 +58,8 @@ pub(crate) fn status_alone(mut bytes: &[u8]) -> Option<Status> {
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Expected {
     Value,
+    /// The value of a command that may write, outside of a transaction.
+    Written,
     /// An error lets the transaction with this number fail.
     Queued(u32),
     /// A null says that a watched key has changed.
@@ -128,6 +130,7 @@ impl Redis {
                     None if name.ends_with("subscribe") => {
                         Expected::Subscription(arguments.count() - 1)
                     }
+                    None if may_write(name) => Expected::Written,
                     _ => Expected::Value,
                 }
             }
@@ -155,6 +158,9 @@ impl Redis {
                 if is_error && self.transactions.number() == Some(number) =>
             {
                 self.transactions.fail();
+            }
+            Some(Expected::Written | Expected::Exec) if !is_error => {
+                self.exchanges.confirm_change()
             }
             Some(Expected::Reset) => self.is_subscribed = false,
             _ => {}

@@ -124,3 +124,13 @@ pub(super) fn usage_of(name: &str) -> Option<Usage> {
     let has_name = |names: &str| names.contains(name) && names.split(' ').any(|it| it == name);
     COMMANDS.iter().find(|row| has_name(row.1)).map(|row| row.0)
 }
+
+/// True if a command may change data, by its name in small letters. Subcommands do not count.
+pub(super) fn may_write(name: &str) -> bool {
+    match usage_of(name) {
+        Some(Usage::Nothing | Usage::Subcommand) => false,
+        Some(Usage::Keys(level, _) | Usage::Blocks(level, _)) => level != Read,
+        Some(Usage::Script(level) | Usage::Streams(level)) => level != Read,
+        Some(Usage::Stores(_) | Usage::Publishes | Usage::Sorts) | None => true,
+    }
+}

@@ -1,7 +1,7 @@
 //! The commands of Redis.
 
 use stormglass_conversations::{Conversation, Message};
-use stormglass_simulator::internal::steps::Protocol;
+use stormglass_simulator::internal::steps::{Protocol, Status};
 
 use crate::support::{describe, redis};
 
@@ -46,6 +46,21 @@ fn a_key_tells_commands_apart_but_not_their_values() {
     assert_ne!(key("SET user:1 a"), key("SET cart:1 a"));
     assert_ne!(key("GET a"), key("DEL a"));
     assert_ne!(key("EVALSHA 1f 1 a"), key("EVALSHA 2f 1 a"));
+}
+
+#[test]
+fn a_pipeline_with_a_successful_write_is_not_refused() {
+    let mut conversation = Conversation::default();
+    for (commands, reply, expected) in [
+        ("LPUSH a 1; EVALSHA 1f 1 b", ":1\r\n-NOSCRIPT\r\n", Status::Done),
+        ("CLIENT SETINFO a b; SET a 1", "-ERR\r\n+OK\r\n", Status::Done),
+        ("MULTI; DEL a; EXEC; INCR b", "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n-ERR\r\n", Status::Done),
+        ("GET a; INCR b", "$-1\r\n-ERR\r\n", Status::Refused),
+    ] {
+        conversation.read(&redis(commands), false);
+        let status = conversation.read(reply.as_bytes(), true).meaning().status;
+        assert_eq!(status, Some(expected), "{commands}");
+    }
 }
 
 #[test]
