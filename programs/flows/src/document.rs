@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use crate::json::{self, Leaf};
-use crate::words::occurrences;
+use crate::words::{may_be_escaped, occurrences, shown};
 use crate::{Headers, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
@@ -109,6 +109,12 @@ impl<'a> Document<'a> {
         let words = self.words.get_or_init(|| self.text.split(is_separator).collect());
         let may_occur = value.split(is_separator).all(|it| it.is_empty() || words.contains(it));
         may_occur.then(|| occurrences(self.text, value)).into_iter().flatten()
+    }
+
+    /// True if its text has a typed value, perhaps with escapes.
+    pub(crate) fn shows(&self, typed: &str) -> bool {
+        self.occurrences(typed).next().is_some()
+            || may_be_escaped(typed) && shown(self.text, typed).next().is_some()
     }
 
     /// Where the answer sends the client.

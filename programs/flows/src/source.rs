@@ -6,7 +6,7 @@ use crate::document::Document;
 use crate::fresh::{Draw, fresh};
 use crate::locator::{Found, Locator};
 use crate::recording::Recording;
-use crate::words::{is_distinctive, occurrences};
+use crate::words::{is_distinctive, shown};
 
 /// The way in which a value reaches a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -50,7 +50,7 @@ fn distinct(found: &[Found]) -> Vec<&Found> {
 }
 
 fn within<'a>(found: &'a [Found], text: &str, typed: &str) -> Option<&'a Found> {
-    let holds = |element| occurrences(&text[element], typed).next().is_some();
+    let holds = |element| shown(&text[element], typed).next().is_some();
     found.iter().find(|found| found.element.clone().is_some_and(holds))
 }
 
@@ -93,11 +93,11 @@ impl Choice {
             return position;
         }
         let mut nearest = None;
-        for &typed in typed.iter().filter(|it| document.occurrences(it).next().is_some()) {
+        for &typed in typed.iter().filter(|it| document.shows(it)) {
             if within(&found, document.text, typed).filter(is_it).is_some() {
                 return Self::Within(typed.into());
             }
-            let places = occurrences(document.text, typed).filter(|_| document.leaves.is_empty());
+            let places = shown(document.text, typed).filter(|_| document.leaves.is_empty());
             for (occurrence, at) in places.enumerate() {
                 for is_before in [true, false] {
                     let Some(found) = beside(&found, at, is_before).filter(is_it) else { continue };
@@ -171,11 +171,11 @@ impl Source {
             Choice::Within(typed) => within(&found, document.text, &fresh(typed, draw)),
             Choice::Beside { typed, occurrence, is_before } => {
                 let typed = fresh(typed, draw);
-                let at = occurrences(document.text, &typed).take(occurrence + 1).last()?;
+                let at = shown(document.text, &typed).take(occurrence + 1).last()?;
                 beside(&found, at, *is_before)
             }
             Choice::Unrecorded(typed) => {
-                let place = |typed: &String| occurrences(document.text, &fresh(typed, draw)).last();
+                let place = |typed: &String| shown(document.text, &fresh(typed, draw)).last();
                 let at = typed.iter().rev().find_map(place);
                 let nearest = at.and_then(|at| {
                     found.iter().min_by_key(|found| distance(document.text, found.at, at))

@@ -90,3 +90,39 @@ pub(crate) fn occurrences<'a>(text: &'a str, word: &'a str) -> impl Iterator<Ite
             && !text[at + word.len()..].starts_with(char::is_alphanumeric)
     })
 }
+
+/// True if JSON or HTML may spell a character of the text as an escape.
+pub(crate) fn may_be_escaped(text: &str) -> bool {
+    text.contains(|it: char| !it.is_ascii_alphanumeric() && !" -_.@".contains(it))
+}
+
+/// The rest of a text that begins with a character, or with its escape in JSON or HTML.
+fn after_letter(text: &str, letter: char) -> Option<&str> {
+    let mut units = [0; 2];
+    let escaped = match text.as_bytes() {
+        [b'\\', b'u', ..] => letter.encode_utf16(&mut units).iter().try_fold(text, |rest, unit| {
+            let (digits, rest) = rest.strip_prefix("\\u")?.split_at_checked(4)?;
+            (u16::from_str_radix(digits, 16) == Ok(*unit)).then_some(rest)
+        }),
+        [b'\\', ..] => text[1..].strip_prefix(letter),
+        // Fresh values keep their signs and accented letters, so any entity may stand for one.
+        [b'&', ..] if !letter.is_alphanumeric() || ('\u{80}'..'\u{370}').contains(&letter) => {
+            let is_name = |it: char| it.is_ascii_alphanumeric() || it == '#';
+            text[1..].trim_start_matches(is_name).strip_prefix(';')
+        }
+        _ => None,
+    };
+    escaped.or(text.strip_prefix(letter))
+}
+
+/// The [`occurrences`] of a typed value in an answer, or else those of its escaped spellings.
+pub(crate) fn shown<'a>(text: &'a str, typed: &'a str) -> impl Iterator<Item = usize> + 'a {
+    let is_escaped = may_be_escaped(typed) && occurrences(text, typed).next().is_none();
+    let searched = if is_escaped { text } else { "" };
+    let escaped = searched.char_indices().map(|(at, _)| at).filter(move |&at| {
+        let rest = typed.chars().try_fold(&text[at..], after_letter);
+        rest.is_some_and(|it| !it.starts_with(char::is_alphanumeric))
+            && !text[..at].ends_with(char::is_alphanumeric)
+    });
+    occurrences(text, typed).chain(escaped)
+}

@@ -197,12 +197,7 @@ impl<'c> Comparison<'c> {
         // A bare `id` has no kind. It names the user's item if the answer lists that.
         let is_own_item = || {
             ["id", "ids"].contains(&&*letters(word.key))
-                && self
-                    .flow
-                    .plan
-                    .typed
-                    .iter()
-                    .any(|it| self.recorded[step].occurrences(it).next().is_some())
+                && self.flow.plan.typed.iter().any(|it| self.recorded[step].shows(it))
         };
         is_linked
             || is_id_key(&offer.key)

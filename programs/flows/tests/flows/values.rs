@@ -114,6 +114,26 @@ fn a_replay_finds_its_own_item_among_those_of_others() {
 }
 
 #[test]
+fn an_own_item_is_found_although_its_title_is_escaped() {
+    for (form, letter, escape) in [
+        (r#"{"id": $id, "title": "$title"}"#, 'é', r"\u00e9"),
+        ("<li>$title <a href=/items/$id></li>", '\'', "&#x27;"),
+    ] {
+        let row = |id: &str, title: &str| {
+            form.replace("$id", id).replace("$title", &title.replace(letter, escape))
+        };
+        let old = format!("200 || [{}]", row("7", "Ann's café"));
+        let mut user = User::of(&recorded(&[
+            ("POST /items || title=Ann%27s+caf%C3%A9", "204"),
+            ("GET /items", &*old),
+            ("POST /items/7", "200"),
+        ]));
+        let new = format!("200 || [{}, {}]", row("7", "Other"), row("8", &user.filled("<0>")));
+        user.sends(&[], "204").sends(&[], &new).sends(&["POST /items/8 "], "200");
+    }
+}
+
+#[test]
 fn an_item_without_a_name_is_the_one_that_is_new() {
     let flow = recorded(&[
         ("GET /orders", "200 || []"),
