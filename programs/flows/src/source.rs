@@ -36,8 +36,8 @@ pub(crate) enum Choice {
     Within(String),
     /// The value next to an occurrence of a typed value in a page.
     Beside { typed: String, occurrence: usize, is_before: bool },
-    /// A value that the answer of an earlier step did not yet have.
-    NewSince(usize),
+    /// A value that the answer of an earlier step did not yet have. `later` such values follow it.
+    NewSince { step: usize, later: usize },
     /// The recorded value if it is there, or else the value at this position among the distinct ones.
     Position(usize),
     /// The value nearest to the last of these typed values that the page shows, or else the recorded value.
@@ -47,6 +47,12 @@ pub(crate) enum Choice {
 fn distinct(found: &[Found]) -> Vec<&Found> {
     let mut seen = std::collections::BTreeSet::new();
     found.iter().filter(|found| seen.insert(&found.value)).collect()
+}
+
+/// The distinct values that are not among the old ones, the last one first.
+fn new_values<'a>(found: &'a [Found], old: &[String]) -> Vec<&'a Found> {
+    let mut seen = std::collections::BTreeSet::from_iter(old);
+    found.iter().rev().filter(|found| seen.insert(&found.value)).collect()
 }
 
 fn within<'a>(found: &'a [Found], text: &str, typed: &str) -> Option<&'a Found> {
@@ -71,13 +77,14 @@ fn distance(page: &str, a: usize, b: usize) -> (usize, usize) {
 impl Choice {
     /// Finds the rule that picks `value` in a recorded answer.
     ///
-    /// `typed` has the fresh values that were sent so far, the latest first. `earlier` is a step that read the same URL.
+    /// `typed` has the fresh values that were sent so far, the latest first. `earlier` is a step that read the same URL,
+    /// with its answer.
     fn learn(
         document: &Document,
         locator: &Locator,
         value: &str,
         typed: &[&str],
-        earlier: Option<usize>,
+        earlier: Option<(usize, &Document)>,
     ) -> Self {
         let found = locator.find(document, value);
         let is_it = |found: &&Found| found.value == value;
@@ -109,7 +116,12 @@ impl Choice {
                 }
             }
         }
-        nearest.map(|(_, choice)| choice).or(earlier.map(Self::NewSince)).unwrap_or(position)
+        let new = earlier.map(|(step, answer)| {
+            let old = Vec::from_iter(locator.find(answer, value).into_iter().map(|it| it.value));
+            let later = new_values(&found, &old).iter().position(is_it).unwrap_or(0);
+            Self::NewSince { step, later }
+        });
+        nearest.map(|(_, choice)| choice).or(new).unwrap_or(position)
     }
 }
 
@@ -146,6 +158,7 @@ impl Source {
                 && exchanges[earlier..step].iter().any(|between| !between.is_read())
                 && locator.find(&documents[earlier], value).iter().all(|f| f.value != value)
         });
+        let earlier = earlier.map(|it| (it, &documents[it]));
         let choice = Choice::learn(&documents[step], &locator, value, typed, earlier);
         Source { choice, ..Source::first(Channel::Answer, steps, locator, value) }
     }
@@ -187,7 +200,10 @@ impl Source {
                 let chosen = seeded.or(nearest).or(only).cloned();
                 return Some(chosen.unwrap_or_else(|| Found::text(&self.recorded, 0)));
             }
-            Choice::NewSince(_) => found.iter().rfind(|found| !old.contains(&found.value)),
+            Choice::NewSince { later, .. } => {
+                let new = new_values(&found, old);
+                new.get(*later).or(new.last()).copied()
+            }
             Choice::Position(position) => {
                 let found = distinct(&found);
                 let recorded = found.iter().find(|found| found.value == self.recorded);

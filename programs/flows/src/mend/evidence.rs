@@ -245,7 +245,7 @@ impl<'c> Comparison<'c> {
             &typed,
         );
         let take = |((replay, _), answers): (&(Replay, _), &Vec<Document>)| {
-            let old = if let Choice::NewSince(it) = source.choice {
+            let old = if let Choice::NewSince { step: it, .. } = source.choice {
                 source.all(answers.get(it)?)
             } else {
                 Vec::new()

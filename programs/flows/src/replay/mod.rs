@@ -368,8 +368,10 @@ impl Replay {
             })?;
             taken.push((index, found));
         }
-        for (index, source) in sources.filter(|(_, s)| s.choice == Choice::NewSince(self.step)) {
-            self.old.insert(index, source.all(document));
+        for (index, source) in sources {
+            if matches!(source.choice, Choice::NewSince { step, .. } if step == self.step) {
+                self.old.insert(index, source.all(document));
+            }
         }
         let (step, target) = (&self.flow.steps()[self.step], self.target());
         let typed =

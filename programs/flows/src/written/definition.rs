@@ -133,7 +133,7 @@ impl Definition {
             (.., Some(names), _) => {
                 Choice::Unrecorded(names.iter().map(typed).collect::<Result<_, _>>()?)
             }
-            (.., Some(number)) => Choice::NewSince(step(number)?),
+            (.., Some(number)) => Choice::NewSince { step: step(number)?, later: occurrence },
             _ => Choice::Position(occurrence),
         };
         let (locator, like) =
@@ -189,7 +189,9 @@ impl Definition {
                 let side = if *is_before { &mut it.precedes } else { &mut it.follows };
                 (*side, it.nth) = (Some(name(typed)), nth(*occurrence));
             }
-            Choice::NewSince(step) => it.new_since = Some(step + 1),
+            Choice::NewSince { step, later } => {
+                (it.new_since, it.nth) = (Some(step + 1), nth(*later))
+            }
             Choice::Position(position) => it.nth = nth(*position),
             Choice::Unrecorded(typed) => it.near = Some(typed.iter().map(name).collect()),
         }

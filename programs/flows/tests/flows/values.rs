@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use stormglass_flows::Replay;
+use stormglass_flows::{Flow, Replay};
 
 use crate::{User, recorded};
 
@@ -146,6 +146,26 @@ fn an_item_without_a_name_is_the_one_that_is_new() {
         .sends(&[], "204")
         .sends(&[], r#"200 || [{"id": 1}, {"id": 5}, {"id": 4}]"#)
         .sends(&["DELETE /orders/5"], "204");
+}
+
+#[test]
+fn several_new_items_keep_their_order() {
+    let flow = recorded(&[
+        ("GET /orders", "200 || []"),
+        ("POST /buy", "204"),
+        ("GET /orders", r#"200 || [{"id": 1}, {"id": 2}]"#),
+        ("DELETE /orders/1", "204"),
+        ("DELETE /orders/2", "204"),
+    ]);
+    let steps = flow.converted(&[]).expect("it is recorded").steps;
+    for flow in [flow, Flow::written("test", steps).expect("it is valid")] {
+        User::of(&flow)
+            .sends(&[], r#"200 || [{"id": 1}]"#)
+            .sends(&[], "204")
+            .sends(&[], r#"200 || [{"id": 1}, {"id": 5}, {"id": 6}]"#)
+            .sends(&["DELETE /orders/5 "], "204")
+            .sends(&["DELETE /orders/6 "], "204");
+    }
 }
 
 #[test]
