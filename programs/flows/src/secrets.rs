@@ -9,7 +9,7 @@ use base64::prelude::BASE64_STANDARD;
 use crate::cookies::{self, Jar};
 use crate::exchange::{Exchange, Exchanges};
 use crate::recording::is_incidental;
-use crate::words::{ends_with_any, is_distinctive, is_password_key, mentions};
+use crate::words::{ends_with_any, is_distinctive, is_email, is_password_key, letters, mentions};
 use crate::{csrf, json, url};
 
 /// A shorter part of a path or value of a cookie is an id or a setting.
@@ -100,11 +100,14 @@ pub(crate) fn find(exchanges: &[Exchange]) -> Vec<Secret> {
 
 /// The passwords and tokens of a recording, in the forms in which programs send and print them.
 pub fn secret_values(exchanges: &Exchanges) -> BTreeSet<String> {
-    let mut all = BTreeSet::new();
+    let (mut all, mut typed) = (BTreeSet::new(), BTreeSet::new());
     for exchange in exchanges.0.iter().flatten().filter(|it| !is_incidental(it)) {
-        let segments = url::segments(&exchange.target).into_iter();
-        all.extend(segments.filter(|it| looks_random(it)));
         let slots = Vec::from_iter(exchange.body.iter().flat_map(|body| body.slots()));
+        // Neither the slug of a typed title nor a typed address is a token.
+        let texts = slots.iter().filter(|it| it.value.contains(' ') || is_email(&it.value));
+        typed.extend(texts.map(|it| letters(&it.value)));
+        let segments = url::segments(&exchange.target).into_iter();
+        all.extend(segments.filter(|it| looks_random(it) && !typed.contains(&letters(it))));
         let raw_query = url::split_query(&exchange.target).1.split(['&', '=']);
         visit(exchange, &mut |_, name, value| {
             let token =

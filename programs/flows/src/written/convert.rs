@@ -16,7 +16,7 @@ use crate::mend::LONG;
 use crate::operation::Protocol;
 use crate::source::{Channel, Choice};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
-use crate::words::{is_distinctive, is_number, is_password_key, is_uuid, words};
+use crate::words::{is_distinctive, is_email, is_number, is_password_key, is_uuid, words};
 use crate::{header, json, multipart, url};
 
 /// The written form of a recording.
@@ -227,13 +227,20 @@ impl Converter<'_> {
 
     /// A recorded value, or another one of its form if it is a secret.
     fn example(&self, recorded: &str) -> String {
-        if !self.secrets.iter().any(|it| it.len() >= LONG && recorded.contains(it)) {
+        let has_secret =
+            |text: &str| self.secrets.iter().any(|it| it.len() >= LONG && text.contains(it));
+        if !has_secret(recorded) {
             return recorded.to_owned();
         }
+        // An application refuses an address whose domain has only digits.
+        let domain = recorded.rfind('@').filter(|&at| {
+            is_email(recorded) && recorded[at..].contains('.') && !has_secret(&recorded[at..])
+        });
         let mut digits = format!("{:016}", self.named.len()).into_bytes().into_iter().rev().cycle();
         let blank = |(at, it): (usize, char)| match it {
             // These places have the version and the variant of a UUID.
             _ if !it.is_ascii_alphanumeric() || is_uuid(recorded) && [14, 19].contains(&at) => it,
+            _ if domain.is_some_and(|start| at > start) => it,
             _ if at == 0 && !is_number(recorded) => 'a',
             _ => digits.next().map_or(it, char::from),
         };

@@ -118,6 +118,27 @@ fn a_converted_recording_sends_the_same_requests() {
     }
 }
 
+/// The written form of a recording, without the secrets that were found in it.
+fn without_secrets(exchanges: &[(&str, &str)]) -> String {
+    let file = crate::har(&Vec::from_iter(exchanges.iter().map(|it| crate::entry(it.0, it.1))));
+    let secrets = stormglass_flows::secret_values(&stormglass_flows::Exchanges::of(
+        stormglass_http::har::read(&file).unwrap(),
+    ));
+    let converted = recorded(exchanges).converted(&Vec::from_iter(secrets));
+    converted.expect("it is recorded").to_string()
+}
+
+#[test]
+fn a_converted_recording_keeps_its_slugs_and_valid_addresses() {
+    let text = without_secrets(&[
+        ("POST /signup || email=testuser%40example.org&password=testuser", "200"),
+        ("POST /posts || title=Test+post+number+1", "200"),
+        ("GET /posts/test-post-number-1", "200"),
+    ]);
+    assert!(text.contains("test-post-number-1") && text.contains("@example.org"), "{text}");
+    assert!(!text.contains("testuser"), "{text}");
+}
+
 #[test]
 fn a_converted_recording_has_no_encoded_or_nested_secret() {
     let exchanges = [
@@ -126,12 +147,7 @@ fn a_converted_recording_has_no_encoded_or_nested_secret() {
         ("GET /b | Authorization: Basic a2V5X3oxeDJjM3Y0YjVuNm03Og==", "200"),
         (r#"POST /graphql || {"query": "mutation { login(password: \"hunt3r\") { id } }"}"#, "200"),
     ];
-    let file = crate::har(&exchanges.map(|it| crate::entry(it.0, it.1)));
-    let secrets = stormglass_flows::secret_values(&stormglass_flows::Exchanges::of(
-        stormglass_http::har::read(&file).unwrap(),
-    ));
-    let converted = recorded(&exchanges).converted(&Vec::from_iter(secrets));
-    let text = converted.expect("it is recorded").to_string();
+    let text = without_secrets(&exchanges);
     assert!(["q7w8e9", "z1x2c3", "a2V5X3", "hunt3r"].iter().all(|it| !text.contains(it)), "{text}");
 }
 
