@@ -52,11 +52,28 @@ fn inner_fields(text: &str) -> impl Iterator<Item = (&str, &str)> {
     })
 }
 
+/// The fields of a form or a query inside one value. Their values stay encoded.
+fn inner_pairs(text: &str) -> impl Iterator<Item = (String, &str)> {
+    text.split('&').filter_map(|pair| {
+        let (before, value) = pair.split_once('=')?;
+        let name = before.rsplit('?').next()?;
+        let is_name = name.bytes().all(|it| it.is_ascii_alphanumeric() || b"_-.[]%".contains(&it));
+        (is_name && !value.contains(char::is_whitespace)).then(|| (url::decode(name), value))
+    })
+}
+
+/// The secrets among a named value and the fields inside it.
+fn secrets_in<'t>(name: &'t str, value: &'t str) -> impl Iterator<Item = (String, &'t str)> {
+    let named = [(name, value)].into_iter().chain(inner_fields(value));
+    let all = named.map(|(name, value)| (name.to_owned(), value)).chain(inner_pairs(value));
+    all.filter(|(name, value)| is_secret(name, value))
+}
+
 /// Calls `note` with the kind of place, the name and the value of each secret.
 fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     for (name, value) in url::parameters(&exchange.target) {
-        if is_secret(&name, &value) {
-            note("the parameter", &name, &value);
+        for (name, value) in secrets_in(&name, &value) {
+            note("the parameter", &name, value);
         }
     }
     let headers = exchange.headers.iter().chain(&exchange.answer_headers);
@@ -65,10 +82,9 @@ fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     }
     let slots = exchange.body.iter().flat_map(|body| body.slots());
     for slot in slots {
-        let fields = [(slot.name(), &*slot.value)].into_iter().chain(inner_fields(&slot.value));
-        fields
-            .filter(|(name, value)| is_secret(name, value))
-            .for_each(|(name, value)| note("the field", name, value));
+        for (name, value) in secrets_in(slot.name(), &slot.value) {
+            note("the field", &name, value);
+        }
     }
     let mut jar = Jar::default();
     jar.update(&exchange.target, &exchange.answer_headers);

@@ -152,6 +152,15 @@ fn a_converted_recording_has_no_encoded_or_nested_secret() {
 }
 
 #[test]
+fn a_password_is_found_in_a_nested_form_and_in_the_json_of_a_query() {
+    let text = without_secrets(&[
+        ("POST /ajax || data=name%3Dann%26user%255Bpass%255D%3Dhunt3r22", "200"),
+        ("GET /check?input=%7B%22password%22%3A%22s3same77%22%7D", "200"),
+    ]);
+    assert!(!text.contains("hunt3r22") && !text.contains("s3same77"), "{text}");
+}
+
+#[test]
 fn the_steps_after_a_skipped_one_keep_their_numbers() {
     let skipped = WrittenStep { skip: true, ..step("GET /", None) };
     let steps = vec![skipped.clone(), step("POST /a", None), skipped, step("GET /{2.id}", None)];
