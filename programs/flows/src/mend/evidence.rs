@@ -88,7 +88,8 @@ impl<'c> Comparison<'c> {
         let documents = |((_, answers), texts): (&'c (Replay, Vec<Response>), &'c Vec<String>)| {
             let all = answers.iter().zip(texts).zip(flow.steps());
             let fitting = all.take_while(|((it, _), step)| {
-                step.expected.status == Some(it.status) || it.status < 300
+                step.expected.status.map_or(it.status < 400, |own| own == it.status)
+                    || it.status < 300
             });
             fitting.map(|((it, text), _)| Document::of(&it.headers, text)).collect()
         };

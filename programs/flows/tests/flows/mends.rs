@@ -149,6 +149,18 @@ fn a_page_may_welcome_only_its_first_visitor() {
 }
 
 #[test]
+fn ids_are_mended_after_a_page_that_redirects_later_visitors() {
+    let (away, page) = ("302 | Location: /home", |id: u8| format!("200 || <a href=/?p={id}>"));
+    let flow = recorded(&[("GET /admin", "200"), ("GET /new", &page(7)), ("GET /?p=7", "200")]);
+    let second_fails = evidence(&flow, &[&["200", &page(7), "200"], &[away]]);
+    let flow = flow.read_as(&flow.mended(&second_fails)[0]);
+    mended(&flow, &evidence(&flow, &[&[away, &page(8), "200"]]), 0)
+        .sends(&[], away)
+        .sends(&[], &page(12))
+        .sends(&["/?p=12 "], "200");
+}
+
+#[test]
 fn a_page_may_appear_only_after_a_moment() {
     let flow = recorded(&[("GET /news", "200")]);
     assert!(matches!(
