@@ -37,7 +37,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
-      - run: . .ci/debian && need busybox-static nats-server nodejs postgresql python3-venv redis-server
+      - run: . .ci/debian && need busybox-static nats-server nodejs php-cli postgresql python3-venv redis-server ruby
       - run: .ci/arm test
   site:
     runs-on: ubuntu-latest

@@ -90,6 +90,9 @@ class Build:
 
     def campaign(self, manifest: Path, out: Path, jobs: int) -> list[str]:
         shutil.rmtree(out, ignore_errors=True)
+        # The campaign would skip the swept runs whose results an earlier one has kept.
+        for entry in self.work.glob("cache/swept-*"):
+            entry.unlink()
         return [self.command, "campaign", str(manifest), "--jobs", str(jobs), "--out", str(out)]
 
     def search(self, jobs: int, flags: list[str], is_enough: Callable[[Sample], bool], has_memory: bool = False) -> list[Sample]:
