@@ -53,7 +53,9 @@ fn a_poll_may_have_a_long_answer() {
     let answer =
         |state| format!(r#"200 || {{"items": {:?}, "state": "{state}"}}"#, vec!["a"; 30_000]);
     let flow = recorded(&[("GET /job", &answer("open")), ("GET /job", &answer("done"))]);
-    assert_eq!(User::of(&flow).difference(&answer("lost")), "`state` is lost instead of done");
+    let mut user = User::of(&flow);
+    assert!(matches!(user.gets(&answer("open")), Progress::Again(_)));
+    assert_eq!(user.gets(&answer("done")), Progress::Next);
 }
 
 #[test]

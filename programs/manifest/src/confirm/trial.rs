@@ -98,21 +98,35 @@ impl Bench<'_> {
         matter.then(|| read_data(&self.database, &self.studied.stores.counted)).transpose()
     }
 
-    /// The footprints of the wrong tables, from earlier data on. Redis has a kind of key only after its first write.
-    fn footprints(&self, base: Option<Snapshot>) -> Result<Option<Footprints>, String> {
-        let Some((base, now)) = base.zip(self.data()?) else { return Ok(None) };
-        let (tables, mut footprints) = (&self.explained.tables, self.studied.footprints.clone());
-        let (seen, hidden): (Vec<_>, Vec<_>) = tables
-            .iter()
-            .partition(|name| now.stores.values().any(|it| it.sizes().contains_key(&***name)));
-        // One wrong amount is evidence enough, but a half needs its other half.
-        let needs_all = seen.is_empty() || self.explained.finding.harm == Harm::HalfDone;
-        if let Some(name) = hidden.first().filter(|_| needs_all) {
-            return Err(format!(
-                "the finding concerns {name}, which is no table of {}; this command sees no other store and no outside call",
-                self.database
-            ));
+    /// The time in which background work may still change the data.
+    fn time_of_jobs(&self) -> Duration {
+        self.manifest.phases.recovery.min(self.wait)
+    }
+
+    /// The wrong tables that the database has. Redis has a kind of key only after its first write, which a job may make.
+    fn visible_tables(&self) -> Result<Vec<&String>, String> {
+        let start = Instant::now();
+        loop {
+            let now = read_data(&self.database, &self.studied.stores.counted)?;
+            let (seen, hidden): (Vec<_>, Vec<_>) = (self.explained.tables.iter())
+                .partition(|name| now.stores.values().any(|it| it.sizes().contains_key(&***name)));
+            // One wrong amount is evidence enough, but a half needs its other half.
+            let needs_all = seen.is_empty() || self.explained.finding.harm == Harm::HalfDone;
+            let Some(name) = hidden.first().filter(|_| needs_all) else { return Ok(seen) };
+            if start.elapsed() >= self.time_of_jobs() {
+                return Err(format!(
+                    "the finding concerns {name}, which is no table of {}; this command sees no other store and no outside call",
+                    self.database
+                ));
+            }
+            thread::sleep(POLL);
         }
+    }
+
+    /// The footprints of the wrong tables, from earlier data on.
+    fn footprints(&self, base: Option<Snapshot>) -> Result<Option<Footprints>, String> {
+        let Some(base) = base else { return Ok(None) };
+        let (seen, mut footprints) = (self.visible_tables()?, self.studied.footprints.clone());
         footprints.measures.retain(|it| seen.iter().any(|name| **name == it.quantity.owner()));
         footprints.begin_with(&base);
         Ok(Some(footprints))
@@ -277,7 +291,7 @@ impl Bench<'_> {
         let harm = &self.explained.finding.harm;
         // The data may be right until a job is repeated.
         if matches!(harm, Harm::Stuck | Harm::WrongAmount) {
-            thread::sleep(self.manifest.phases.recovery.min(self.wait));
+            thread::sleep(self.time_of_jobs());
         }
         let (evidence, otherwise) = if *harm == Harm::Stuck {
             let later = self.visit(self.step.flow, &|_, _| {});
