@@ -1,7 +1,7 @@
 //! The reduced sweep of an application on PostgreSQL, and the results that it keeps.
 
 use stormglass_campaign::internal::Extras;
-use stormglass_campaign::{Found, Options, Report, Runnable as _};
+use stormglass_campaign::{Options, Report, Runnable as _};
 
 use crate::Project;
 use crate::written::Event;
@@ -90,17 +90,15 @@ fn only_the_flows_with_a_changed_file_are_swept_again() {
 #[test]
 #[ignore = "slow"]
 fn a_skipped_flow_does_not_keep_the_mended_findings_of_another() {
-    let project = tickets("file", "'connection reset'").with("flaw.txt", "ignores");
-    let failures = kept_sweep(&project).failures;
-    let name =
-        |it: &Found| it.signature.split(['[', ']']).nth(1).expect("it has a name").to_owned();
-    let names = Vec::from_iter(failures.iter().map(name));
-    let project =
-        project.edited("name = 'tickets'", &format!("name = 'tickets'\nchecks.accept = {names:?}"));
+    let names =
+        ["payments", "tickets"].map(|it| format!("rows: {it}, namely too few after POST /"));
+    let project = tickets("file", "'connection reset'")
+        .edited("name = 'tickets'", &format!("name = 'tickets'\nchecks.accept = {names:?}"))
+        .with("flaw.txt", "ignores");
     assert_eq!(kept_sweep(&project).scope().unused_accepts, [""; 0]);
     let mended = kept_sweep(&project.with("flaw.txt", "none"));
-    assert!(claim(&mended, "terms").contains("not swept again") && !names.is_empty(), "{mended}");
-    assert_eq!(mended.scope().unused_accepts.len(), names.len(), "{mended}");
+    assert!(claim(&mended, "terms").contains("not swept again"), "{mended}");
+    assert_eq!(mended.scope().unused_accepts, names);
 }
 
 #[test]
