@@ -37,6 +37,13 @@ def ask(link, text):
         raise Refused(error)
 
 
+def ignores_errors():
+    if FLAW != "file":
+        return FLAW == "ignores"
+    with open("flaw.txt") as file:
+        return file.read() == "ignores"
+
+
 def sell():
     link = pool.pop() if pool else connect()
     try:
@@ -44,7 +51,7 @@ def sell():
         try:
             ask(link, "SELECT * FROM prices")
         except (OSError, struct.error):
-            if (open("flaw.txt").read() if FLAW == "file" else FLAW) != "ignores":
+            if not ignores_errors():
                 raise
             return
         ask(link, "INSERT INTO tickets VALUES (1)")
