@@ -7,7 +7,7 @@ use stormglass_http::Response;
 
 use crate::json;
 use crate::replay::Replay;
-use crate::words::occurrences;
+use crate::words::shown;
 
 /// A longer value of JSON is prose.
 const LONGEST_STATE: usize = 24;
@@ -25,9 +25,9 @@ pub enum Sign {
     Field(String, String),
 }
 
-/// True if a text has a value as a whole word, also in small letters.
+/// True if a text has a value as a whole word, also escaped or in small letters.
 pub fn shows(text: &str, value: &str) -> bool {
-    occurrences(text, value).chain(occurrences(text, &value.to_lowercase())).next().is_some()
+    shown(text, value).chain(shown(text, &value.to_lowercase())).next().is_some()
 }
 
 impl Replay {

@@ -117,7 +117,11 @@ fn after_letter(text: &str, letter: char) -> Option<&str> {
 
 /// The [`occurrences`] of a typed value in an answer, or else those of its escaped spellings.
 pub(crate) fn shown<'a>(text: &'a str, typed: &'a str) -> impl Iterator<Item = usize> + 'a {
-    let is_escaped = may_be_escaped(typed) && occurrences(text, typed).next().is_none();
+    // Most answers lack the value, and its plain parts show that quickly.
+    let mut plain = typed.split(|it: char| !it.is_ascii_alphanumeric());
+    let is_escaped = may_be_escaped(typed)
+        && plain.all(|it| text.contains(it))
+        && occurrences(text, typed).next().is_none();
     let searched = if is_escaped { text } else { "" };
     let escaped = searched.char_indices().map(|(at, _)| at).filter(move |&at| {
         let rest = typed.chars().try_fold(&text[at..], after_letter);

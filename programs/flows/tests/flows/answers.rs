@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_flows::{Form, Marks, Progress};
+use stormglass_flows::{Form, Marks, Progress, shows};
 
 use crate::{User, parts, recorded};
 
@@ -134,4 +134,12 @@ fn the_new_texts_of_a_page_are_named() {
     let flow = recorded(&[("GET /login", "200 || <h1>Log in</h1>")]);
     let page = "<h1>Log in</h1><script>a<b && c>d</script><p class=a> No such\n user &amp; key</p>";
     assert_eq!(User::of(&flow).0.unrecorded_texts(page), ["No such user & key"]);
+}
+
+#[test]
+fn a_page_shows_a_value_although_it_escapes_it() {
+    for page in ["<li>Ann&#39;s caf&eacute; 7</li>", r#"{"title": "ann's caf\u00e9 7"}"#] {
+        assert!(shows(page, "Ann's café 7"), "{page}");
+        assert!(!shows(page, "Ann's café 8") && !shows(page, "nn's café 7"), "{page}");
+    }
 }
