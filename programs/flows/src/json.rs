@@ -7,6 +7,9 @@ use crate::words::is_id;
 /// Stands for any index of a list, and for any key that is an id.
 pub(crate) const ANY: &str = "*";
 
+/// The name of a value stands at most so many leaves before or after it.
+const MOST_SIBLINGS: usize = 8;
+
 pub(crate) struct Leaf {
     /// The keys that lead to the value, with [`ANY`].
     pub path: Vec<String>,
@@ -34,6 +37,17 @@ pub(crate) fn leaves(text: &str) -> Option<Vec<Leaf>> {
         scanner.value();
         scanner.leaves
     })
+}
+
+/// The name of a leaf that is the value in an object such as `{"name": "password", "value": "x"}`.
+pub(crate) fn label(leaves: &[Leaf], nth: usize) -> Option<&str> {
+    let leaf = Some(&leaves[nth]).filter(|it| it.key() == "value")?;
+    let parent = &leaf.path[..leaf.path.len() - 1];
+    let is_sibling = |it: &&Leaf| it.element == leaf.element && it.path.starts_with(parent);
+    let (before, after) = (leaves[..nth].iter().rev(), leaves[nth + 1..].iter());
+    let mut siblings = (before.take(MOST_SIBLINGS).take_while(is_sibling))
+        .chain(after.take(MOST_SIBLINGS).take_while(is_sibling));
+    siblings.find(|it| ["name", "key"].contains(&it.key())).map(|it| &*it.value)
 }
 
 /// The leaves of all lines and events of a stream.

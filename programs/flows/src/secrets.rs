@@ -33,7 +33,7 @@ fn looks_random(value: &str) -> bool {
     value.len() >= SHORTEST_TOKEN && is_distinctive(value)
 }
 
-fn is_secret(name: &str, value: &str) -> bool {
+pub(crate) fn is_secret(name: &str, value: &str) -> bool {
     let is_token =
         mentions(name, &["token", "secret", "apikey", "authorization", "jwt", "privatekey"]);
     let is_key = ends_with_any(name, &["key", "sig", "signature", "code"])
@@ -62,9 +62,28 @@ fn inner_pairs(text: &str) -> impl Iterator<Item = (String, &str)> {
     })
 }
 
+/// The elements of XML inside one value, with their texts.
+fn inner_elements(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    text.split('<').filter_map(|element| {
+        let (tag, value) = element.split_once('>').filter(|it| !it.0.ends_with('/'))?;
+        let name =
+            tag.split_whitespace().next().filter(|it| it.starts_with(char::is_alphabetic))?;
+        Some((name.rsplit(':').next()?, value.trim()))
+    })
+}
+
+/// The attributes of XML inside one value.
+fn inner_attributes(text: &str) -> impl Iterator<Item = (&str, &str)> {
+    text.match_indices("=\"").filter_map(|(at, _)| {
+        let (value, _) = text[at + 2..].split_once('"')?;
+        Some((text[..at].rsplit(|it: char| !it.is_alphanumeric() && it != '_').next()?, value))
+    })
+}
+
 /// The secrets among a named value and the fields inside it.
 fn secrets_in<'t>(name: &'t str, value: &'t str) -> impl Iterator<Item = (String, &'t str)> {
     let named = [(name, value)].into_iter().chain(inner_fields(value));
+    let named = named.chain(inner_elements(value)).chain(inner_attributes(value));
     let all = named.map(|(name, value)| (name.to_owned(), value)).chain(inner_pairs(value));
     all.filter(|(name, value)| is_secret(name, value))
 }

@@ -4,6 +4,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
 use crate::locator::Found;
+use crate::secrets::is_secret;
 use crate::words::is_id;
 use crate::{json, url};
 
@@ -135,11 +136,14 @@ impl Template {
 
     pub(crate) fn json(text: &str) -> Option<Self> {
         let (mut template, mut done) = (Self::default(), 0);
-        for leaf in json::leaves(text)? {
+        let leaves = json::leaves(text)?;
+        for (nth, leaf) in leaves.iter().enumerate() {
             let encoding = if leaf.is_string { Encoding::JsonString } else { Encoding::JsonValue };
             // The parent tells what the id in `{"project": {"id": 7}}` is of.
             let keys: Vec<_> = leaf.path.iter().filter(|key| *key != json::ANY).cloned().collect();
-            let key = keys[keys.len().saturating_sub(2)..].join(".");
+            let label = json::label(&leaves, nth).filter(|it| is_secret(it, &leaf.value));
+            let key =
+                label.map_or_else(|| keys[keys.len().saturating_sub(2)..].join("."), str::to_owned);
             template.push(&text[done..leaf.span.start]);
             template.push_slot(Place::Body, &key, &text[leaf.span.clone()], encoding);
             done = leaf.span.end;

@@ -128,7 +128,12 @@ fn offers(document: &Document, value: &str) -> bool {
 fn account(slot: &Slot, step: &Step, target: &str, status: u16) -> Option<bool> {
     const NAMES: [&str; 8] =
         ["email", "mail", "username", "user", "login", "identity", "identifier", "account"];
-    let passwords = step.body.slots().filter(|slot| is_password_key(slot.name())).count();
+    // A password in an object with a name and a value says nothing about the other names.
+    let is_labelled = |slot: &Slot| {
+        step.body.slots().any(|it| ["name", "key"].contains(&it.name()) && it.value == slot.key)
+    };
+    let passwords =
+        step.body.slots().filter(|it| is_password_key(it.name()) && !is_labelled(it)).count();
     let path = url::path(target);
     let says = |parts| mentions(path, parts);
     let is_sign_up = says(&["signup", "regist", "join", "create", "install", "setup"]);

@@ -158,7 +158,10 @@ impl Converter<'_> {
         let secrets = self.secrets.iter().filter(|it| {
             it.len() >= LONG
                 || !it.is_empty()
-                    && (is_password && text.ends_with(*it) || text.contains(&format!("\"{it}\"")))
+                    && (is_password && text.ends_with(*it)
+                        || [format!("\"{it}\""), format!(">{it}<")]
+                            .iter()
+                            .any(|it| text.contains(it)))
         });
         let braced =
             parts(text).filter(|it| is_built_in(it.1.1)).map(|it| format!("{{{}}}", it.1.1));

@@ -161,6 +161,23 @@ fn a_password_is_found_in_a_nested_form_and_in_the_json_of_a_query() {
 }
 
 #[test]
+fn a_password_is_found_in_xml_and_beside_its_name() {
+    for body in [
+        r#"<a><s:Password Type="text">$</s:Password><b>kept</b></a>"#,
+        r#"<login password="$" user="kept"/>"#,
+        r#"{"a": [{"name": "b", "value": "kept"}, {"name": "password", "value": "$"}]}"#,
+        r#"{"a": [{"value": "$", "key": "pass"}, {"value": "kept", "key": "b"}]}"#,
+    ] {
+        for password in ["hunt3r22", "zq7"] {
+            let request =
+                format!("POST /a | Content-Type: text/plain || {}", body.replace('$', password));
+            let text = without_secrets(&[(&request, "200")]);
+            assert!(!text.contains(password) && text.contains("kept"), "{text}");
+        }
+    }
+}
+
+#[test]
 fn the_steps_after_a_skipped_one_keep_their_numbers() {
     let skipped = WrittenStep { skip: true, ..step("GET /", None) };
     let steps = vec![skipped.clone(), step("POST /a", None), skipped, step("GET /{2.id}", None)];
