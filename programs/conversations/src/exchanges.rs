@@ -188,7 +188,14 @@ impl<E> Exchanges<E> {
             };
         self.reply.begun.clear();
         self.reply.has_change = false;
-        let (content, has_no_rows) = (Content::Known(request), take(&mut self.reply.has_no_rows));
-        Message { content, is_reply: true, is_continuation, status, has_no_rows }
+        // MySQL counts no rows for a commit.
+        let has_no_rows = take(&mut self.reply.has_no_rows) && !request.ends_with_control();
+        Message {
+            content: Content::Known(request),
+            is_reply: true,
+            is_continuation,
+            status,
+            has_no_rows,
+        }
     }
 }

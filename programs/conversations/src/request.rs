@@ -139,6 +139,12 @@ impl Request {
         matches!((parts.next(), parts.next()), (Some(Part::Executed(_, Mode::Explicit)), None))
     }
 
+    /// True if its last statement uses no data, as a commit does.
+    pub(crate) fn ends_with_control(&self) -> bool {
+        let last = self.parts.iter().rfind(|it| matches!(it, Part::Executed(..)));
+        matches!(last, Some(Part::Executed(_, Mode::Ignored)))
+    }
+
     pub(crate) fn meaning(&self) -> Meaning {
         let Request { protocol, transaction, .. } = *self;
         let mut meaning =

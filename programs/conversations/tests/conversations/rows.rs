@@ -34,6 +34,18 @@ fn mysql_has_a_count_or_a_result() {
 }
 
 #[test]
+fn only_a_statement_with_data_can_lack_rows() {
+    for (query, expected) in [("COMMIT", false), ("BEGIN", false), ("DELETE FROM a", true)] {
+        let (server, reply) = (Server::MySql, mysql(1, b"\0\0\0\x02\0\0\0"));
+        assert_eq!(
+            has_no_rows(server.connect(), &server.query(query), &reply),
+            expected,
+            "{query}"
+        );
+    }
+}
+
+#[test]
 fn redis_has_an_empty_list() {
     let has_none = |reply: &[u8]| has_no_rows(Conversation::default(), &redis("KEYS a"), reply);
     assert!(has_none(b"*0\r\n") && has_none(b"%0\r\n"));

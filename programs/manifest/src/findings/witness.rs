@@ -369,8 +369,7 @@ impl<'m> Witness<'m> {
         for position in self.lines.get_mut(&connection)?.open.drain(..) {
             let act = &mut self.account.acts[position];
             act.ended = Some(self.now);
-            // MySQL counts no rows for a commit.
-            act.finds_nothing = meaning.has_no_rows && !act.is_commit();
+            act.finds_nothing = meaning.has_no_rows;
             act.refusal =
                 is_refused.then(|| one_line(&text_of(packet, meaning).unwrap_or_default()));
             self.contents.entry(position).and_modify(|it| it.extend(bytes));
