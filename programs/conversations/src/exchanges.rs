@@ -29,6 +29,8 @@ pub(crate) struct Exchanges<E> {
     waiting_size: usize,
     latest: Option<Arc<Request>>,
     reply: Reply,
+    /// The server has changed rows since the end of its last transaction.
+    has_written: bool,
 }
 
 struct Waiting {
@@ -65,6 +67,7 @@ impl<E> Exchanges<E> {
             waiting_size: 0,
             latest: None,
             reply: Reply::default(),
+            has_written: false,
         }
     }
 
@@ -135,6 +138,23 @@ impl<E> Exchanges<E> {
     pub(crate) fn confirm_change(&mut self) {
         if !self.reply.begun.is_empty() {
             (self.reply.status, self.reply.has_change) = (Some(Status::Done), true);
+        }
+    }
+
+    /// Notes that the statement which has just ended has changed rows.
+    pub(crate) fn add_write(&mut self) {
+        self.has_written = true;
+    }
+
+    /// True if the segment that is being read answers a request with a commit.
+    pub(crate) fn answers_commit(&self) -> bool {
+        self.reply.begun.last().is_some_and(|it| it.has_commit())
+    }
+
+    /// Notes that the server has ended its transaction, be it an implicit one.
+    pub(crate) fn end_transaction(&mut self, is_committed: bool) {
+        if take(&mut self.has_written) && is_committed {
+            self.confirm_change();
         }
     }
 

@@ -145,6 +145,10 @@ impl Request {
         matches!(last, Some(Part::Executed(_, Mode::Ignored)))
     }
 
+    pub(crate) fn has_commit(&self) -> bool {
+        self.parts.iter().any(|it| matches!(it, Part::Commit(_)))
+    }
+
     pub(crate) fn meaning(&self) -> Meaning {
         let Request { protocol, transaction, .. } = *self;
         let mut meaning =

@@ -98,6 +98,9 @@ impl State {
             self.exchanges.answer(Status::Refused);
             self.complete();
         }
+        if code == DEADLOCK {
+            self.exchanges.end_transaction(false);
+        }
         if code == DEADLOCK && self.exchanges.is_idle() {
             self.is_in_transaction = false;
             self.session.transactions.roll_back();
@@ -122,7 +125,11 @@ impl State {
     fn begin_result(&mut self, content: &[u8]) -> Option<()> {
         match content {
             [OK, rest @ ..] => {
-                self.exchanges.end_rows(Fields(rest).count()? == 0);
+                let rows = Fields(rest).count()?;
+                self.exchanges.end_rows(rows == 0);
+                if rows > 0 {
+                    self.exchanges.add_write();
+                }
                 self.end_result(flags_of_ok(Fields(rest))?);
             }
             [FILE_REQUEST, ..] => {
@@ -173,6 +180,10 @@ impl State {
         self.next = Next::First;
         if flags & MORE_RESULTS == 0 {
             self.exchanges.complete();
+        }
+        if !is_open {
+            // The flags do not tell a commit from a rollback.
+            self.exchanges.end_transaction(!was_open || self.exchanges.answers_commit());
         }
         // Otherwise the flags are older than the statements that the client has sent since.
         if self.exchanges.is_idle() {

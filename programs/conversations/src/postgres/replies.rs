@@ -19,10 +19,6 @@ impl Expected {
 
 impl State {
     pub(super) fn read_reply(&mut self, frame: &Frame<'_>) -> Result<(), Lost> {
-        if frame.header[0] == b'C' {
-            // The tag of a statement ends with the number of its rows.
-            self.exchanges.end_rows(frame.content.ends_with(b" 0\0"));
-        }
         match (frame.header[0], self.exchanges.next()) {
             (b'Z', _) => self.ready(frame.content),
             (b'E', _) => self.error(),
@@ -46,7 +42,27 @@ impl State {
             // This includes `CopyBothResponse`, which begins a replication.
             _ => return Err(Lost),
         }
+        match (frame.header[0], frame.content) {
+            (b'C', tag) => self.end_statement(tag),
+            (b'Z', b"I") => self.exchanges.end_transaction(true),
+            (b'E', _) => self.exchanges.end_transaction(false),
+            _ => {}
+        }
         Ok(())
+    }
+
+    /// Reads the tag of a statement, which has its verb and ends with the number of its rows.
+    fn end_statement(&mut self, tag: &[u8]) {
+        let has_no_rows = tag.ends_with(b" 0\0");
+        self.exchanges.end_rows(has_no_rows);
+        match tag.split(|it| b" \0".contains(it)).next().unwrap_or_default() {
+            b"INSERT" | b"UPDATE" | b"DELETE" | b"MERGE" if !has_no_rows => {
+                self.exchanges.add_write()
+            }
+            b"COMMIT" => self.exchanges.end_transaction(true),
+            b"ROLLBACK" => self.exchanges.end_transaction(false),
+            _ => {}
+        }
     }
 
     fn ready(&mut self, status: &[u8]) {

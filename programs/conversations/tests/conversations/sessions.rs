@@ -1,7 +1,7 @@
 //! Transactions and prepared statements of SQL.
 
 use stormglass_conversations::{Conversation, Message};
-use stormglass_simulator::internal::steps::Protocol;
+use stormglass_simulator::internal::steps::{Protocol, Status};
 
 use crate::support::Server::{self, MySql, Postgres};
 use crate::support::{describe, mysql, mysql_greeting, mysql_login, postgres};
@@ -86,6 +86,44 @@ fn a_deadlock_ends_a_transaction_of_mysql() {
     conversation.read(&mysql(1, b"\xff\xbd\x04#40001"), true);
     assert!(!conversation.is_in_transaction());
     assert_eq!(describe(&conversation.read(&MySql.query("COMMIT"), false)), "Nothing");
+}
+
+#[test]
+fn a_refusal_hides_no_committed_write() {
+    let (done, error) = ("CDELETE 1\0", "ESERROR\0\0");
+    // Each statement but the last one succeeds, with its number of rows and its flags.
+    let of_mysql = |results: &[[u8; 2]]| {
+        let results =
+            results.iter().flat_map(|&[rows, flags]| mysql(1, &[0, rows, 0, flags, 0, 0, 0]));
+        Vec::from_iter(results.chain(mysql(2, b"\xff\x01\x04#42000")))
+    };
+    let ended = [[0, 0x0b], [1, 0x0b], [0, 0x0a]];
+    for (server, queries, reply, expected) in [
+        (Postgres, "DELETE FROM a > x", postgres(&[done, "ZI", error, "ZI"]), Status::Done),
+        (Postgres, "DELETE FROM a; x", postgres(&[done, error, "ZI"]), Status::Refused),
+        (
+            Postgres,
+            "DELETE FROM a; COMMIT; x",
+            postgres(&[done, "CCOMMIT\0", error, "ZI"]),
+            Status::Done,
+        ),
+        (
+            Postgres,
+            "DELETE FROM a; ROLLBACK > x",
+            postgres(&[done, "CROLLBACK\0", "ZI", error, "ZI"]),
+            Status::Refused,
+        ),
+        (Postgres, "SELECT 1 > x", postgres(&["CSELECT 1\0", "ZI", error, "ZI"]), Status::Refused),
+        (MySql, "DELETE FROM a; x", of_mysql(&[[1, 0x0a]]), Status::Done),
+        (MySql, "BEGIN; DELETE FROM a; COMMIT; x", of_mysql(&ended), Status::Done),
+        (MySql, "BEGIN; DELETE FROM a; ROLLBACK; x", of_mysql(&ended), Status::Refused),
+        (MySql, "BEGIN; DELETE FROM a; x", of_mysql(&ended[..2]), Status::Refused),
+    ] {
+        let mut conversation = server.connect();
+        conversation
+            .read(&Vec::from_iter(queries.split(" > ").flat_map(|it| server.query(it))), false);
+        assert_eq!(conversation.read(&reply, true).meaning().status, Some(expected), "{queries}");
+    }
 }
 
 #[test]
