@@ -341,3 +341,15 @@ fn each_flow_meets_idle_connections() {
     let runs = search(&mut whole_sweep_of(&system), &[]);
     assert_eq!(Vec::from_iter(runs.into_iter().filter_map(flow)), [0, 1]);
 }
+
+#[test]
+fn only_a_known_write_can_commit_in_a_message_that_leaves_a_transaction_open() {
+    for (change, commits) in [(Change::Durable, 3), (Change::Unknown, 2)] {
+        let mut sweep = whole_sweep_of(&shop(&["buy"]));
+        search_with(&mut sweep, &[], |observed| {
+            let first = observed.steps.iter_mut().filter(|it| it.name.ends_with("SELECT stock"));
+            first.for_each(|it| it.meaning.change = change);
+        });
+        assert_eq!(sweep.progress().coverage.claims[0].commits, commits, "{change:?}");
+    }
+}

@@ -126,6 +126,16 @@ fn exchanges(steps: &[Step]) -> Vec<Exchange> {
     steps.iter().enumerate().filter_map(exchange).collect()
 }
 
+/// The positions of the messages that leave their transaction open. Only its last message can commit it.
+fn within_transactions(steps: &[Step], exchanges: &[Exchange]) -> BTreeSet<usize> {
+    let mut latest = BTreeMap::new();
+    let previous = |it: &Exchange| {
+        let step = &steps[it.sent];
+        latest.insert((passage(step)?.connection, step.meaning.transaction?), it.sent)
+    };
+    exchanges.iter().filter_map(previous).collect()
+}
+
 /// The nodes that only keep data for the application. Their own files and calls get no faults.
 fn stores(steps: &[Step]) -> BTreeSet<NodeId> {
     let requests = || steps.iter().filter_map(|it| Some((it, request_of(it)?.peer)));
@@ -151,7 +161,9 @@ pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
         let node = steps[received].id.node;
         Some(steps[received..replied].iter().any(|it| it.id.node == node && it.action.is_on_file()))
     };
-    let all = exchanges(steps).into_iter().filter(|it| has_commits(&steps[it.sent]));
+    let exchanges = exchanges(steps);
+    let open = within_transactions(steps, &exchanges);
+    let all = exchanges.into_iter().filter(|it| has_commits(&steps[it.sent]));
     let all = Vec::from_iter(
         all.filter(|it| steps[it.sent].meaning.is_effect()).map(|it| (it, writes(&it))),
     );
@@ -164,7 +176,7 @@ pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
     );
     for (sent, is_empty) in verdicts {
         let change = &mut steps[sent].meaning.change;
-        if *change == Change::Unknown {
+        if *change == Change::Unknown && (is_empty || !open.contains(&sent)) {
             *change = if is_empty { Change::Pending } else { Change::Durable };
         }
     }
@@ -176,16 +188,11 @@ pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
 pub(super) fn items(steps: &[Step], system: &System) -> Vec<Item> {
     let (stores, samples, exchanges) = (stores(steps), samples(steps, system), exchanges(steps));
     let outside = steps.iter().find(|it| it.actor == Actor::Outside).map(|it| it.id.node);
-    // Only the last message of a transaction can commit it.
-    let transaction = |it: &Exchange| {
-        let step = &steps[it.sent];
-        Some((passage(step)?.connection, step.meaning.transaction?))
-    };
-    let ends =
-        BTreeMap::from_iter(exchanges.iter().filter_map(|it| Some((transaction(it)?, it.sent))));
+    let open = within_transactions(steps, &exchanges);
     let of_exchange = |it: &Exchange| {
         let (step, peer) = (&steps[it.sent], passage(&steps[it.sent])?.peer);
-        let is_open = transaction(it).is_some_and(|own| ends[&own] != it.sent);
+        // A durable write may precede the beginning of a transaction in one message.
+        let is_open = open.contains(&it.sent) && step.meaning.change != Change::Durable;
         let is_refused =
             it.replied.is_some_and(|it| steps[it].meaning.status == Some(Status::Refused));
         let kind = match step.meaning.protocol {
