@@ -1,6 +1,7 @@
 //! Reads the databases after the faults, in rounds, until they fit the footprints or the time is up.
 
 use std::any::Any;
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
@@ -161,6 +162,7 @@ impl Checker {
             round,
             totals,
             base: &self.notes.snapshots[0],
+            written: OnceCell::new(),
         };
         let allowed = outcome.footprints();
         let runs = Vec::from_iter(allowed.iter().map(|it| Run::new(it, ledger, totals)));

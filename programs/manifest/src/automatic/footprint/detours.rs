@@ -1,6 +1,7 @@
 //! Compares the values of a run, and the outcome of its [detour](Detour), with those of requests in turns.
 
 use std::borrow::Cow;
+use std::cell::OnceCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ use super::finding::Finding;
 use super::model::{Footprints, Measure, Rule};
 use super::outcomes::{Run, Totals};
 use super::round::Round;
-use super::snapshot::Snapshot;
+use super::snapshot::{Row, Snapshot};
 use super::values::flaw_of_page;
 use crate::flows::detour::{Detour, Edge, Order, Page, Trip};
 use crate::flows::study::Studied;
@@ -30,6 +31,8 @@ pub(super) struct Outcome<'o> {
     pub(super) totals: &'o Totals,
     /// The data before the first request.
     pub(super) base: &'o Snapshot,
+    /// The rows that are new or changed since then, once a check has asked for them.
+    pub(super) written: OnceCell<Vec<Row>>,
 }
 
 /// The opposite order of two writes that have overlapped, if both have succeeded at once. A refusal may report their conflict.

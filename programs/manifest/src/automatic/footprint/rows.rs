@@ -22,6 +22,10 @@ fn is_accepted(automatic: &Automatic, column: &Column) -> bool {
 }
 
 impl Outcome<'_> {
+    fn written(&self) -> &[Row] {
+        self.written.get_or_init(|| self.round.snapshot.written_since(self.base))
+    }
+
     /// The texts of whole replays that their rows lack. A table with accepted findings may lack any.
     pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
         let (Round { ledger, snapshot, .. }, mut all) = (self.round, Vec::new());
@@ -57,12 +61,11 @@ impl Outcome<'_> {
 
     /// True if a correct application may have no row with an acknowledged text in a column, or if a reading cannot show the text.
     fn may_lack_texts(&self, column @ Column { table, name }: &Column) -> bool {
-        let Round { ledger, snapshot, .. } = self.round;
         let is_shortened =
             |row: &Row| row.table == *table && row.cells.get(name).is_some_and(Cell::is_shortened);
         self.has_open_work(|_| true)
-            || self.studied.footprints.may_be_trimmed(column, ledger)
-            || snapshot.written_since(self.base).iter().any(is_shortened)
+            || self.studied.footprints.may_be_trimmed(column, &self.round.ledger)
+            || self.written().iter().any(is_shortened)
     }
 
     /// The step that has probably written a column: one that has failed, or else one that fills it.
@@ -128,11 +131,8 @@ impl Outcome<'_> {
 
     /// The rows of the run that name a missing or empty file. A row in a passing or failed state may do so.
     pub(super) fn missing_files(&self, automatic: &Automatic) -> Vec<Finding> {
-        let Round { files: Some(files), snapshot, .. } = self.round else {
-            return Vec::new();
-        };
-        let rows = snapshot.written_since(self.base);
-        let missing = names_in(&rows).filter_map(|(column, name)| {
+        let Some(files) = &self.round.files else { return Vec::new() };
+        let missing = names_in(self.written()).filter_map(|(column, name)| {
             let (_, least) = self.studied.values.files.iter().find(|it| it.0 == column)?;
             let name = name.filter(|it| files.get(*it) < Some(least))?;
             (!is_accepted(automatic, &column)).then_some((column, name))
