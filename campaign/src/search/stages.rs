@@ -82,14 +82,20 @@ pub(crate) fn search(
         }
     }
     progress.finish();
-    match (kept.flatten(), searchers, &searched.part.swept) {
+    finish(&stage, kept.flatten(), searched)
+}
+
+/// Notes the end of a search, and stores its results.
+fn finish(stage: &Stage<'_>, keeper: Option<Keeper<'_>>, mut searched: Searched) -> Searched {
+    let Campaign { options, ref journal, .. } = *stage.campaign;
+    match (keeper, stage.searchers, &searched.part.swept) {
         (Some(Keeper::Ledger(ledger)), _, Some(part)) if !options.stopped() => ledger.write(part),
         (Some(Keeper::Cache(cache)), Some(searchers), _) => {
             cache.write(&searchers.lock().unwrap_or_else(PoisonError::into_inner));
         }
         _ => {}
     }
-    let end = end_of(&stage, searched.part.share.seeds);
+    let end = end_of(stage, searched.part.share.seeds);
     searched.end = Some(end);
     if end != End::Interrupted && searched.part.elapsed >= SHORT {
         journal.advance(searched.clone());
