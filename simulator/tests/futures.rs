@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::{
-    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, Signature, World, ensure,
+    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, Signature, Tuned, World, ensure,
 };
 
 use crate::toy::{Behaviour, Input, MS, Toys, from_fn, peer, toys, under};
@@ -65,6 +65,42 @@ fn futures_share_their_beginning_only() {
     let before = chains(events - 1);
     assert!(before.iter().any(|future| future.chain != before[0].chain), "they are all alike");
     assert_eq!(chains(events - 1), before, "they depend on their seeds only");
+}
+
+#[test]
+fn a_future_after_the_fault_phase_fires_no_buggify_point() {
+    let ticker = || {
+        from_fn(|_, _: Input, env| {
+            assert!(!env.sometimes_here("it fails"));
+            env.set_timer("tick", 10 * MS);
+        })
+    };
+    let scenario = toys(1, under(Faults { sites: true, ..Faults::NONE }), ticker);
+    let mut world = World::new(&scenario);
+    let events = world.replay_plan(0, &[], u64::MAX).outcome.events;
+    let mut fails_after = |events| {
+        (0..100)
+            .any(|other| world.future_of(0, &[], events, other, u64::MAX, None).failure.is_some())
+    };
+    assert!(fails_after(20) && !fails_after(events - 100));
+}
+
+#[test]
+fn the_faulty_node_of_a_run_lies_in_its_futures() {
+    let talker = || {
+        from_fn(|_, input: Input, env| match input {
+            Input::Start if env.node() == NodeId(0) => env.set_timer("talk", 10 * MS),
+            Input::Timer(_) => (0..200).for_each(|_| env.send(NodeId(1), 0)),
+            Input::Message { message, .. } => assert_eq!(message, 0),
+            _ => {}
+        })
+    };
+    let scenario = toys(4, under(Faults::NONE), talker).faulty(1).corrupt(|_, _| Some(1));
+    let mut world = World::new(&scenario);
+    let plan = world.plan_of(&[Deviation::Knob(Tuned { name: "faulty node".into(), value: 0 })]);
+    for other in 0..50 {
+        assert!(world.future_of(0, &plan, 1, other, u64::MAX, None).failure.is_some(), "{other}");
+    }
 }
 
 /// The `nth` large request, each 100 ms after the last.

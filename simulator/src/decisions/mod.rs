@@ -204,8 +204,9 @@ impl Search {
     /// Lets faulty nodes misbehave. Then any message may have a fault.
     pub(crate) fn with_lies(mut self, lies: Option<Lies>) -> Self {
         if lies.is_some() {
-            (self.faulty, self.lies) = (1_000_000, lies);
+            self.faulty = 1_000_000;
         }
+        self.lies = lies;
         self
     }
 

@@ -10,6 +10,7 @@ use super::underway::{Course, Underway};
 use super::{Further, RunSpec, Spec};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decisions as _, Layers, Recorder, Search};
+use crate::faults::Lies;
 use crate::world::node::node_rng;
 use crate::world::queued::QueuedEvent;
 use crate::{Scenario, World};
@@ -20,9 +21,18 @@ impl<S: Scenario> World<'_, S> {
         if let Course::Drawn(drawn) = &mut run.course {
             self.return_sites(drawn);
         }
-        let (mut drawn, plan, victims) = self.draw_beside(further.seed);
-        if let Some((sites, earlier)) = drawn.sites.as_mut().zip(earlier) {
-            sites.continue_counts(&earlier);
+        let (drawn, plan, victims) = self.draw_beside(further.seed);
+        // The run keeps its faulty nodes.
+        let mut drawn =
+            drawn.with_lies(Lies::of(further.seed, &self.cluster.plan, self.settings.storm));
+        if let Some(sites) = &mut drawn.sites {
+            sites.pause(self.cluster.paced.is_paused);
+            if self.events > 0 && !self.cluster.in_fault_phase() {
+                sites.close();
+            }
+            if let Some(earlier) = &earlier {
+                sites.continue_counts(earlier);
+            }
         }
         let layers = Layers { listed: None, drawn };
         let decisions = match replace(&mut run.course, Course::Warm(Default::default())) {
