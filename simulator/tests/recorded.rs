@@ -1,9 +1,9 @@
 //! Clusters that repeat recorded events, and run on in the simulator.
 
 use stormglass_machine::{NodeId, Rng, Time};
-use stormglass_simulator::{Happened, Process, Settings, World, ensure};
+use stormglass_simulator::{Faults, Happened, Process, Settings, World, ensure};
 
-use crate::toy::{Behaviour, Input, SECOND, Toy, from_fn, toys};
+use crate::toy::{Behaviour, Input, SECOND, Toy, from_fn, toys, under};
 
 /// Counts its messages to itself.
 fn counter() -> impl Behaviour {
@@ -20,20 +20,25 @@ fn counter() -> impl Behaviour {
     })
 }
 
+/// The first event of a recording of node 0.
+fn runs(behaviour: impl Behaviour) -> (Time, NodeId, Happened<Toy>) {
+    let process = Process {
+        machine: Toy::new(behaviour),
+        rng: Rng::new(0, "recorded", 0),
+        timers: Vec::new(),
+        records: Vec::new(),
+    };
+    (Time::ZERO, NodeId(0), Happened::Runs(Box::new(process)))
+}
+
 #[test]
 fn a_node_that_runs_on_hears_no_recorded_message_to_itself_again() {
     let scenario = toys(1, Settings::default(), counter).finally("it goes on", |world| {
         let sent = world.machine(NodeId(0)).number();
         ensure(sent > 9, || format!("it has sent {sent}"))
     });
-    let process = Process {
-        machine: Toy::new(counter()),
-        rng: Rng::new(0, "recorded", 0),
-        timers: Vec::new(),
-        records: Vec::new(),
-    };
     let input = |input, at| Happened::Input { input, now: at, wall: at };
-    let mut events = vec![(Time::ZERO, NodeId(0), Happened::Runs(Box::new(process)))];
+    let mut events = vec![runs(counter())];
     for number in 1..=3 {
         let at = Time::from_nanos(number * 1_000_000_000);
         let begins = if number == 1 { Input::Start } else { Input::Timer("tick") };
@@ -43,4 +48,23 @@ fn a_node_that_runs_on_hears_no_recorded_message_to_itself_again() {
     let mut world = World::new(&scenario);
     assert_eq!(world.follow(1, events, &mut ()).failure, None);
     assert_eq!(world.run_on(None, &mut ()).failure, None);
+}
+
+#[test]
+fn a_seed_that_runs_on_has_the_steady_load() {
+    let server = || {
+        from_fn(|count, input: Input, _| {
+            *count += u64::from(matches!(input, Input::Request { .. }))
+        })
+    };
+    let scenario = toys(1, under(Faults::NONE), server)
+        .steady_load(10, |nth, _| nth)
+        .finally("requests arrive", |world| {
+            ensure(world.machine(NodeId(0)).number() > 9, || "few")
+        });
+    for (seed, has_load) in [(Some(0), true), (None, false)] {
+        let mut world = World::new(&scenario);
+        world.follow(1, vec![runs(server())], &mut ());
+        assert_eq!(world.run_on(seed, &mut ()).failure.is_none(), has_load);
+    }
 }

@@ -12,7 +12,7 @@ use super::Run;
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
 use crate::execution::Spec;
-use crate::faults::Onset;
+use crate::faults::{Onset, load_gap};
 use crate::world::clock::Clock;
 use crate::world::cluster::Cluster;
 use crate::world::disk::{Kind, RecordOutcome};
@@ -125,7 +125,7 @@ impl<S: Scenario> World<'_, S> {
 
     /// Fills the event queue for the rest of a run. The times of the plan count from now.
     fn schedule_rest(&mut self, seed: Option<u64>) {
-        let World { cluster, settings, applied, .. } = self;
+        let World { scenario, cluster, settings, applied, .. } = self;
         let (now, count) = (cluster.now, cluster.count());
         let passed = now.since(Time::ZERO);
         let faults = seed.map_or(Duration::ZERO, |_| settings.storm);
@@ -155,6 +155,10 @@ impl<S: Scenario> World<'_, S> {
             cluster.queue.push(due.max(now), timer);
         }
         cluster.queue.push(cluster.heal + settings.calm, QueuedEvent::End);
+        cluster.made.gap = seed.and(scenario.load()).and_then(|it| load_gap(it.into()));
+        if let Some(gap) = cluster.made.gap {
+            cluster.queue.push(now + gap, QueuedEvent::Load { nth: 0 });
+        }
         self.set_bounds(self.settings.max_events.saturating_add(self.events));
         self.liveness.begin(self.cluster.heal);
     }
