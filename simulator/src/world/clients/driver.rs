@@ -9,6 +9,7 @@ use stormglass_machine::{Machine, NodeId, Rng, Time};
 
 use super::last::Progress;
 use super::{Attempt, Clients, Earlier, Reply};
+use crate::decisions::Table;
 use crate::faults::FIRST_LOAD_CLIENT;
 
 /// All clients of a run.
@@ -23,7 +24,7 @@ pub(crate) struct Driver<M: Machine> {
     /// The empty places among the answers.
     free: Vec<u32>,
     /// The attempt that completed each call. Further answers to it belong to the same call.
-    completed: Vec<(Attempt, CallId)>,
+    completed: Table<Attempt, CallId>,
     pub(crate) last: Progress<M::Response>,
 }
 
@@ -85,7 +86,7 @@ impl<M: Machine> Driver<M> {
             states: Vec::new(),
             answers: Vec::new(),
             free: Vec::new(),
-            completed: Vec::new(),
+            completed: Table::default(),
             last: Progress::new(),
         }
     }
@@ -122,7 +123,10 @@ impl<M: Machine> Driver<M> {
 
     /// The completed operations of a client.
     pub(crate) fn earlier(&self, client: u32) -> Earlier<'_, M::Request, M::Response> {
-        Earlier { client: ClientId(client), calls: self.history.calls() }
+        // Each request of a steady load has a new client, which must not search the whole history.
+        let has_asked = self.states.binary_search_by_key(&client, |state| state.client).is_ok();
+        let calls = if has_asked { self.history.calls() } else { &[] };
+        Earlier { client: ClientId(client), calls }
     }
 
     pub(crate) fn history_of(&mut self, client: u32) -> HistoryOf<'_, M> {
@@ -219,13 +223,12 @@ impl<M: Machine> Driver<M> {
     /// Completes the operation of a client with the answer to this attempt.
     pub(crate) fn complete(&mut self, attempt: Attempt, now: Time, response: M::Response) {
         let call = self.history_of(attempt.client).complete(now, response);
-        self.completed.push((attempt, call));
+        self.completed.insert(attempt, call);
     }
 
     /// The call that the answer to an attempt completed.
     fn completed_by(&self, attempt: Attempt) -> Option<CallId> {
-        let completed = self.completed.iter().rev().find(|(by, _)| *by == attempt);
-        completed.map(|(_, call)| *call)
+        self.completed.get(&attempt).copied()
     }
 
     /// Records a further answer, if the first one completed the operation.
