@@ -19,6 +19,40 @@ fn numbered(text: &str) -> Option<(&str, u32)> {
     Some((rest, number.parse().ok()?)).filter(|_| !rest.is_empty())
 }
 
+/// Gives each frame of V8 its own line. Node.js 18 prints them without any separator.
+pub fn with_line_breaks(stack: &str) -> String {
+    if stack.contains('\n') {
+        return stack.to_owned();
+    }
+    let (mut lines, mut start, mut depth) = (String::new(), 0, 0u32);
+    for (at, letter) in stack.char_indices() {
+        let (before, end) = (&stack[start..at], at + letter.len_utf8());
+        let is_last = match letter {
+            // Other parentheses are part of a path.
+            '(' if depth > 0 || before.ends_with(' ') => {
+                depth += 1;
+                false
+            }
+            ')' if depth > 0 => {
+                depth -= 1;
+                depth == 0
+            }
+            // A frame without a function ends with its column.
+            '0'..='9'
+                if depth == 0 && !stack[end..].starts_with(|it: char| it.is_ascii_digit()) =>
+            {
+                numbered(&stack[start..end]).and_then(|it| numbered(it.0)).is_some()
+            }
+            _ => false,
+        };
+        if is_last {
+            lines.extend([&stack[start..end], "\n"]);
+            start = end;
+        }
+    }
+    lines + &stack[start..]
+}
+
 impl Caller {
     /// Reads `FUNCTION (FILE:LINE)` and the further forms of V8, such as `at async FILE:LINE:COLUMN`.
     pub fn read(text: &str) -> Option<Caller> {

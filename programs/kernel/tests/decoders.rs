@@ -181,3 +181,18 @@ fn numbers_are_whole_words_except_in_the_names_of_stored_logs() {
         assert_eq!([Numbers::Words, Numbers::Digits].map(plain), [by_words, by_digits]);
     }
 }
+
+#[test]
+fn the_frames_of_an_old_v8_get_their_own_lines() {
+    let frames = [
+        "Object.openSync (node:fs:596:26)",
+        "Array.forEach (<anonymous>)",
+        "/app/(shop)/v2/a.js:10:17",
+        "save2 (/app/(shop)/a.js:2:17)",
+        "async /app/a.js:3:16",
+    ];
+    for stack in [frames.concat(), frames.join("\n")] {
+        let lines = stormglass_decoders::stacks::with_line_breaks(&stack);
+        assert_eq!(Vec::from_iter(lines.lines()), frames);
+    }
+}

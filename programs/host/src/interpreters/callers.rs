@@ -40,8 +40,8 @@ pub(crate) fn of(space: &mut Space, registers: &Registers, pid: i32) -> Option<V
         Vec::from_iter(guest.output().lines().filter_map(line))
     };
     if let Some(interpreter) = Interpreter::among(&exports) {
-        interpreter.print(guest, include_bytes!("callers.py"), false)?;
-        Some(read(guest, Caller::read))
+        let stack = interpreter.print(guest, include_bytes!("callers.py"), false)?;
+        Some(stack.lines().filter_map(Caller::read).collect())
     } else if let Some(evaluate) = exports.find(c"zend_eval_string") {
         print_php(guest, evaluate)?;
         Some(read(guest, Caller::read))

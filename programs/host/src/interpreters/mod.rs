@@ -6,6 +6,8 @@
 pub(crate) mod callers;
 mod guest;
 
+use stormglass_decoders::stacks::with_line_breaks;
+
 use self::guest::{Exports, Guest, RETURN};
 use crate::memory::Space;
 use crate::protocol::Registers;
@@ -76,18 +78,18 @@ impl Interpreter {
     }
 
     fn ask(self, mut guest: Guest, is_running: bool) -> Option<Vec<Stack>> {
-        self.print(&mut guest, include_bytes!("stacks.py"), is_running)?;
-        Some(read(&guest.output()))
+        Some(read(&self.print(&mut guest, include_bytes!("stacks.py"), is_running)?))
     }
 
-    /// Lets a guest print its stack. Python runs the script for that.
-    fn print(self, guest: &mut Guest, script: &[u8], is_running: bool) -> Option<()> {
+    /// Lets a guest print its stack, and returns that text. Python runs the script for that.
+    fn print(self, guest: &mut Guest, script: &[u8], is_running: bool) -> Option<String> {
         match self {
             Interpreter::Python { lock, clear_error, run } => {
                 let script = guest.store(script)?;
                 guest.call(lock, [0; 3])?;
                 guest.call(clear_error, [0; 3])?;
                 guest.call(run, [script, 0, 0]).filter(|status| *status as i32 == 0)?;
+                Some(guest.output())
             }
             Interpreter::V8 { isolate, interrupt, print, stream } => {
                 let isolate = guest.call(isolate, [0; 3]).filter(|it| *it != 0)?;
@@ -97,9 +99,9 @@ impl Interpreter {
                     guest.run()?;
                 }
                 guest.call(print, [isolate, stream, 0])?;
+                Some(with_line_breaks(&guest.output()))
             }
         }
-        Some(())
     }
 }
 
