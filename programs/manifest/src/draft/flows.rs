@@ -74,22 +74,25 @@ pub(super) fn write(found: &Recordings, server: Option<&str>, has_checks: bool, 
         .replace("<host>", host.as_deref().unwrap_or("localhost"));
     draft.notes.extend_from_slice(notes);
     let checks = if has_checks { "" } else { CHECKS };
-    draft.has_flows = server.is_some();
-    let table = if !recordings.is_empty() {
+    let of_flows = if recordings.is_empty() {
+        let flows = openapi::flows(repository, &mut draft.notes);
+        flows.map(|it| format!("# The flows that clients go through.\n{clients}{it}{checks}"))
+    } else {
         let flows =
             Vec::from_iter(recordings.iter().map(|file| json!(file).to_string())).join(", ");
-        format!("# The recorded flows that clients replay.\n{clients}flows = [{flows}]\n{checks}")
-    } else if let Some(flows) = openapi::flows(repository, &mut draft.notes) {
-        format!("# The flows that clients go through.\n{clients}{flows}{checks}")
-    } else {
-        draft.has_flows = false;
+        Some(format!(
+            "# The recorded flows that clients replay.\n{clients}flows = [{flows}]\n{checks}"
+        ))
+    };
+    draft.has_flows = server.is_some() && of_flows.is_some();
+    let table = of_flows.unwrap_or_else(|| {
         let port = server.and_then(|it| it.rsplit(':').next()).unwrap_or("8000");
         draft.notes.push(format!(
             "found no recorded flow; start your application, and record one with \
              `stormglass record --url http://localhost:{port} --out flow.har`"
         ));
         include_str!("requests.toml").replace("<clients>\n", &clients)
-    };
+    });
     if server.is_none() && !recordings.is_empty() {
         draft
             .notes
