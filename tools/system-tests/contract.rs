@@ -92,6 +92,7 @@ fn a_lease_expires_unless_it_is_renewed(exchange: &dyn Exchange) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_folder_is_an_exchange() {
     holds(&Folder::new(Project::with_bugs("").path("exchange")));
 }

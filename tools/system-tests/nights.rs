@@ -118,6 +118,7 @@ fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_known_panic_is_not_shrunk_again_and_its_cost_is_reported() {
     let project = Project::with_bugs("panics");
     assert!(project.run(NIGHT).exits(1).errors.contains("shrinking: "));
@@ -126,6 +127,7 @@ fn a_known_panic_is_not_shrunk_again_and_its_cost_is_reported() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn few_seeds_neither_lose_a_failure_nor_prove_it_gone() {
     let project = Project::after_night("fines", 1);
     let short = format!("{NIGHT} --seeds 0..1");

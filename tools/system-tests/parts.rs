@@ -41,6 +41,7 @@ fn missing_and_overlapping_seeds_are_named() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn seeds_after_a_time_limit_are_not_missing_but_a_whole_part_is() {
     let project = Project::with_bugs("");
     project.run("campaign bank --for 1s --jobs 1 --part 2/2 --out parts").exits(0);

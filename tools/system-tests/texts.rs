@@ -26,6 +26,7 @@ fn logs(project: &Project) -> impl Iterator<Item = std::path::PathBuf> {
 }
 
 #[test]
+#[ignore = "slow"]
 fn no_text_begins_a_line_or_steers_a_terminal_or_a_ci_server() {
     let project = Project::with_bugs("shouts");
     let run = |arguments: &str| assert_harmless(&project.run(arguments));

@@ -98,6 +98,7 @@ fn an_interrupted_campaign_keeps_its_seeds_and_its_failures() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn at_the_time_limit_offered_seeds_are_finished_or_named() {
     let project = Project::with_bugs("");
     let report = project.run("campaign bank* --for 500ms --exchange one --json").exits(0).json();

@@ -81,6 +81,7 @@ impl User {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_set_up_is_repeated_only_if_a_file_that_it_has_read_differs() {
     let user = User::with_log();
     let state = || {

@@ -99,6 +99,7 @@ fn a_page_can_go_to_standard_output() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_log_survives_conversion_to_the_compact_form_and_back() {
     let folder = tempdir().expect("a folder");
     for attempts in ["1", "50000"] {

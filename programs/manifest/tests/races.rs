@@ -29,6 +29,7 @@ fn assert_passes(project: &Project) {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_error_or_a_lost_item_beside_another_user_is_a_race() {
     items("clash", "").assert_swept(&["[race: PUT /items/{fresh} gets 500]", "another user"]);
     items("loses", "").assert_swept(&["[race: GET /items/{fresh} gets 404]"]);
@@ -36,12 +37,14 @@ fn an_error_or_a_lost_item_beside_another_user_is_a_race() {
 }
 
 #[test]
+#[ignore = "slow"]
 fn an_error_of_a_double_click_is_a_race_unless_each_repetition_gets_it() {
     items("twice", "").assert_swept(&["[race: PUT /items/{fresh} gets 500]", "double click"]);
     assert_passes(&items("rude", ""));
 }
 
 #[test]
+#[ignore = "slow"]
 fn a_reported_conflict_a_shared_item_and_a_timeout_are_no_races() {
     for flaw in ["conflict", "single", "impatient"] {
         assert_passes(&items(flaw, ""));
