@@ -14,7 +14,7 @@ use crate::source::{Channel, Choice, Source};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::typed::{SHORTEST_INNER, Typed, typed_values};
 use crate::words::{
-    is_distinctive, is_id, is_id_key, is_number, is_password_key, letters, mentions, noun,
+    is_distinctive, is_id, is_id_key, is_password_key, is_time, letters, mentions, noun,
     occurrences,
 };
 use crate::{csrf, header, url};
@@ -114,7 +114,7 @@ impl Binder<'_, '_> {
         if !mended.is_empty() {
             return self.inner_pieces(value, step, mended);
         }
-        if is_password_key(slot.name()) && slot.place != Place::Path {
+        if is_password_key(slot.name()) && slot.place != Place::Path || slot.place == Place::Name {
             return Vec::new();
         }
         if let Some(piece) = self.cookie(slot, step) {
@@ -130,10 +130,9 @@ impl Binder<'_, '_> {
         if slot.encoding != Encoding::JsonValue && is_typed {
             return vec![Piece::Fresh(value.to_owned())];
         }
-        // A time in a form also occurs in other places by chance.
-        let is_time = is_number(value) && is_distinctive(value);
-        if (is_time || is_constant && is_id_key(slot.name()))
-            && let Some(source) = self.form_field(slot, step)
+        // A time also occurs in other places by chance.
+        if (is_time(value) || is_constant && is_id_key(slot.name()) && is_id(value))
+            && let Some(source) = self.latest_namesake(slot, step)
         {
             return vec![Piece::Taken(source)];
         }
@@ -257,8 +256,9 @@ impl Binder<'_, '_> {
         let (step, locator) = (0..needed_by).find_map(|step| {
             let offered = self.offers(step, value).into_iter().next().map(|offer| offer.locator);
             let in_text = || {
-                (value.len() >= 12)
-                    .then(|| locator::in_text(&self.documents[step], value).next())?
+                (value.len() >= 12).then(|| {
+                    locator::in_text(&self.documents[step], value, &self.plan.typed).next()
+                })?
             };
             Some((step, offered.or_else(in_text)?))
         })?;
@@ -316,16 +316,20 @@ impl Binder<'_, '_> {
         segments.into_iter().map(|s| (!self.varies(&s)).then_some(s)).collect()
     }
 
-    /// The latest form that has a value under its name. A script may have sent the value before, from an unknown place.
-    fn form_field(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
-        if slot.place != Place::Body || !is_id(&slot.value) {
-            return None;
-        }
-        let step = self.documents[..needed_by].iter().rposition(|page| {
-            let places = page.places_of(&slot.value);
-            places.is_some_and(|it| it.fields.iter().any(|nth| page.fields[*nth].name == slot.key))
-        })?;
-        Some(self.add_source(step, needed_by, Locator::Field(slot.key.clone()), &slot.value))
+    /// The latest form that has a value under its name, or for a time also the latest JSON. A script may have sent the
+    /// value before, from an unknown place.
+    fn latest_namesake(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
+        let place = |page: &Document| {
+            let places = page.places_of(&slot.value).filter(|_| slot.place == Place::Body)?;
+            let is_field = places.fields.iter().any(|nth| page.fields[*nth].name == slot.key);
+            let mut leaves = places.leaves.iter().map(|nth| &page.leaves[*nth]);
+            let leaf = leaves.find(|it| it.key() == slot.name() && !is_id_key(it.key()));
+            (is_field.then(|| Locator::Field(slot.key.clone())))
+                .or(leaf.map(|it| Locator::Json(it.path.clone())))
+        };
+        let (step, locator) =
+            (0..needed_by).rev().find_map(|it| Some((it, place(&self.documents[it])?)))?;
+        Some(self.add_source(step, needed_by, locator, &slot.value))
     }
 
     fn add_source(

@@ -4,6 +4,7 @@ use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
+use crate::html::Tag;
 use crate::json::{self, Leaf};
 use crate::words::{may_be_escaped, occurrences, shown};
 use crate::{Headers, header, html, url};
@@ -13,6 +14,7 @@ pub(crate) struct Field {
     pub name: String,
     pub value: String,
     pub at: usize,
+    pub element: Option<Range<usize>>,
     pub is_meta: bool,
 }
 
@@ -29,6 +31,8 @@ pub(crate) struct Document<'a> {
     pub leaves: Vec<Leaf>,
     pub fields: Vec<Field>,
     pub links: Vec<Link>,
+    /// It is a page, or JSON with parts of a page in its strings.
+    pub has_markup: bool,
     /// Only the reading of a recording builds these two. Each later step asks them for its values.
     places: OnceCell<BTreeMap<String, Places>>,
     words: OnceCell<BTreeSet<&'a str>>,
@@ -48,7 +52,7 @@ impl<'a> Document<'a> {
     /// A text whose structure does not matter.
     pub(crate) fn plain(headers: &'a Headers, text: &'a str) -> Self {
         let (leaves, fields, links, places, words) = Default::default();
-        Self { headers, text, leaves, fields, links, places, words }
+        Self { headers, text, leaves, fields, links, has_markup: true, places, words }
     }
 
     pub(crate) fn of(headers: &'a Headers, text: &'a str) -> Self {
@@ -58,7 +62,7 @@ impl<'a> Document<'a> {
         match json::leaves(text) {
             Some(leaves) => document.read_json(leaves),
             None if is_stream => document.read_json(json::leaves_of_lines(text)),
-            None => document.read_page(),
+            None => document.read_tags(&html::tags(text), None),
         }
         document
     }
@@ -129,29 +133,53 @@ impl<'a> Document<'a> {
             let (url, element) = (leaf.value.clone(), leaf.element.clone());
             self.links.push(Link { url, at: leaf.span.start, element });
         }
+        self.has_markup = leaves.is_empty();
+        for leaf in
+            leaves.iter().filter(|it| it.value.contains("</") || it.value.contains("<input"))
+        {
+            self.has_markup = true;
+            self.read_tags(&tags_in_string(leaf, self.text), leaf.element.as_ref());
+        }
         self.leaves = leaves;
     }
 
-    fn read_page(&mut self) {
+    fn read_tags(&mut self, tags: &[Tag], element: Option<&Range<usize>>) {
         let mut select = None;
-        for tag in &html::tags(self.text) {
+        for tag in tags {
             if tag.name == "select" {
                 select = tag.get("name");
             }
             let (at, is_meta) = (tag.at, tag.name == "meta");
-            let name = if tag.name == "option" { select } else { tag.get("name") };
+            let name = match &*tag.name {
+                "option" => select,
+                // Only a script reads an input without a name.
+                "input" => tag.get("name").or(tag.get("id")),
+                _ => tag.get("name"),
+            };
             if let Some((name, value)) =
                 name.zip(tag.get(if is_meta { "content" } else { "value" }))
             {
-                self.fields.push(Field { name: name.into(), value: value.into(), at, is_meta });
+                let (name, value, element) = (name.into(), value.into(), element.cloned());
+                self.fields.push(Field { name, value, at, element, is_meta });
             }
             for (key, url) in &tag.attributes {
                 if is_link(url) || ["href", "action"].contains(&&**key) {
-                    self.links.push(Link { url: url.clone(), at, element: None });
+                    self.links.push(Link { url: url.clone(), at, element: element.cloned() });
                 }
             }
         }
     }
+}
+
+/// The tags in a string of JSON, with their places in the whole text.
+fn tags_in_string(leaf: &Leaf, text: &str) -> Vec<Tag> {
+    let spelled = text[leaf.span.clone()].to_ascii_lowercase();
+    let opens = spelled.match_indices('<').chain(spelled.match_indices("\\u003c"));
+    let outer = Vec::from_iter(BTreeSet::from_iter(opens.map(|it| leaf.span.start + it.0)));
+    let inner = Vec::from_iter(leaf.value.match_indices('<').map(|it| it.0));
+    let moved = |at| outer.get(inner.partition_point(|it| *it < at)).copied();
+    let all = html::tags(&leaf.value).into_iter();
+    all.map(|it| Tag { at: moved(it.at).unwrap_or(leaf.span.start), ..it }).collect()
 }
 
 /// The URLs in the headers of an answer. Scripts follow redirects under names of their own, such as `HX-Redirect`.

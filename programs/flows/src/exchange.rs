@@ -1,11 +1,13 @@
 //! An entry of a recording, with the slots of its body.
 
+use std::collections::BTreeSet;
+
 use stormglass_http::body::text;
 use stormglass_http::har::{Entries, Entry, Pair};
 
 use crate::template::{Encoding, Place, Template};
 use crate::words::noun;
-use crate::{header, multipart, url};
+use crate::{header, html, multipart, url};
 
 /// The parsed entries of a recording. A damaged one has its problem.
 #[derive(Debug)]
@@ -14,7 +16,14 @@ pub struct Exchanges(pub(crate) Vec<Result<Exchange, String>>);
 impl Exchanges {
     /// Parses the URLs and bodies.
     pub fn of(entries: Entries) -> Self {
-        Self(entries.into_iter().map(|it| it.map(Exchange::of)).collect())
+        let mut all = Vec::from_iter(entries.into_iter().map(|it| it.map(Exchange::of)));
+        let mut inputs = BTreeSet::new();
+        for exchange in all.iter_mut().flatten() {
+            let names = exchange.body.iter().flat_map(Template::slots).map(|it| &it.key);
+            exchange.passwords = names.filter(|it| inputs.contains(*it)).cloned().collect();
+            inputs.extend(html::password_inputs(&exchange.answer));
+        }
+        Self(all)
     }
 }
 
@@ -32,6 +41,8 @@ pub(crate) struct Exchange {
     pub headers: Vec<(String, String)>,
     /// `None` if the request had a body that the recording lacks.
     pub body: Option<Template>,
+    /// The fields of its body that an earlier page has as inputs for passwords.
+    pub passwords: Vec<String>,
     /// What the browser has fetched, such as `script`.
     pub resource: String,
     /// 0 if no answer has come.
@@ -53,6 +64,7 @@ impl Exchange {
             origin: origin.to_owned(),
             target: format!("/{}", target.strip_prefix('/').unwrap_or(target)),
             body,
+            passwords: Vec::new(),
             resource: entry.resource.or(destination).unwrap_or_default(),
             headers: entry.headers,
             status: entry.status,

@@ -12,6 +12,7 @@ use crate::secrets::{self, Secret};
 use crate::sign::Signature;
 use crate::source::Channel;
 use crate::template::{Piece, Slot, Template};
+use crate::words::letters;
 use crate::written::{self, WrittenStep};
 
 /// The requests of one or several users, in their order.
@@ -128,6 +129,12 @@ impl Flow {
     /// Its differences from the first guess.
     pub fn reading(&self) -> &Reading {
         &self.reading
+    }
+
+    /// The first step that sends the counterpart of a typed value.
+    pub(crate) fn first_use(&self, typed: &str) -> Option<usize> {
+        let is_it = |it: &Piece| matches!(it, Piece::Fresh(it) if letters(it) == letters(typed));
+        self.steps().iter().position(|it| it.pieces().any(is_it))
     }
 
     /// True if a step needs a link or a code from a mail.

@@ -49,6 +49,20 @@ pub(crate) fn tags(page: &str) -> Vec<Tag> {
     tags
 }
 
+/// The names of the inputs for passwords.
+pub(crate) fn password_inputs(page: &str) -> Vec<String> {
+    let may_have = ["=\"password\"", "='password'", "=password"].iter().any(|it| page.contains(it));
+    let inputs = tags(if may_have { page } else { "" }).into_iter();
+    let inputs = inputs.filter(|it| it.name == "input" && it.get("type") == Some("password"));
+    inputs.filter_map(|it| it.get("name").map(str::to_owned)).collect()
+}
+
+/// The title of a page.
+pub(crate) fn title(page: &str) -> Option<String> {
+    let (before, _) = page.split_once("</title>")?;
+    texts(&before[before.rfind("<title")?..]).pop()
+}
+
 /// The texts between the tags of a page, without scripts and styles.
 pub(crate) fn texts(page: &str) -> Vec<String> {
     let (mut texts, mut is_shown) = (Vec::new(), false);

@@ -11,6 +11,7 @@ mod bind;
 mod cookies;
 mod csrf;
 mod document;
+mod doubts;
 mod error;
 mod events;
 mod exchange;
@@ -45,6 +46,7 @@ mod written;
 use stormglass_http::{Headers, header};
 #[doc(hidden)]
 pub use {
+    doubts::Doubt,
     error::Error,
     events::Once,
     exchange::Exchanges,

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::document::{Document, Places, header_links};
 use crate::json::ANY;
-use crate::words::{is_id, is_number, is_uuid, noun};
+use crate::words::{is_distinctive, is_id, is_number, is_uuid, letters, noun};
 use crate::{header, scripts, url};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,8 +96,14 @@ impl Locator {
             // `/items/new` is no counterpart of `/items/7`.
             let look = |text| (is_number(text), is_uuid(text));
             let mut alike = found.clone();
-            alike
-                .retain(|found| (is_number(&found.value), is_uuid(&found.value)) == look(recorded));
+            // A random token may lack letters.
+            let has_length = |text: &str| {
+                text.len() == recorded.len() && is_distinctive(text) && is_distinctive(recorded)
+            };
+            alike.retain(|it| {
+                (is_number(&it.value), is_uuid(&it.value)) == look(recorded)
+                    || has_length(&it.value)
+            });
             if !alike.is_empty() || look(recorded) != (false, false) && found.len() > 1 {
                 return alike;
             }
@@ -127,7 +133,7 @@ impl Locator {
                 header(document.headers, name).map(|value| Found::text(without_scheme(value), 0)),
             ),
             Self::Field(name) => (document.fields.iter().filter(|field| field.name == *name))
-                .map(|field| Found::text(&field.value, field.at))
+                .map(|it| Found { element: it.element.clone(), ..Found::text(&it.value, it.at) })
                 .collect(),
             Self::Segment { in_location, index, .. } => (links(document, *in_location).into_iter())
                 .filter(|(link, _)| self.fits_route(link))
@@ -196,6 +202,8 @@ fn tokens_after(text: &str, before: &str, end: Option<char>) -> Vec<Found> {
     let ends = |c: char| Some(c) == end || c.is_whitespace() || "\"'<>".contains(c);
     let token = |at: usize| {
         let raw = text[at..].split(ends).next().unwrap_or_default();
+        // Inside a string of JSON, the closing quote is escaped.
+        let raw = raw.strip_suffix('\\').unwrap_or(raw);
         let unescaped =
             raw.contains('\\').then(|| serde_json::from_str::<String>(&format!("\"{raw}\"")).ok());
         Found::text(unescaped.flatten().as_deref().unwrap_or(raw), at)
@@ -295,8 +303,23 @@ fn link_offers<'l>(
     offers
 }
 
-/// Locates a token by the text before it, as in a script or a plain answer.
-pub(crate) fn in_text(document: &Document, value: &str) -> impl Iterator<Item = Locator> {
+/// The end of a text after the last word that may belong to a typed value.
+fn after_typed<'t>(text: &'t str, typed: &[String]) -> &'t str {
+    let is_typed = |word: &str| {
+        let own = letters(word);
+        own.len() >= 3 && typed.iter().any(|it| letters(it).ends_with(&own))
+    };
+    let mut words = text.split(|it: char| !it.is_alphanumeric());
+    let end = words.rfind(|it| is_typed(it)).and_then(|it| Some(text.rfind(it)? + it.len()));
+    &text[end.unwrap_or(0)..]
+}
+
+/// Locates a token by the text before it, as in a script or a plain answer. The `typed` values differ between replays.
+pub(crate) fn in_text(
+    document: &Document,
+    value: &str,
+    typed: &[String],
+) -> impl Iterator<Item = Locator> {
     // PHP escapes each slash in a script.
     let (text, mut spellings) = (document.text, vec![value.to_owned(), value.replace('/', "\\/")]);
     spellings.dedup();
@@ -310,7 +333,8 @@ pub(crate) fn in_text(document: &Document, value: &str) -> impl Iterator<Item = 
             true => before.trim_start_matches(char::is_alphanumeric),
             false => before,
         };
-        let before = before.rfind('<').map_or(before, |tag| &before[tag..]).to_owned();
+        let before = before.rfind('<').map_or(before, |tag| &before[tag..]);
+        let before = after_typed(before, typed).to_owned();
         let locator = Locator::Text { before, end: text[end..].chars().next() };
         locator.find(document, value).iter().any(|found| found.value == value).then_some(locator)
     })

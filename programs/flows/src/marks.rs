@@ -64,12 +64,9 @@ impl Marks {
         !self.0.is_subset(&usual.0)
     }
 
-    /// The first key of JSON or parameter of a redirect that the usual ones lack.
-    pub(crate) fn new_key<'m>(&'m self, usual: &'m Self) -> Option<&'m str> {
-        self.0
-            .difference(&usual.0)
-            .map(String::as_str)
-            .find(|it| !it.starts_with('.') && it.contains(['?', ':']))
+    /// Those that another answer lacks, spelled as `.class`, `?parameter`, `key:` or `flag: true`.
+    pub(crate) fn without<'m>(&'m self, other: &'m Self) -> impl Iterator<Item = &'m str> {
+        self.0.difference(&other.0).map(String::as_str)
     }
 
     /// Whether the answer is a page, which may show a message about an earlier request.

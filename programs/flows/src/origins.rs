@@ -1,20 +1,20 @@
 //! Shows a user where the values of a step come from, and how a replay has differed from its recording.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::Serialize;
 use stormglass_http::Response;
 
-use crate::flow::Flow;
+use crate::flow::{Flow, Step};
+use crate::html::texts;
 use crate::locator::Locator;
-use crate::marks::Marks;
 use crate::mend::{Evidence, words_of};
 use crate::operation::ACTION;
 use crate::replay::Request;
 use crate::scripts::is_built;
 use crate::source::{Channel, Source};
 use crate::template::{Piece, Place, Slot};
-use crate::words::{is_distinctive, is_email, is_id_key, is_number, is_password_key, mentions};
+use crate::words::{is_distinctive, is_email, is_number, is_password_key, may_be_id_key, mentions};
 use crate::{header, url};
 
 /// A value of a request that differs between replays, or that looks as if it should.
@@ -48,7 +48,9 @@ pub enum Suspicion {
 fn name_of(slot: &Slot) -> String {
     match (slot.place, &*slot.key) {
         (Place::Path, "") => "the path".to_owned(),
+        (Place::Path, key) if key.starts_with('?') => key[1..].to_owned(),
         (Place::Path, key) => format!("the path after /{key}"),
+        (Place::Name, _) => "the name of a field".to_owned(),
         (_, "") => "the body".to_owned(),
         (_, key) => key.to_owned(),
     }
@@ -62,11 +64,11 @@ fn is_unexplained(Slot { value, pieces, key, place, .. }: &Slot) -> bool {
         && looks_random
         && !has_syntax
         && !is_password_key(key)
-        && *place != Place::Referer
+        && !matches!(place, Place::Referer | Place::Name)
 }
 
 fn is_fixed_id(slot: &Slot) -> bool {
-    let is_reference = slot.place == Place::Path || is_id_key(slot.name());
+    let is_reference = slot.place == Place::Path || may_be_id_key(slot.name());
     slot.pieces.is_empty() && is_reference && is_number(&slot.value) && slot.value != "0"
 }
 
@@ -82,19 +84,22 @@ impl Flow {
             Piece::Taken(source) => Some(self.plan.sources[*source].describe(self)),
         };
         let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut of_forms = BTreeMap::<_, BTreeSet<_>>::new();
         for slot in self.steps()[step].slots().filter(|it| it.place != Place::Referer) {
             if let [Piece::Taken(source)] = slot.pieces[..]
                 && let Source { locator: Locator::Field(name), step, recorded, .. } =
                     &self.plan.sources[source]
                 && *name == slot.key
                 && recorded.len() == 1
-                && !is_id_key(name)
+                && !may_be_id_key(name)
             {
-                let origin = Origin {
-                    value: "its switches".to_owned(),
-                    from: format!("the form in answer {}", self.number(*step)),
-                };
-                all.extend(seen.insert(origin.clone()).then_some(origin));
+                of_forms.entry(*step).or_default().insert(name.as_str());
+                continue;
+            }
+            // A cookie comes with each request.
+            let is_repeated = slot.place == Place::Cookie
+                && self.steps()[..step].iter().flat_map(Step::slots).any(|it| it == slot);
+            if is_repeated {
                 continue;
             }
             let own = slot.pieces.iter().filter_map(words).chain(
@@ -105,6 +110,10 @@ impl Flow {
                     .filter(|it| seen.insert(it.clone())),
             );
         }
+        all.extend(of_forms.into_iter().map(|(step, names)| Origin {
+            value: Vec::from_iter(names).join(", "),
+            from: format!("the form in answer {}", self.number(step)),
+        }));
         all
     }
 
@@ -121,6 +130,13 @@ impl Flow {
         ))
     }
 
+    /// The texts of an HTML page that no recorded page has, such as an error below a form.
+    pub fn unrecorded_texts(&self, page: &str) -> Vec<String> {
+        let exchanges = self.recording.iter().flat_map(|it| &it.exchanges);
+        let mut known = BTreeSet::from_iter(exchanges.flat_map(|it| texts(&it.answer)));
+        texts(page).into_iter().filter(|it| known.insert(it.clone())).collect()
+    }
+
     /// True if it sends an id that a script may have.
     pub fn needs_scripts(&self) -> bool {
         let is_known = |id: &str| self.recording.iter().any(|it| it.built.contains_key(id));
@@ -135,26 +151,16 @@ impl Flow {
 
     /// The first step before the failure whose answer was accepted although it differs from the recorded one.
     pub fn first_deviation(&self, evidence: &Evidence) -> Option<(usize, String)> {
-        let (answers, failed) = (&evidence.replays.last()?.1, evidence.failure.as_ref()?.0);
-        let both = self.recording.as_ref()?.exchanges.iter().zip(answers).take(failed);
-        both.enumerate().find_map(|(step, (old, new))| {
-            let body = if old.answer.is_empty() { &[] } else { &new.body[..] };
-            let (marks, usual) = (
-                Marks::of(&new.headers, body),
-                Marks::of(&old.answer_headers, old.answer.as_bytes()),
-            );
-            let lacks_cookie = !old.is_read()
+        let ((replay, answers), failed) = (evidence.replays.last()?, evidence.failure.as_ref()?.0);
+        let mut both = self.recording.as_ref()?.exchanges.iter().zip(answers).take(failed);
+        let lacks_cookie = both.position(|(old, new)| {
+            !old.is_read()
                 && header(&old.answer_headers, "set-cookie").is_some()
-                && header(&new.headers, "set-cookie").is_none();
-            let words = match marks.new_key(&usual) {
-                Some(key) if key.starts_with('?') => format!("its redirect has `{key}=`"),
-                Some(key) if !old.is_read() => {
-                    format!("its answer has `{}`", key.trim_end_matches(':'))
-                }
-                _ => lacks_cookie.then(|| "it sets no cookie".to_owned())?,
-            };
-            Some((step, words))
-        })
+                && header(&new.headers, "set-cookie").is_none()
+        });
+        let doubts = replay.doubts(answers).into_iter().map(|it| (it.step, it.to_string()));
+        let all = doubts.chain(lacks_cookie.map(|it| (it, "it sets no cookie".to_owned())));
+        all.filter(|it| it.0 < failed).min_by_key(|it| it.0)
     }
 
     /// The cause for which the evidence speaks, with the step that has it. The failed step has got `status`.

@@ -40,7 +40,7 @@ pub(crate) fn is_secret(name: &str, value: &str) -> bool {
         && !mentions(name, &["idempotency", "websocket"]);
     is_key && looks_random(value)
         || is_password_key(name) && !["", "true", "false", "null"].contains(&value)
-        || is_token && value.len() >= 8 && !csrf::is_key(name)
+        || is_token && value.len() >= 8 && !csrf::is_key(name) && !value.ends_with("undefined")
 }
 
 /// The named strings inside one value, such as a query of GraphQL, or JSON in the field of a form.
@@ -101,6 +101,9 @@ fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     }
     let slots = exchange.body.iter().flat_map(|body| body.slots());
     for slot in slots {
+        if exchange.passwords.contains(&slot.key) && !slot.value.is_empty() {
+            note("the field", slot.name(), &slot.value);
+        }
         for (name, value) in secrets_in(slot.name(), &slot.value) {
             note("the field", &name, value);
         }

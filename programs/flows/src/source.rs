@@ -94,7 +94,8 @@ impl Choice {
             | Locator::Segment { in_location: true, .. }
             | Locator::Parameter { in_location: true, .. } => false,
             Locator::Field(name) => !crate::csrf::is_key(name),
-            _ => document.leaves.is_empty() || found.iter().any(|found| found.element.is_some()),
+            Locator::Json(_) => found.iter().any(|found| found.element.is_some()),
+            _ => document.has_markup || found.iter().any(|found| found.element.is_some()),
         };
         if !is_listed {
             return position;
@@ -104,7 +105,8 @@ impl Choice {
             if within(&found, document.text, typed).filter(is_it).is_some() {
                 return Self::Within(typed.into());
             }
-            let places = shown(document.text, typed).filter(|_| document.leaves.is_empty());
+            let is_in_page = document.has_markup && !matches!(locator, Locator::Json(_));
+            let places = shown(document.text, typed).filter(|_| is_in_page);
             for (occurrence, at) in places.enumerate() {
                 for is_before in [true, false] {
                     let Some(found) = beside(&found, at, is_before).filter(is_it) else { continue };
@@ -169,6 +171,22 @@ impl Source {
             Channel::Answer => format!("{place} in answer {}", flow.number(self.step)),
             Channel::Mail => format!("{place} in a mail"),
             Channel::Script => format!("{place} in a script"),
+        }
+    }
+
+    /// Names the value that an answer lacks.
+    pub(crate) fn wanted(&self, document: &Document) -> String {
+        let place = self.locator.describe();
+        match &self.choice {
+            Choice::Within(typed) | Choice::Beside { typed, .. }
+                if !self.all(document).is_empty() =>
+            {
+                format!("{place} beside the replay's text for {typed:?}")
+            }
+            Choice::NewSince { .. } if !self.all(document).is_empty() => {
+                format!("{place} of a new item")
+            }
+            _ => place,
         }
     }
 

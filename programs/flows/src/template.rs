@@ -16,6 +16,8 @@ pub(crate) enum Place {
     Referer,
     Cookie,
     Body,
+    /// The name of a field of a form, such as `amount[7]`.
+    Name,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -54,7 +56,7 @@ pub(crate) enum Piece {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Slot {
     pub place: Place,
-    /// The name of the value. In a path, it is the nearest earlier segment that is no id.
+    /// The name of the value. In a path, it is the nearest earlier segment that is no id. In a written query, it begins with `?`.
     pub key: String,
     /// The recorded value, decoded.
     pub value: String,
@@ -81,7 +83,7 @@ impl Template {
     /// Adds a slot for the encoded text `raw`.
     pub(crate) fn push_slot(&mut self, place: Place, key: &str, raw: &str, encoding: Encoding) {
         let value = match encoding {
-            Encoding::Percent if matches!(place, Place::Query | Place::Body) => {
+            Encoding::Percent if matches!(place, Place::Query | Place::Body | Place::Name) => {
                 url::decode_form(raw)
             }
             Encoding::Percent => url::decode(raw),
@@ -122,15 +124,25 @@ impl Template {
 
     /// Adds a query or a form.
     pub(crate) fn push_pairs(&mut self, place: Place, pairs: &str) {
-        for (index, pair) in pairs.split('&').enumerate() {
-            self.push(if index == 0 { "" } else { "&" });
+        for (pair, separator) in url::pairs(pairs, place != Place::Body) {
             match pair.split_once('=') {
                 Some((key, raw)) => {
-                    self.push(&pair[..=key.len()]);
+                    self.push_name(place, key);
+                    self.push("=");
                     self.push_slot(place, &url::decode_form(key), raw, Encoding::Percent);
                 }
                 None => self.push(pair),
             }
+            self.push(separator);
+        }
+    }
+
+    /// Adds the encoded name of a field. That of a form is a slot if it may have an id or a placeholder.
+    fn push_name(&mut self, place: Place, name: &str) {
+        let may_vary = |it: char| it.is_ascii_digit() || it == '{';
+        match place == Place::Body && url::decode_form(name).contains(may_vary) {
+            true => self.push_slot(Place::Name, "", name, Encoding::Percent),
+            false => self.push(name),
         }
     }
 

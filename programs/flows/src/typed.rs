@@ -1,6 +1,6 @@
 //! Guesses which of the values that the user has typed must be fresh in each replay.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::document::Document;
 use crate::events::is_event_id;
@@ -9,17 +9,23 @@ use crate::fresh::can_vary;
 use crate::recording::Recording;
 use crate::template::{Encoding, Place, Slot};
 use crate::words::{
-    ends_with_any, is_email, is_id_key, is_number, is_password_key, is_uuid, letters, mentions,
-    words,
+    ends_with_any, is_distinctive, is_email, is_id_key, is_number, is_password_key, is_uuid,
+    letters, mentions, words,
 };
 use crate::{csrf, url};
 
 /// The least length of a typed value that is also replaced inside of longer texts.
 pub(crate) const SHORTEST_INNER: usize = 5;
+/// A text with fewer words may be a choice from a list.
+const FEWEST_WORDS: usize = 3;
+/// Most sentences at the end of a text that are looked for in the answers.
+const MOST_RUNS: usize = 8;
 
 /// The reason to make a value fresh.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Freshness {
+    /// It names an existing account, so it stays.
+    Login,
     /// It names a new account.
     Account,
     /// It is a name, a title, a slug, an e-mail address, or a key or id that the client has made.
@@ -35,69 +41,167 @@ pub(crate) struct Typed {
     pub step: usize,
 }
 
+/// Decides for each value of a recording, in the order of the steps.
+struct Typist<'t, 'd> {
+    recording: &'t Recording,
+    documents: &'t [Document<'d>],
+    wants_all: bool,
+    typed: Vec<Typed>,
+    /// The letters of the values that need no further look.
+    decided: BTreeSet<String>,
+    /// The last step that acts on the item with these letters.
+    last_use: BTreeMap<String, usize>,
+}
+
 /// The values that probably must be fresh, or with `wants_all` each one that may have to be.
 pub(crate) fn typed_values(
     recording: &Recording,
     documents: &[Document],
     wants_all: bool,
 ) -> Vec<Typed> {
-    let mut typed = Vec::new();
-    let mut decided = BTreeSet::new();
-    for (index, (step, exchange)) in recording.steps.iter().zip(&recording.exchanges).enumerate() {
-        let last_segment = step.target.slots().filter(|slot| is_segment(slot)).last();
-        for slot in step.slots() {
-            let of_url = last_word_of_url(&slot.value).filter(|_| wants_all);
-            let value = of_url.unwrap_or(&slot.value);
-            let is_name = last_segment.is_some_and(|last| std::ptr::eq(last, slot));
-            if slot.encoding == Encoding::JsonValue
-                || !can_vary(value) && !is_email(value)
-                || decided.contains(&letters(value))
-            {
-                continue;
-            }
-            let needs = match slot.place {
-                _ if is_event_id(slot, step) => Some(Freshness::Name),
-                Place::Header if mentions(&slot.key, &["idempotency", "requestid"]) => {
-                    Some(Freshness::Name)
-                }
-                Place::Header if is_uuid(value) => Some(Freshness::Possible),
-                // The client chooses the name of what it creates.
-                Place::Path if is_name && exchange.method != "POST" && !slot.key.is_empty() => {
-                    match (exchange.status, exchange.method.as_str()) {
-                        (201, _) => Some(Freshness::Name),
-                        (_, "PUT") => Some(Freshness::Possible),
-                        _ => continue,
-                    }
-                }
-                Place::Body | Place::Query if !exchange.is_read() || exchange.status == 201 => {
-                    match account(slot, step, &exchange.target, exchange.status) {
-                        Some(is_new) => (is_new || wants_all).then_some(Freshness::Account),
-                        None => match needs(slot)
-                            .or((of_url.is_some() || is_serial(slot))
-                                .then_some(Freshness::Possible))
-                        {
-                            None => continue,
-                            needs => needs,
-                        },
-                    }
-                }
-                _ => continue,
-            };
-            // A user may search for a value or check it before it is saved, and get it back.
-            let has_value = |it: &Step| wants_all && it.slots().any(|it| it.value == slot.value);
-            let first_use = recording.steps.iter().position(has_value).unwrap_or(index);
-            // A sign-up page may show an example, but any other offered value is a choice or an id.
-            let is_offered = needs != Some(Freshness::Account)
-                && documents[..first_use].iter().any(|document| offers(document, value));
-            if needs.is_some_and(|needs| wants_all || needs != Freshness::Possible) && !is_offered {
-                typed.push(Typed { value: value.to_owned(), step: first_use });
-                decided.insert(letters(value));
-            } else if needs.is_none() {
-                decided.insert(letters(value));
-            }
+    let acting = recording.steps.iter().enumerate().filter(|it| acts(it.1));
+    let uses = acting.flat_map(|(index, step)| {
+        let names = step
+            .slots()
+            .filter(|it| matches!(it.place, Place::Path | Place::Query) || is_id_key(it.name()));
+        names.map(move |it| (letters(&it.value), index))
+    });
+    let (typed, decided, last_use) = (Vec::new(), BTreeSet::new(), uses.collect());
+    let mut typist = Typist { recording, documents, wants_all, typed, decided, last_use };
+    for (index, step) in recording.steps.iter().enumerate() {
+        let passwords = &recording.exchanges[index].passwords;
+        let slots = || {
+            step.slots()
+                .filter(|it| it.encoding != Encoding::JsonValue && !passwords.contains(&it.key))
+        };
+        slots().for_each(|slot| typist.add_value(index, slot));
+        slots().filter(|_| acts(step)).for_each(|slot| typist.add_prose(index, slot));
+    }
+    typist.typed
+}
+
+/// True for a write, and for a read with a token against forgery, which only an action needs.
+fn acts(step: &Step) -> bool {
+    let is_token = |slot: &Slot| {
+        slot.place == Place::Query
+            && !slot.value.is_empty()
+            && (csrf::is_key(&slot.key) || mentions(&slot.key, &["nonce"]))
+    };
+    !step.is_query() || step.target.slots().any(is_token)
+}
+
+impl Typist<'_, '_> {
+    fn add_value(&mut self, index: usize, slot: &Slot) {
+        let is_reused = slot.value.len() >= SHORTEST_INNER
+            && self.last_use.get(&letters(&slot.value)).is_some_and(|last| *last > index);
+        let of_url = last_word_of_url(&slot.value).filter(|_| self.wants_all || is_reused);
+        let value = of_url.unwrap_or(&slot.value);
+        if !can_vary(value) && !is_email(value) || self.decided.contains(&letters(value)) {
+            return;
+        }
+        let Some(mut needs) = self.freshness(index, slot, value) else { return };
+        // Replays that share the name of an item would disturb each other.
+        if needs == Freshness::Possible && is_reused && self.is_echoed(index, value) {
+            needs = Freshness::Name;
+        }
+        // A user may search for a value or check it before it is saved, and get it back.
+        let has_value = |it: &Step| self.wants_all && it.slots().any(|it| it.value == slot.value);
+        let first_use = self.recording.steps.iter().position(has_value).unwrap_or(index);
+        // A sign-up page may show an example, but any other offered value is a choice or an id.
+        let is_offered = needs != Freshness::Account
+            && self.documents[..first_use].iter().any(|document| offers(document, value));
+        if needs == Freshness::Login {
+            self.decided.insert(letters(value));
+        } else if (self.wants_all || needs != Freshness::Possible) && !is_offered {
+            self.add(first_use, value);
         }
     }
-    typed
+
+    /// Makes the new sentence of a text fresh, so that answers show whether it has reached the replay's own item.
+    fn add_prose(&mut self, index: usize, slot: &Slot) {
+        let name = slot.name();
+        if !matches!(slot.place, Place::Body | Place::Query)
+            || is_password_key(name)
+            || is_choice(name)
+        {
+            return;
+        }
+        let runs = slot.value.rsplit(|it: char| !it.is_alphanumeric() && !" ,-".contains(it));
+        let runs = runs.map(|it| it.trim_matches([' ', ',', '-'])).filter(|it| is_prose(it));
+        let is_new = |run: &&str| {
+            !self.decided.contains(&letters(run))
+                && self.typed.iter().all(|it| !run.contains(&it.value))
+                && self.is_echoed(index, run)
+        };
+        if let Some(run) = runs.take(MOST_RUNS).find(is_new) {
+            self.add(index, run);
+        }
+    }
+
+    fn add(&mut self, step: usize, value: &str) {
+        self.typed.push(Typed { value: value.to_owned(), step });
+        self.decided.insert(letters(value));
+    }
+
+    /// True if answers show a text, but none before this step.
+    fn is_echoed(&self, index: usize, text: &str) -> bool {
+        self.documents.iter().position(|it| it.shows(text)).is_some_and(|first| first >= index)
+    }
+
+    /// `value` is that of the slot, or the last word of its URL.
+    fn freshness(&self, index: usize, slot: &Slot, value: &str) -> Option<Freshness> {
+        let (step, exchange) = (&self.recording.steps[index], &self.recording.exchanges[index]);
+        let is_last = || {
+            step.target
+                .slots()
+                .filter(|it| is_segment(it))
+                .last()
+                .is_some_and(|it| std::ptr::eq(it, slot))
+        };
+        match slot.place {
+            _ if is_event_id(slot, step) => Some(Freshness::Name),
+            Place::Header if mentions(&slot.key, &["idempotency", "requestid"]) => {
+                Some(Freshness::Name)
+            }
+            Place::Header if is_uuid(value) => Some(Freshness::Possible),
+            // The client chooses the name of what it creates.
+            Place::Path if exchange.method != "POST" && !slot.key.is_empty() && is_last() => {
+                match (exchange.status, exchange.method.as_str()) {
+                    (201, _) => Some(Freshness::Name),
+                    (_, "PUT") => Some(Freshness::Possible),
+                    _ => None,
+                }
+            }
+            Place::Body | Place::Query
+                if !step.is_read() || exchange.status == 201 || acts(step) =>
+            {
+                match account(slot, step, &exchange.target, exchange.status) {
+                    Some(is_new) if is_new || self.wants_all => Some(Freshness::Account),
+                    Some(_) => Some(Freshness::Login),
+                    None => {
+                        needs(slot)
+                            .or((value != slot.value || is_serial(slot))
+                                .then_some(Freshness::Possible))
+                    }
+                }
+            }
+            // A search may lead to a new item, as in a wiki.
+            Place::Query => {
+                needs(slot).filter(|_| self.is_echoed(index, value)).and(Some(Freshness::Possible))
+            }
+            _ => None,
+        }
+    }
+}
+
+fn is_prose(text: &str) -> bool {
+    let words = text.split(' ').filter(|it| it.contains(char::is_alphabetic));
+    words.count() >= FEWEST_WORDS && text.ends_with(char::is_alphabetic) && can_vary(text)
+}
+
+fn is_choice(name: &str) -> bool {
+    ends_with_any(name, &["type", "kind", "status", "state", "action", "method", "role"])
+        || mentions(name, &["token", "secret", "currency", "locale", "lang", "country", "scope"])
 }
 
 fn last_word_of_url(text: &str) -> Option<&str> {
@@ -174,6 +278,9 @@ fn needs(slot: &Slot) -> Option<Freshness> {
     if is_uuid(value) {
         return Some(if is_own_id { Freshness::Name } else { Freshness::Possible });
     }
+    if is_own_id && is_distinctive(value) && !value.contains('/') && !is_email(value) {
+        return Some(Freshness::Possible);
+    }
     // Numbers, dates, URLs and code have a syntax that a shift would break.
     let is_text = value.matches(char::is_alphabetic).count() * 2 > letters(value).chars().count()
         && !value.contains(['/', '{', '<'])
@@ -184,11 +291,5 @@ fn needs(slot: &Slot) -> Option<Freshness> {
     {
         return Some(Freshness::Name);
     }
-    let is_choice =
-        ends_with_any(name, &["type", "kind", "status", "state", "action", "method", "role"])
-            || mentions(
-                name,
-                &["token", "secret", "currency", "locale", "lang", "country", "scope"],
-            );
-    (is_text && !is_choice && !name.is_empty()).then_some(Freshness::Possible)
+    (is_text && !is_choice(name) && !name.is_empty()).then_some(Freshness::Possible)
 }

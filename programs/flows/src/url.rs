@@ -19,6 +19,19 @@ pub(crate) fn split_extension(segment: &str) -> (&str, &str) {
     }
 }
 
+/// The pairs of a query or a form, each with the separator after it. Old applications separate a query by semicolons.
+pub(crate) fn pairs(text: &str, is_query: bool) -> impl Iterator<Item = (&str, &str)> {
+    let has_semicolons =
+        is_query && !text.contains('&') && text.split(';').all(|it| it.contains('='));
+    let separator = if has_semicolons { ';' } else { '&' };
+    text.split_inclusive(separator).map(move |it| it.split_at(it.trim_end_matches(separator).len()))
+}
+
+/// The decoded parameters of a URL.
+pub(crate) fn parameters(url: &str) -> impl Iterator<Item = (String, String)> {
+    pairs(split_query(split_origin(url).1).1, true).flat_map(|it| fields(it.0))
+}
+
 /// The decoded segments of a URL's path.
 pub(crate) fn segments(url: &str) -> Vec<String> {
     let segments = path(url).split('/').filter(|segment| !segment.is_empty());

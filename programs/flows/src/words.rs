@@ -9,6 +9,13 @@ pub(crate) fn is_uuid(text: &str) -> bool {
         && text.bytes().all(|byte| byte == b'-' || byte.is_ascii_hexdigit())
 }
 
+/// True for the seconds or a smaller unit since 1970, and for a date with its time of day.
+pub(crate) fn is_time(text: &str) -> bool {
+    let has_date =
+        text.split('-').take(2).map(|it| is_number(it).then_some(it.len())).eq([Some(4), Some(2)]);
+    is_number(text) && text.len() >= 8 || has_date && text.contains(':') && text.len() <= 35
+}
+
 pub(crate) fn is_email(text: &str) -> bool {
     !text.contains([' ', '/', ':'])
         && text.split_once('@').is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())
@@ -77,9 +84,25 @@ pub(crate) fn is_id_key(name: &str) -> bool {
     ends_with_any(name, &ID_WORDS)
 }
 
-/// The kind of object that a name refers to: `categories` and `categoryId` give the same noun.
+/// Like [`is_id_key`], but also for names without a separator, such as `pid` and `postid`.
+pub(crate) fn may_be_id_key(name: &str) -> bool {
+    let is_word = |it: &str| ["valid", "paid", "grid", "void"].iter().any(|end| it.ends_with(end));
+    is_id_key(name) || words(name).last().is_some_and(|it| it.ends_with("id") && !is_word(it))
+}
+
+/// The kind of object that a name refers to: `categories` and `categoryId` give the same noun, and `objectId` none.
 pub(crate) fn noun(name: &str) -> Option<String> {
-    let word = words(name).into_iter().rfind(|word| !ID_WORDS.contains(&word.as_str()))?;
+    const VAGUE: [&str; 5] = ["object", "entity", "row", "insert", "inserted"];
+    let mut words = words(name);
+    if let [vague, id] = &words[..]
+        && VAGUE.contains(&&**vague)
+        && id == "id"
+    {
+        return None;
+    }
+    words.retain(|word| !ID_WORDS.contains(&word.as_str()));
+    let word = words.pop()?;
+    let word = word.strip_suffix("id").filter(|_| may_be_id_key(&word)).unwrap_or(&word);
     Some(word.trim_end_matches(['s', 'e', 'i', 'y']).to_owned())
 }
 

@@ -265,8 +265,9 @@ impl Checkers {
     ) {
         let mut findings = &self.warnings.accepted | &self.watch.accepted.borrow();
         findings.extend(self.timers.findings(manifest).map(|(name, _)| name));
-        let mut count = |Notes { extent, accepted, unread, .. }: &Notes| {
+        let mut count = |Notes { extent, doubts, accepted, unread, .. }: &Notes| {
             extent.count(manifest, counters);
+            doubts.iter().for_each(|it| crate::gaps::warn(counters, it));
             findings.extend(accepted.clone());
             if let Some(problem) = unread {
                 counters.add(

@@ -62,7 +62,12 @@ pub(super) fn new(session: &mut Session, servers: &[String], tries: bool) -> Res
         };
         // A number of seeds would also limit the sweep of flows.
         let size = if has_flows { "" } else { " --seeds 50" };
-        format!("{advice}; next:\n  {program} campaign {MANIFEST}{size} --fail-fast\n")
+        let check = if has_flows && problems.as_deref() != Some(&[]) {
+            format!("  {program} flow\n")
+        } else {
+            String::new()
+        };
+        format!("{advice}; next:\n{check}  {program} campaign {MANIFEST}{size} --fail-fast\n")
     });
     Ok(Exit::Fine)
 }

@@ -17,6 +17,13 @@ use crate::problem::Problem;
 use crate::screen::lines;
 use crate::session::Session;
 
+const DISTURBED: &str =
+    "        fails if two replays take turns, so they share data, and fewer checks apply";
+const DOUBTED: [&str; 2] = [
+    "  A step with a warning, or the write before it, was probably refused or has reached another item.",
+    "  Check the values that it sends as recorded. With --write, the recording becomes a file that you can edit.",
+];
+
 pub(crate) fn flow(
     session: &mut Session,
     Flow { manifest: file, only, write }: &Flow,
@@ -64,7 +71,9 @@ pub(crate) fn flow(
 fn listing(FlowView { name, steps, dropped, .. }: &FlowView) -> Vec<String> {
     let mut all = vec![format!("{name}: {}", counted(steps.len() as u64, "step"))];
     let has_users = steps.iter().any(|it| it.user > 1);
-    for (StepView { request, user, once, values, changes }, number) in steps.iter().zip(1..) {
+    for (step @ StepView { request, user, once, values, changes, .. }, number) in
+        steps.iter().zip(1..)
+    {
         let user = if has_users { format!(", by user {user}") } else { String::new() };
         all.push(format!(
             "{number:4}  {request}{user}{}",
@@ -74,6 +83,14 @@ fn listing(FlowView { name, steps, dropped, .. }: &FlowView) -> Vec<String> {
         all.extend(
             (!changes.is_empty()).then(|| format!("        changes {}", changes.join(", "))),
         );
+        all.extend(step.answer.iter().map(|it| format!("        {it}")));
+        all.extend(
+            step.doubt.iter().map(|it| format!("        WARNING: unlike in the recording, {it}")),
+        );
+        all.extend(step.is_disturbed.then(|| DISTURBED.to_owned()));
+    }
+    if steps.iter().any(|it| it.doubt.is_some()) {
+        all.extend(DOUBTED.map(str::to_owned));
     }
     all.extend(dropped.iter().map(|it| format!("  dropped: {it}")));
     all

@@ -7,6 +7,7 @@ use stormglass_http::Response;
 
 use super::{LONG, Mend, Spot, Word, in_mail, words_of};
 use crate::document::Document;
+use crate::doubts::Doubt;
 use crate::expected::{Difference, shows};
 use crate::flow::Flow;
 use crate::locator::{self, Locator, Offer};
@@ -14,8 +15,10 @@ use crate::recording::Recording;
 use crate::replay::Replay;
 use crate::scripts::{is_built, named_ids};
 use crate::source::{Channel, Choice, Source};
-use crate::template::{Piece, Place};
-use crate::words::{is_distinctive, is_id, is_id_key, is_number, is_password_key, letters, noun};
+use crate::template::{Piece, Place, Slot};
+use crate::words::{
+    is_distinctive, is_id, is_id_key, is_number, is_password_key, letters, may_be_id_key, noun,
+};
 
 /// Most places of a value in one answer that are compared.
 const MOST_PLACES: usize = 12;
@@ -27,6 +30,8 @@ pub struct Evidence {
     pub replays: Vec<(Replay, Vec<Response>)>,
     /// The earliest step that has failed, with its difference unless it has got no answer.
     pub failure: Option<(usize, Option<Difference>)>,
+    /// A doubt about an earlier step, which is to be mended first.
+    pub doubt: Option<Doubt>,
     /// That step has succeeded before.
     pub has_passed: bool,
     /// All messages that the application has sent to the outside world.
@@ -108,27 +113,17 @@ impl<'c> Comparison<'c> {
     /// The mends for all values that the application has certainly made anew.
     pub(super) fn certain(&self) -> Vec<Mend> {
         let (steps, mut seen, mut all) = (self.flow.steps(), BTreeSet::new(), Vec::new());
-        let mut covered = None;
+        let (mut covered, mut mended) = (None, BTreeSet::new());
         for (spot, word) in (0..steps.len()).flat_map(|it| words_of(steps, it)) {
             if covered == Some((spot.step, spot.slot))
                 || !word.is_literal()
-                || !seen.insert(word.identity())
+                || mended.contains(&word.identity())
+                // A later step may mean another item by the same small id.
+                || !seen.insert((word.identity(), (word.range.len() < LONG).then_some(spot.step)))
             {
                 continue;
             }
-            let is_long = word.range.len() >= LONG || !is_number(word.text());
-            // The id in a body is that of the item in the path.
-            let mut of_target = steps[spot.step]
-                .target
-                .slots()
-                .flat_map(Word::all)
-                .filter(|_| noun(word.key).is_none());
-            let named = of_target.find(|it| it.text() == word.text()).unwrap_or(word.clone());
-            let counts = |step, it: &Offer| is_long || self.agrees(&named, step, it);
-            // A list may still have a small id, which then belongs to an earlier replay.
-            let sighting =
-                self.sightings(&spot, &word, &counts).find(|it| is_long || it.value != word.text());
-            let mends = match sighting {
+            let mends = match self.in_form(&spot, &word).or_else(|| self.in_answer(&spot, &word)) {
                 Some(it) => Vec::from_iter((it.value != word.text()).then(|| it.mend(&spot))),
                 None => self
                     .in_link(&spot, &word)
@@ -137,9 +132,52 @@ impl<'c> Comparison<'c> {
             if !mends.is_empty() && word.is_whole() {
                 covered = Some((spot.step, spot.slot));
             }
+            mended.extend((!mends.is_empty()).then(|| word.identity()));
             all.extend(mends);
         }
         all
+    }
+
+    /// The field that a browser has sent back, if the latest page with such a field has another value in the replay.
+    fn in_form(&self, spot: &Spot, word: &Word) -> Option<Sighting> {
+        let Slot { key, place: Place::Body, .. } = word.slot else { return None };
+        let has_field = |page: &Document| page.fields.iter().any(|it| it.name == *key);
+        let step = self.recorded[..spot.step].iter().rposition(has_field)?;
+        // Of several values, the user has chosen one. A text that the application has not made is not sent back by chance.
+        let mut fields = self.recorded[step].fields.iter().filter(|it| it.name == *key);
+        let is_made = word.text().contains(|it: char| it.is_ascii_digit()) && !is_password_key(key);
+        if !word.is_whole() || !is_made || !fields.all(|it| it.value == word.text()) {
+            return None;
+        }
+        let offer = Offer { locator: Locator::Field(key.clone()), key: key.clone(), nouns: vec![] };
+        self.sighting((step, spot.step), word.text(), offer).filter(|it| it.value != word.text())
+    }
+
+    /// The first place of a value in the earlier answers. That of a small number needs a fitting name.
+    fn in_answer(&self, spot: &Spot, word: &Word) -> Option<Sighting> {
+        if word.range.len() >= LONG || !is_number(word.text()) {
+            return self.sightings(spot, word, &|_, _| true).next();
+        }
+        // The id in a body is that of the item in the path.
+        let target = self.flow.steps()[spot.step].target.slots();
+        let mut of_target = target.flat_map(Word::all).filter(|_| noun(word.key).is_none());
+        let named = of_target.find(|it| it.text() == word.text()).unwrap_or(word.clone());
+        let agrees = |step, it: &Offer| self.agrees(&named, step, it);
+        let mut all = Vec::from_iter(self.sightings(spot, word, &agrees));
+        // A name such as `pid` does not tell its kind, so it may mean any item that the flow has made.
+        if all.is_empty() && may_be_id_key(word.key) && !is_id_key(word.key) {
+            all.extend(self.sightings(spot, word, &|step, it| self.is_new_id(step, it)));
+            all.sort_by_key(|it| spot.step - it.step);
+        }
+        // A list may still have a small id, which then belongs to an earlier replay.
+        all.into_iter().find(|it| it.value != word.text())
+    }
+
+    /// True for a bare id in the answer of a write.
+    fn is_new_id(&self, step: usize, offer: &Offer) -> bool {
+        !self.recording.exchanges[step].is_read()
+            && is_id_key(&offer.key)
+            && noun(&offer.key).is_none()
     }
 
     /// The mends that would send another value in a step, the most probable first.
@@ -178,7 +216,7 @@ impl<'c> Comparison<'c> {
         Sighting { step, offer, .. }: &Sighting,
     ) -> (usize, usize) {
         let is_own_link = offer.locator.fits_route(&self.recording.exchanges[needed_by].target);
-        let is_reference = word.slot.place == Place::Path || is_id_key(word.key);
+        let is_reference = word.slot.place == Place::Path || may_be_id_key(word.key);
         let signs = [
             is_own_link,
             word.range.len() >= LONG || self.agrees(word, *step, offer),
@@ -190,8 +228,7 @@ impl<'c> Comparison<'c> {
     /// True if the names show that a short value is the one in the answer of a step.
     fn agrees(&self, word: &Word, step: usize, offer: &Offer) -> bool {
         let is_reference =
-            is_id_key(word.key) || word.slot.value[..word.range.start].ends_with('/');
-        let is_new = !self.recording.exchanges[step].is_read() && noun(&offer.key).is_none();
+            may_be_id_key(word.key) || word.slot.value[..word.range.start].ends_with('/');
         let has_kind = noun(word.key).is_some_and(|it| offer.nouns.contains(&it));
         let is_linked = matches!(offer.locator, Locator::Parameter { .. })
             && letters(&offer.key) == letters(word.key);
@@ -201,8 +238,8 @@ impl<'c> Comparison<'c> {
                 && self.flow.plan.typed.iter().any(|it| self.recorded[step].shows(it))
         };
         is_linked
-            || is_id_key(&offer.key)
-                && (has_kind || is_reference && is_new && !word.is_whole() || is_own_item())
+            || may_be_id_key(&offer.key) && (has_kind || is_own_item())
+            || is_reference && !word.is_whole() && self.is_new_id(step, offer)
     }
 
     /// The places of a value in earlier answers that count, the earliest first.
@@ -221,7 +258,8 @@ impl<'c> Comparison<'c> {
             let subject = || self.recording.exchanges[step].subject(&varies);
             let mut offers = locator::offers(&self.recorded[step], text, &subject, &varies);
             offers.dedup_by(|one, other| one.locator == other.locator);
-            let in_text = locator::in_text(&self.recorded[step], text).filter_map(Offer::of_text);
+            let in_text = locator::in_text(&self.recorded[step], text, &self.flow.plan.typed)
+                .filter_map(Offer::of_text);
             let all = offers
                 .into_iter()
                 .chain(in_text)
@@ -256,7 +294,8 @@ impl<'c> Comparison<'c> {
         let mut values = self.evidence.replays.iter().zip(&self.replayed).rev().map(take);
         let value = values.next()??;
         // `/login` in place of `/home` is no new value, since each replay gets it.
-        let is_made = recorded.contains(|it: char| it.is_ascii_digit()) && is_id(recorded)
+        let is_made = recorded.contains(|it: char| it.is_ascii_digit())
+            && (is_id(recorded) || matches!(offer.locator, Locator::Field(_)))
             || is_distinctive(recorded)
             || value == recorded
             || value.len() == recorded.len() && values.flatten().any(|it| it != value);

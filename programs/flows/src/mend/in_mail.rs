@@ -64,7 +64,7 @@ pub(super) fn alike(mail: &Document, recorded: &str) -> Vec<Locator> {
             |it: &Locator| it.find(mail, recorded).first().is_some_and(|it| it.value == word);
         linked
             .chain([Locator::Code(recorded.len())])
-            .chain(locator::in_text(mail, word))
+            .chain(locator::in_text(mail, word, &[]))
             .find(is_first)
     };
     words.take(8).filter_map(place).collect()

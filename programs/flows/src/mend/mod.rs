@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 
 use self::evidence::Comparison;
 pub use self::evidence::Evidence;
+use crate::doubts::{Contrast, Doubt};
 use crate::expected::Difference;
 use crate::flow::{Flow, Step};
 use crate::locator::Locator;
@@ -27,6 +28,8 @@ pub(crate) const LONG: usize = 6;
 /// Most words of one slot, and most proposals of one kind.
 const MOST_WORDS: usize = 64;
 const MOST_OF_KIND: usize = 5;
+/// Most proposals for each step that may have caused a doubt.
+const MOST_OF_SUSPECT: usize = 3;
 
 /// The differences from the first guess about a flow. It holds no recorded value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -142,7 +145,7 @@ pub(crate) fn words_of(steps: &[Step], step: usize) -> impl Iterator<Item = (Spo
 impl Flow {
     /// The readings that may do better than this one, the most probable first.
     ///
-    /// Without a failure, there is at most one: it replaces the outdated values that the application has tolerated.
+    /// Without a failure or a doubt, there is at most one: it replaces the outdated values that the application has tolerated.
     pub fn mended(&self, evidence: &Evidence) -> Vec<Reading> {
         let texts = evidence.texts();
         let comparison =
@@ -151,7 +154,9 @@ impl Flow {
         let built = of_scripts.filter_map(|it| evidence.built(&it.locator));
         let mut all =
             vec![Vec::from_iter(built.chain(comparison.iter().flat_map(Comparison::certain)))];
-        if let Some((step, difference)) = &evidence.failure {
+        if let Some((doubt, comparison)) = evidence.doubt.as_ref().zip(comparison.as_ref()) {
+            all.extend(self.against_doubt(doubt, evidence.has_passed, comparison));
+        } else if let Some((step, difference)) = &evidence.failure {
             let needy = if let Some(Difference::Missing { needed_by, .. }) = difference {
                 (0..*needed_by).find(|it| self.number(*it) == *needed_by).unwrap_or(*step)
             } else {
@@ -164,11 +169,8 @@ impl Flow {
                 suspects.flat_map(|step| comparison.iter().flat_map(move |it| it.possible(step)));
             let taken = Vec::from_iter(taken.take(2 * MOST_OF_KIND).map(|it| vec![it]));
             let [fresh, kept] = self.other_freshness(*step);
-            let lacks_digit = |it: &Piece| matches!(it, Piece::Fresh(it) if !it.contains(|it: char| it.is_ascii_digit()));
-            let has_new_digit =
-                self.steps()[..=*step].iter().flat_map(Step::pieces).any(lacks_digit);
-            let digits = Vec::from_iter(has_new_digit.then(|| vec![Mend::NoDigits]));
-            let unbound = self.without_guesses(*step, needy);
+            let (digits, unbound) =
+                (self.without_digits(*step), self.without_guesses(*step, needy));
             let is_success = matches!(
                 difference,
                 Some(Difference::Status { given: ..400, .. } | Difference::Redirect { .. })
@@ -183,6 +185,15 @@ impl Flow {
             let patient = Vec::from_iter((may_come && is_read).then(|| vec![Mend::Poll(*step)]));
             all.extend(match evidence.has_passed {
                 true => [taken, patient, fresh, unbound, lenient, digits, kept].concat(),
+                // The recording may have lacked a provider that the simulation has.
+                false
+                    if matches!(
+                        difference,
+                        Some(Difference::Status { expected: Some(500..), .. })
+                    ) =>
+                {
+                    lenient
+                }
                 false => [taken, patient, digits, kept, unbound, fresh].concat(),
             });
         }
@@ -195,6 +206,44 @@ impl Flow {
             }
         }
         readings
+    }
+
+    /// The mends for a doubted step, and for the writes whose effects its answer shows.
+    fn against_doubt(
+        &self,
+        doubt: &Doubt,
+        has_passed: bool,
+        comparison: &Comparison,
+    ) -> Vec<Vec<Mend>> {
+        let (step, typed) = match &doubt.contrast {
+            Contrast::Lacks(typed) | Contrast::Keeps(typed) => (doubt.step, Some(typed)),
+            _ => (doubt.step, None),
+        };
+        let write = (0..step).rfind(|it| !self.steps()[*it].is_query());
+        let suspects =
+            [step].into_iter().chain(write).chain(typed.and_then(|it| self.first_use(it)));
+        let mut seen = BTreeSet::new();
+        let suspects = Vec::from_iter(suspects.filter(|it| seen.insert(*it)));
+        let taken = suspects
+            .iter()
+            .flat_map(|it| comparison.possible(*it).into_iter().take(MOST_OF_SUSPECT));
+        let taken = Vec::from_iter(taken.map(|it| vec![it]));
+        let unbound = Vec::from_iter(suspects.iter().flat_map(|it| self.without_guesses(*it, *it)));
+        let [mut fresh, mut kept] = self.other_freshness(step);
+        fresh.rotate_right(1);
+        // A page shows a recorded text even if only an earlier replay has saved it.
+        let hides_doubt = |it: &Mend| matches!(it, Mend::Keep(spot) if spot.word(self.steps()).is_some_and(|it| Some(it.text()) == typed.map(String::as_str)));
+        kept.retain(|all| !all.iter().any(hides_doubt));
+        match has_passed {
+            true => [fresh, taken, unbound].concat(),
+            false => [taken, self.without_digits(step), kept, unbound, fresh].concat(),
+        }
+    }
+
+    fn without_digits(&self, last: usize) -> Vec<Vec<Mend>> {
+        let lacks_digit = |it: &Piece| matches!(it, Piece::Fresh(it) if !it.contains(|it: char| it.is_ascii_digit()));
+        let has_new_digit = self.steps()[..=last].iter().flat_map(Step::pieces).any(lacks_digit);
+        Vec::from_iter(has_new_digit.then(|| vec![Mend::NoDigits]))
     }
 
     /// The mends that make further values fresh, and those that keep fresh ones: each by itself, and then those of one step together.

@@ -12,7 +12,6 @@ use crate::document::Document;
 use crate::expected::Difference;
 use crate::flow::{Flow, Step};
 use crate::fresh::{Draw, fresh};
-use crate::html::texts;
 use crate::locator::Found;
 use crate::mail::Inbox;
 use crate::mend::Mend;
@@ -345,13 +344,6 @@ impl Replay {
         )
     }
 
-    /// The texts of an HTML page that no recorded page has, such as an error below a form.
-    pub fn unrecorded_texts(&self, page: &str) -> Vec<String> {
-        let exchanges = self.flow.recording.iter().flat_map(|it| &it.exchanges);
-        let mut known = BTreeSet::from_iter(exchanges.flat_map(|it| texts(&it.answer)));
-        texts(page).into_iter().filter(|it| known.insert(it.clone())).collect()
-    }
-
     /// Keeps what later steps need from the answer. Changes nothing if a value is missing.
     fn advance(&mut self, document: &Document) -> Result<(), Difference> {
         let sources = self.flow.plan.sources.iter().enumerate();
@@ -363,7 +355,7 @@ impl Replay {
             let old = self.old.get(&index).map_or(&[][..], Vec::as_slice);
             let found = source.take(document, self.draw, old).ok_or_else(|| {
                 let (value, needed_by) =
-                    (source.locator.describe(), self.flow.number(source.needed_by));
+                    (source.wanted(document), self.flow.number(source.needed_by));
                 Difference::Missing { value, needed_by }
             })?;
             taken.push((index, found));

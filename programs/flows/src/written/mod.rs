@@ -107,11 +107,14 @@ fn target(path: &str) -> Template {
         return Template::single(Place::Path, "", path, Encoding::Target);
     }
     // Each placeholder is a slot, so that the text between them stays as it was written.
-    let mut target = Template::default();
+    let (mut target, mut key) = (Template::default(), String::new());
     for part in path.split_inclusive('}') {
         let (text, placeholder) = part.split_at(part.rfind('{').unwrap_or(part.len()));
+        if let Some((name, _)) = text.rsplit_once(['?', '&']).and_then(|it| it.1.split_once('=')) {
+            key = format!("?{name}");
+        }
         target.push(text);
-        target.push_slot(Place::Path, "", placeholder, Encoding::Percent);
+        target.push_slot(Place::Path, &key, placeholder, Encoding::Percent);
     }
     target
 }

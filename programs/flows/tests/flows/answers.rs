@@ -133,7 +133,7 @@ fn an_error_under_a_status_of_success_has_a_new_mark() {
 fn the_new_texts_of_a_page_are_named() {
     let flow = recorded(&[("GET /login", "200 || <h1>Log in</h1>")]);
     let page = "<h1>Log in</h1><script>a<b && c>d</script><p class=a> No such\n user &amp; key</p>";
-    assert_eq!(User::of(&flow).0.unrecorded_texts(page), ["No such user & key"]);
+    assert_eq!(flow.unrecorded_texts(page), ["No such user & key"]);
 }
 
 #[test]

@@ -1,6 +1,7 @@
 //! Each test records a few exchanges, and then gives a replay other answers.
 
 mod answers;
+mod doubts;
 mod files;
 mod mends;
 mod operations;

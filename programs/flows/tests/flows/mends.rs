@@ -8,7 +8,7 @@ use stormglass_http::Response;
 use crate::{User, parts, recorded};
 
 /// The evidence of replays that get these answers.
-fn evidence(flow: &Flow, replays: &[&[&str]]) -> Evidence {
+pub(crate) fn evidence(flow: &Flow, replays: &[&[&str]]) -> Evidence {
     let mut evidence = Evidence::default();
     for (texts, number) in replays.iter().zip(1..) {
         let (mut user, mut answers) =
@@ -36,7 +36,7 @@ fn evidence(flow: &Flow, replays: &[&[&str]]) -> Evidence {
 
 /// A user of the reading with this rank.
 #[track_caller]
-fn mended(flow: &Flow, evidence: &Evidence, rank: usize) -> User {
+pub(crate) fn mended(flow: &Flow, evidence: &Evidence, rank: usize) -> User {
     User::of(&flow.read_as(&flow.mended(evidence)[rank]))
 }
 
@@ -278,4 +278,65 @@ fn a_bare_id_follows_the_item_that_the_user_has_named() {
         .sends(&[], "200")
         .sends(&[], &own(5))
         .sends(&["/item?id=5 "], "200");
+}
+
+#[test]
+fn a_form_sends_back_the_time_that_its_page_has() {
+    let page = |time: &str| format!(r#"200 || <input type=hidden name=changed value="{time}">"#);
+    let flow = recorded(&[
+        ("GET /edit", &page("3 Jan 03:35")),
+        ("POST /edit || changed=3+Jan+03%3A35", "200"),
+    ]);
+    mended(&flow, &evidence(&flow, &[&[&page("1 Dec 00:01"), "200"]]), 0)
+        .sends(&[], &page("1 Dec 00:02"))
+        .sends(&["changed=1%20Dec%2000%3A02"], "200");
+}
+
+#[test]
+fn ids_are_followed_under_short_names_in_markup_of_json_and_in_the_names_of_fields() {
+    for (answer, request, expected) in [
+        (r#"{"objectId": $}"#, r#"POST /reply || {"pid": 2}"#, r#""pid": 9"#),
+        (r#"{"row": "<a href=\"edit?pid=$\">a<\/a>"}"#, "GET /edit?pid=2", "pid=9 "),
+        (r#"{"row": "\u003cinput name=n value=$>"}"#, "POST /edit || n=2", "n=9"),
+        ("<input name=\"amount[$]\" value=1>", "POST /cart || amount%5B2%5D=4", "amount%5B9%5D=4"),
+        ("<a href=/edit?m=7;day=$>", "GET /edit?m=7;day=2", "?m=7;day=9 "),
+    ] {
+        let [old, new, next] =
+            ["2", "3", "9"].map(|it| format!("200 || {}", answer.replace('$', it)));
+        let flow = recorded(&[("POST /add", &old), (request, "200")]);
+        let reading = flow.mended(&evidence(&flow, &[&[&new, "200"]])).pop().unwrap_or_default();
+        let flow = flow.read_as(&reading);
+        let written = Flow::written("test", flow.converted(&[]).unwrap().steps).unwrap();
+        for flow in [flow, written] {
+            User::of(&flow).sends(&[], &next).sends(&[expected], "200");
+        }
+    }
+}
+
+#[test]
+fn a_seeded_id_stays_beside_an_equal_new_one() {
+    let (page, new) =
+        ("200 || <a href=/forum?fid=2>", |id: u8| format!(r#"200 || {{"id": {id}}}"#));
+    let flow = recorded(&[("GET /", page), ("POST /users", &new(2)), ("GET /forum?fid=2", "200")]);
+    assert_eq!(flow.mended(&evidence(&flow, &[&[page, &new(3), "200"]])), []);
+}
+
+#[test]
+fn a_small_id_is_mended_after_an_unrelated_equal_one() {
+    let page = |id: u8| format!("200 || <a href=show?id={id}>");
+    let flow = recorded(&[
+        (r#"POST /rpc || {"id": 1}"#, "200"),
+        ("POST /add", &page(1)),
+        ("GET /show?id=1", "200"),
+    ]);
+    mended(&flow, &evidence(&flow, &[&["200", &page(2), "200"]]), 0)
+        .sends(&[r#""id": 1"#], "200")
+        .sends(&[], &page(5))
+        .sends(&["id=5 "], "200");
+}
+
+#[test]
+fn a_read_may_succeed_although_it_has_failed_in_the_recording() {
+    let flow = recorded(&[("GET /news", "502")]);
+    mended(&flow, &evidence(&flow, &[&["200"]]), 0).sends(&[], "200");
 }

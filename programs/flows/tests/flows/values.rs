@@ -262,3 +262,46 @@ fn steps_with_one_path_are_named_by_their_queries() {
     let labels = Vec::from_iter(flow.steps().iter().map(|it| it.label()));
     assert_eq!(labels, ["POST /?do=login", "POST /?do=save", "GET /a"]);
 }
+
+#[test]
+fn the_name_by_which_later_steps_change_an_item_is_fresh() {
+    let link = "200 || <p>Garden Notes</p><a href=/?id=garden_notes>";
+    let wiki = recorded(&[("GET /?q=Garden+Notes", link), ("POST /?id=garden_notes", "200")]);
+    let mut user = User::of(&wiki);
+    assert!(!user.request().contains("Notes"));
+    assert!(!user.sends(&[], "200").request().contains("notes"));
+    let search = recorded(&[("GET /?q=Garden+Notes", link), ("GET /?id=garden_notes", "200")]);
+    User::of(&search).sends(&["q=Garden+Notes"], link);
+    let links = recorded(&[
+        ("GET /?do=add&word=spring&nonce=1", r#"200 || {"word": "spring"}"#),
+        ("GET /?do=drop&word=spring&nonce=2", "200"),
+    ]);
+    User::of(&links).sends(&["do=add&word=<0>&"], "200").sends(&["do=drop&word=<0>&"], "200");
+}
+
+#[test]
+fn an_input_for_a_password_makes_its_value_a_secret() {
+    let flow = recorded(&[
+        ("GET /", "200 || <input type=password name=p>"),
+        ("POST / || u=ann&p=open+it+now", "200"),
+    ]);
+    assert_eq!(
+        flow.secrets()[0].to_string(),
+        "entry 2 (POST https://localhost:3000/): the field `p`"
+    );
+}
+
+#[test]
+fn a_time_comes_from_the_latest_answer_that_has_it_under_its_name() {
+    let post = |made: &str, changed: &str| {
+        format!(
+            r#"200 || {{"made": "2027-01-03 03:35:{made}", "changed": "2027-01-03 03:35:{changed}"}}"#
+        )
+    };
+    let put = r#"PUT /post || {"changed": "2027-01-03 03:35:16"}"#;
+    let old = post("16", "16");
+    User::of(&recorded(&[("POST /post", &old), (put, &old), (put, "200")]))
+        .sends(&[], &post("01", "02"))
+        .sends(&["35:02"], &post("01", "03"))
+        .sends(&["35:03"], "200");
+}

@@ -1,4 +1,4 @@
-//! The processes of projects in Ruby, PHP and Go, from the layouts of their frameworks.
+//! The processes of projects in Ruby, Perl, PHP and Go, from the layouts of their frameworks.
 
 use super::process::{Build, Process, Role, has_word, names_worker};
 use super::repository::Repository;
@@ -13,6 +13,12 @@ const RAILS_WORKERS: [(&str, &str); 3] = [
     ("delayed_job_active_record", "rails jobs:work"),
 ];
 
+/// The files that describe an application of Rack or PSGI, with the commands that serve them.
+const INTERFACES: [(&str, &str); 2] =
+    [("config.ru", "rackup -o 0.0.0.0 -p $PORT"), ("app.psgi", "plackup --listen 0.0.0.0:$PORT")];
+
+/// A node lacks the folder in which Debian's PHP keeps its sessions.
+const PHP: &str = "php -d opcache.enable_cli=1 -d variables_order=EGPCS -d session.save_path=/tmp";
 /// The usual document roots of PHP.
 const ROOTS: [&str; 6] = ["public", "web", "public_html", "htdocs", "www", "."];
 
@@ -28,6 +34,13 @@ pub(super) fn processes(repository: &Repository) -> Vec<Process> {
     };
     if let Some(folder) = repository.folders_with(RAILS).next() {
         add(folder, of_rails(repository, folder));
+    }
+    for (file, command) in
+        INTERFACES.into_iter().filter(|it| repository.has(it.0) && !repository.has(RAILS))
+    {
+        let bundle =
+            if file == "config.ru" && repository.has("Gemfile") { "bundle exec " } else { "" };
+        add("", vec![Process::new(Role::Web, &format!("{bundle}{command}"), file)]);
     }
     let mut php = [""].into_iter().chain(repository.folders_with("composer.json"));
     if let Some(folder) = repository.folders_with("artisan").next() {
@@ -66,8 +79,7 @@ fn of_rails(repository: &Repository, folder: &str) -> Vec<Process> {
 /// The server that is built into PHP. Unlike `artisan serve`, it passes all variables on.
 fn php_server(repository: &Repository, folder: &str) -> Option<Process> {
     let root = ROOTS.iter().find(|it| repository.has(&format!("{folder}{it}/index.php")))?;
-    let line =
-        format!("php -d opcache.enable_cli=1 -d variables_order=EGPCS -S 0.0.0.0:$PORT -t {root}");
+    let line = format!("{PHP} -S 0.0.0.0:$PORT -t {root}");
     Some(Process {
         variables: vec![("PHP_CLI_SERVER_WORKERS", "4".to_owned())],
         has_local_sessions: true,

@@ -179,7 +179,10 @@ pub(super) fn used(
     let mut used: Vec<&Server> = Vec::new();
     let mut candidates = Vec::from_iter(&SERVERS);
     // An application may have the drivers of several databases, of which its `.env` chooses one.
-    candidates.sort_by_key(|it| !it.is_sql() || variables.naming(it).is_none());
+    // Otherwise PHP usually runs on MySQL.
+    let is_php = lists.iter().any(|(names, file)| file.ends_with(".php") && !names.is_empty());
+    let is_unusual = |it: &Server| is_php && it.ready_made.name != MYSQL.name;
+    candidates.sort_by_key(|it| (!it.is_sql() || variables.naming(it).is_none(), is_unusual(it)));
     for server in candidates {
         let Server { ready_made: ReadyMade { name, .. }, variable, drivers, .. } = server;
         let listed = lists.iter().find_map(|(names, file)| {

@@ -135,9 +135,12 @@ impl Variables {
         let is_set =
             |name: &str| all.contains_key(name) || servers.iter().any(|it| it.variable == name);
         for (name, value) in self.given.iter().filter(|it| !is_set(it.0)) {
-            if LocalUrl::parse(value).is_some() || name.starts_with("DB_") && is_local(value) {
+            let is_host = HOSTS.iter().any(|it| name.ends_with(it)) && mentioned(name).is_some();
+            if LocalUrl::parse(value).is_some()
+                || (is_host || name.starts_with("DB_")) && is_local(value)
+            {
                 notes.push(format!(
-                    "{name} of .env names localhost, where no server listens; add a node for the server, and set {name} in [env]"
+                    "{name} of .env names localhost, where no server listens; name that server with --with, or add its node and set {name} in [env]"
                 ));
             }
         }

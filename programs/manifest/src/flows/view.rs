@@ -37,10 +37,22 @@ pub struct StepView {
     pub values: Vec<Origin>,
     /// Its changes of the data that runs compare, and the other tables that it writes.
     pub changes: Vec<String>,
+    /// The difference from the recorded answer, if it may be a refusal or concern another item.
+    pub doubt: Option<String>,
+    /// The beginning of its answer, if it is doubted or if it writes no compared data.
+    pub answer: Option<String>,
+    /// It fails if two replays take turns.
+    pub is_disturbed: bool,
 }
 
 fn view(flows: &Flows, studied: &Studied, flow: usize, read: &Flow) -> FlowView {
+    let text_in = |all: &[(StepId, String)], step| {
+        all.iter().find(|it| it.0 == StepId { flow, step }).map(|it| it.1.clone())
+    };
     let step = |(step, it): (usize, &Step)| StepView {
+        doubt: text_in(&studied.doubts, step),
+        answer: text_in(&studied.answers, step),
+        is_disturbed: studied.disturbed() == Some(StepId { flow, step }),
         request: masked(&flows.operation(StepId { flow, step })),
         user: it.user() + 1,
         once: it.once().is_some(),

@@ -52,6 +52,8 @@ pub(crate) struct Notes {
     /// The missing work of answered steps that a recorded failure excuses, although no request has failed.
     pub(crate) excused: Option<Finding>,
     pub(crate) extent: Extent,
+    /// The warnings about steps that may not replay as recorded.
+    pub(crate) doubts: Vec<String>,
     /// The names of the findings and the quantities that the manifest has accepted.
     pub(crate) accepted: Vec<String>,
     /// The reason why the data could not be read after the faults.
@@ -281,6 +283,7 @@ impl Agent<Request, Answer> for Checker {
     fn learn(&mut self, studied: &str) {
         self.studied = Studied::read(studied);
         self.read = self.studied.read_flows(&self.flows);
+        self.notes.doubts = self.studied.warnings(&self.flows);
         let Studied { footprints, extent, stores, .. } = &mut self.studied;
         let all = footprints.measures.iter().map(|it| &it.quantity);
         let lines = Vec::from_iter(all.filter(|it| self.automatic.accepts(&it.name())).cloned());

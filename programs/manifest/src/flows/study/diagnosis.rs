@@ -1,17 +1,24 @@
 //! Describes a step that fails without any fault, beside its recording.
 
 use stormglass_decoders::secrets::masked;
-use stormglass_flows::{Evidence, Origin, Replay, Request, Suspicion};
+use stormglass_flows::{Evidence, Flow, Origin, Replay, Request, Suspicion};
 use stormglass_http::{Response, header};
 
+use super::Studied;
 use super::bench::Stuck;
+use super::bookkeeping::Visit;
 use super::student::Student;
 use crate::error::excerpt;
 use crate::flows::StepId;
 
-/// Most characters of a line, and most origins of values.
+/// Most characters of a line in an account and in a listing, and most origins of values.
 const WIDTH: usize = 240;
+const SHORT_WIDTH: usize = 120;
 const MOST_ORIGINS: usize = 8;
+
+fn one_line(text: &str, width: usize) -> String {
+    excerpt(&Vec::from_iter(masked(text).split_whitespace()).join(" "), width)
+}
 
 /// The request line, the headers that have a variable value, and the body.
 fn request_lines(
@@ -26,12 +33,12 @@ fn request_lines(
 }
 
 /// Of a page, it has only the texts that the recording lacks.
-fn answer_line(Response { status, headers, body, .. }: &Response, replay: &Replay) -> String {
+fn answer_line(Response { status, headers, body, .. }: &Response, flow: &Flow) -> String {
     let text = String::from_utf8_lossy(body);
     match header(headers, "location") {
         Some(place) => format!("→ {status} to {place}"),
         None if !text.trim_start().starts_with('<') => format!("→ {status} {text}"),
-        None => match replay.unrecorded_texts(&text).join(" | ") {
+        None => match flow.unrecorded_texts(&text).join(" | ") {
             news if news.is_empty() => format!("→ {status}, a page"),
             news => format!("→ {status}, a page that says: {news}"),
         },
@@ -66,6 +73,19 @@ fn advice(number: usize, suspicion: Suspicion) -> String {
 }
 
 impl Student<'_, '_> {
+    /// See [`Studied::answers`].
+    pub(super) fn answers_to_show(&self, studied: &Studied) -> Vec<(StepId, String)> {
+        let line = |Visit { step, answer, .. }: &Visit| {
+            let is_doubted = self.doubts.iter().any(|it| it.0 == *step);
+            let is_idle =
+                !self.flows.step(*step).is_query() && !studied.footprints.has_lasting_effect(*step);
+            let line =
+                (is_doubted || is_idle).then(|| answer_line(answer, &self.read[step.flow]))?;
+            Some((*step, one_line(&line, SHORT_WIDTH)))
+        };
+        self.visits.iter().filter_map(line).collect()
+    }
+
     /// The account of a failure after two replays have passed.
     pub(super) fn account_of_later(
         &mut self,
@@ -99,19 +119,18 @@ impl Student<'_, '_> {
         let mut text = format!("{} fails without any fault: {}", describe(step), stuck.problem);
         let mut add = |mut heading: &str, lines: Vec<String>| {
             for line in lines {
-                let line = Vec::from_iter(masked(&line).split_whitespace()).join(" ");
                 text +=
-                    &format!("\n  {:10}{}", std::mem::take(&mut heading), excerpt(&line, WIDTH));
+                    &format!("\n  {:10}{}", std::mem::take(&mut heading), one_line(&line, WIDTH));
             }
         };
         if let Some((request, answer)) = read.recorded_exchange(step) {
             add("recorded", request_lines(&request, &origins));
-            add("", vec![answer_line(&answer, replay)]);
+            add("", vec![answer_line(&answer, read)]);
         }
         if stuck.answer.is_some() || stuck.difference.is_none() {
             add("sent", request_lines(&replay.request(&self.flows.authority()), &origins));
         }
-        add("", Vec::from_iter(stuck.answer.as_ref().map(|it| answer_line(it, replay))));
+        add("", Vec::from_iter(stuck.answer.as_ref().map(|it| answer_line(it, read))));
         add(
             "values",
             origins

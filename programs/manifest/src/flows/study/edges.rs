@@ -50,7 +50,7 @@ impl Student<'_, '_> {
         studied: &mut Studied,
     ) -> Result<(), String> {
         let whole =
-            self.bench.seen.whole_replay(&self.read[flow]).filter(|_| !self.in_turns.has_failure);
+            self.bench.seen.whole_replay(&self.read[flow]).filter(|_| !self.in_turns.has_failure());
         let spends =
             |step: usize| whole.iter().filter_map(|it| it.at(step)).any(|it| it.spends_token());
         let all = self.steps(flow).filter(|it| {

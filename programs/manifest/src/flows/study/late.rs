@@ -47,7 +47,7 @@ impl Student<'_, '_> {
         self.bench.measure()?;
         let change = self.bench.idle()?;
         let has_late_work = self.bench.conduct.is_significant(&change);
-        if !has_late_work && !self.in_turns.has_failure {
+        if !has_late_work && !self.in_turns.has_failure() {
             self.resume(paused)?;
         }
         Ok(has_late_work)

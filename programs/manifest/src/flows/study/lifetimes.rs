@@ -76,7 +76,8 @@ impl Student<'_, '_> {
     /// Pauses a replay of each flow after the first step that sets an expiry. The next step counts if it then succeeds twice.
     pub(super) fn outlast_tokens(&mut self, studied: &mut Studied) -> Result<(), String> {
         let (mut paused, mut seconds) = (Vec::new(), 0);
-        for flow in (0..self.read.len()).filter(|_| !self.in_turns.has_failure).collect::<Vec<_>>()
+        for flow in
+            (0..self.read.len()).filter(|_| !self.in_turns.has_failure()).collect::<Vec<_>>()
         {
             let own = Vec::from_iter(self.visits.iter().filter(|it| it.step.flow == flow));
             let Some((lifetime, next)) =

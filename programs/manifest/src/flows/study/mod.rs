@@ -64,13 +64,17 @@ struct InTurns {
     repeatable: BTreeSet<StepId>,
     /// The steps that have succeeded although whole replays have followed each earlier write.
     undisturbed: BTreeSet<StepId>,
-    /// Some step has failed, so users share data or a login.
-    has_failure: bool,
+    /// The first step that has failed. Users then share data or a login.
+    failure: Option<StepId>,
 }
 
 impl InTurns {
+    fn has_failure(&self) -> bool {
+        self.failure.is_some()
+    }
+
     fn note_failure(&mut self, step: StepId, stuck: &Stuck) {
-        self.has_failure = true;
+        self.failure.get_or_insert(step);
         self.fragile.extend(stuck.is_error_of_server.then_some(step));
     }
 }
@@ -82,6 +86,10 @@ pub(crate) struct Studied {
     pub(crate) readings: Vec<Reading>,
     /// The account of a flow that does not replay. The study has ended there.
     pub(crate) failure: Option<String>,
+    /// The steps that succeed with answers unlike the recorded ones, each with the difference.
+    pub(crate) doubts: Vec<(StepId, String)>,
+    /// The answers of those steps, and of the writes that change no compared data.
+    pub(crate) answers: Vec<(StepId, String)>,
     /// The status and the form of each step's success, if all trials have agreed on them.
     forms: Vec<(StepId, u16, Form)>,
     /// The marks of all successes of each step, unless each replay has new ones.
@@ -109,6 +117,21 @@ impl Studied {
         (0..flows.listed.len()).map(read).collect()
     }
 
+    /// The first step that has failed because replays have taken turns.
+    pub(super) fn disturbed(&self) -> Option<StepId> {
+        self.in_turns.as_ref()?.failure
+    }
+
+    /// A warning for the first doubted step of each flow.
+    pub(crate) fn warnings(&self, flows: &Flows) -> Vec<String> {
+        let firsts = self.doubts.chunk_by(|one, other| one.0.flow == other.0.flow).map(|it| &it[0]);
+        let warning = |(step, contrast): &(StepId, String)| {
+            let step = masked(&flows.describe(*step));
+            format!("{step} may not replay as recorded: {contrast} (see `stormglass flow`)")
+        };
+        firsts.map(warning).collect()
+    }
+
     /// True if an answer has a mark that the step never has without faults.
     pub(super) fn is_news(&self, step: StepId, marks: &Marks) -> bool {
         self.marks.iter().any(|(its, usual)| *its == step && marks.exceed(usual))
@@ -117,9 +140,9 @@ impl Studied {
     /// The refusal of a replay's step, if the step never gets this status while requests take turns.
     pub(super) fn refusal(&self, attempt: Attempt, status: u16) -> Option<Refusal> {
         let step = attempt.step;
-        let InTurns { fragile, repeatable, undisturbed, has_failure } = self.in_turns.as_ref()?;
+        let InTurns { fragile, repeatable, undisturbed, failure } = self.in_turns.as_ref()?;
         let is_error = status == INTERNAL_ERROR && !fragile.contains(&step);
-        let is_loss = GONE.contains(&status) && !has_failure && undisturbed.contains(&step);
+        let is_loss = GONE.contains(&status) && failure.is_none() && undisturbed.contains(&step);
         let is_unusual_if_repeated = is_error && repeatable.contains(&step);
         (is_error || is_loss).then_some(Refusal { attempt, status, is_unusual_if_repeated })
     }

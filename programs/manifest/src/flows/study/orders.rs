@@ -51,7 +51,7 @@ impl Student<'_, '_> {
             }
         }
         // The rest of such a replay would disturb the next user.
-        if self.in_turns.has_failure {
+        if self.in_turns.has_failure() {
             return Ok(());
         }
         let mut reversed = self.replay(flow).reversed();

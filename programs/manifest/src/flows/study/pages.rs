@@ -136,7 +136,7 @@ impl Student<'_, '_> {
         });
         let reads = Vec::from_iter(reads.iter().take(MOST_PAGES).map(|it| it.step.step));
         let writes = &all[all.len().saturating_sub(MOST_WRITES)..];
-        if reads.is_empty() || self.in_turns.has_failure {
+        if reads.is_empty() || self.in_turns.has_failure() {
             return Ok(());
         }
         studied.detours[flow].lasting = self.lasting(StepId { flow, step: reads[0] })?;

@@ -1,13 +1,14 @@
 //! Finds the reading with which a flow replays twice.
 //!
 //! An attempt uses up the values that must be unique. So it counts by the earlier failure of its two replays, and those
-//! values are mended first.
+//! values are mended first. A doubt about an answer counts like a failure, until no mend has removed it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_flows::{Evidence, Flow, Reading, Replay, scripts_in};
+use stormglass_decoders::secrets::masked;
+use stormglass_flows::{Doubt, Evidence, Flow, Reading, Replay, scripts_in};
 use stormglass_http::Response;
 use stormglass_process::internal::HttpRequest;
 
@@ -20,6 +21,9 @@ use crate::flows::{Ledger, StepId};
 /// Most attempts at one step, and in all.
 const MOST_AT_STEP: usize = 24;
 const MOST_ATTEMPTS: usize = 100;
+/// Most attempts at one doubt, and at all doubts that have stayed.
+const MOST_AT_DOUBT: usize = 10;
+const MOST_IN_VAIN: usize = 20;
 /// Most scripts that are fetched for one flow.
 const MOST_SCRIPTS: usize = 300;
 
@@ -29,6 +33,7 @@ struct Attempt {
     evidence: Evidence,
     /// The failure with the output of its server.
     stuck: Option<(Stuck, String)>,
+    doubts: Vec<Doubt>,
     /// The time of one replay.
     took: Duration,
     change: Change,
@@ -38,20 +43,44 @@ struct Attempt {
 struct Search {
     flow: usize,
     attempts: usize,
-    /// Number of the steps that have succeeded in any replay.
-    passed: usize,
+    /// Number of the steps that have succeeded in any replay, without and with the doubted ones.
+    passed: [usize; 2],
+    /// The doubts that no mend has removed, and the attempts that they have taken.
+    tolerated: (Vec<Doubt>, usize),
     /// By their targets.
     scripts: BTreeMap<String, Arc<str>>,
 }
 
+impl Search {
+    /// The first of some doubts that is worth further attempts.
+    fn first_open<'d>(&self, doubts: &'d [Doubt]) -> Option<&'d Doubt> {
+        let (tolerated, attempts) = &self.tolerated;
+        let is_open = |doubt: &&Doubt| tolerated.iter().all(|it| !it.is_like(doubt));
+        doubts.iter().find(is_open).filter(|_| *attempts < MOST_IN_VAIN)
+    }
+
+    /// Chooses the difference that the next mends of an attempt are about.
+    fn focus(&self, attempt: &mut Attempt) {
+        let failed = attempt.evidence.failure.as_ref().map_or(usize::MAX, |it| it.0);
+        attempt.evidence.doubt =
+            self.first_open(&attempt.doubts).filter(|it| it.step < failed).cloned();
+        let passed = self.passed[usize::from(attempt.evidence.doubt.is_none())];
+        attempt.evidence.has_passed = passed > attempt.reach();
+    }
+}
+
 impl Attempt {
-    /// The step at which it has failed.
+    /// The step at which it has failed, or has an open doubt.
     fn reach(&self) -> usize {
-        self.evidence.failure.as_ref().map_or(usize::MAX, |it| it.0)
+        let doubted = self.evidence.doubt.as_ref().map(|it| it.step);
+        doubted.or(self.evidence.failure.as_ref().map(|it| it.0)).unwrap_or(usize::MAX)
     }
 
     /// Differs if a step fails for another reason. The words of a page are too changeable for that.
     fn symptom(&self) -> Option<(String, usize)> {
+        if let Some(doubt) = &self.evidence.doubt {
+            return Some((doubt.to_string(), 0));
+        }
         let Stuck { problem, answer, .. } = &self.stuck.as_ref()?.0;
         let short = answer.iter().filter(|it| it.body.len() < 1_000).flat_map(|it| &it.body);
         Some((problem.clone(), short.filter(|it| !it.is_ascii_alphanumeric()).count()))
@@ -65,17 +94,16 @@ impl Student<'_, '_> {
         flow: usize,
         patience: Duration,
     ) -> Result<Option<String>, String> {
-        let search = &mut Search { flow, ..Search::default() };
-        let mut best = self.attempt(search, &Reading::default(), 0)?;
-        while let Some(better) = self.improve(search, &best)? {
-            best = better;
-        }
-        let Attempt { flow: read, evidence, stuck, took, change } = best;
+        let Attempt { flow: read, evidence, stuck, doubts, took, change } =
+            self.best_attempt(flow)?;
         self.read.push(read);
         self.bench.seen.forget(flow);
         if let Some((stuck, output)) = stuck {
             return Ok(Some(self.account(flow, &evidence, &stuck, &output)));
         }
+        self.doubts.extend(
+            doubts.iter().map(|it| (StepId { flow, step: it.step }, masked(&it.to_string()))),
+        );
         for (_, answers) in &evidence.replays {
             answers
                 .iter()
@@ -92,16 +120,42 @@ impl Student<'_, '_> {
         }))
     }
 
+    fn best_attempt(&mut self, flow: usize) -> Result<Attempt, String> {
+        let search = &mut Search { flow, ..Search::default() };
+        let (mut best, mut accepted) = (self.attempt(search, &Reading::default(), 0)?, None);
+        loop {
+            if best.stuck.is_none() {
+                accepted = Some(best.flow.reading().clone());
+            }
+            let before = search.attempts;
+            if let Some(better) = self.improve(search, &best)? {
+                best = better;
+            } else if let Some(doubt) = best.evidence.doubt.take() {
+                search.tolerated.0.push(doubt);
+                search.tolerated.1 += search.attempts - before;
+                search.focus(&mut best);
+            } else {
+                break;
+            }
+        }
+        // A doubt may be wrong, so its mend must not cost a flow that the application accepts.
+        match accepted.filter(|_| best.stuck.is_some()) {
+            Some(reading) => self.attempt(search, &reading, 0),
+            None => Ok(best),
+        }
+    }
+
     /// An attempt that gets further, or that succeeds with fewer outdated values.
     fn improve(&mut self, search: &mut Search, best: &Attempt) -> Result<Option<Attempt>, String> {
         let (mut left, mut symptoms) =
             (best.flow.mended(&best.evidence), BTreeSet::from([best.symptom()]));
-        let (mut tried, end) = (Vec::new(), MOST_ATTEMPTS.min(search.attempts + MOST_AT_STEP));
+        let most = if best.evidence.doubt.is_some() { MOST_AT_DOUBT } else { MOST_AT_STEP };
+        let (mut tried, end) = (Vec::new(), MOST_ATTEMPTS.min(search.attempts + most));
         while search.attempts < end
             && let Some(reading) = left.iter().find(|it| !tried.contains(*it)).cloned()
         {
             let next = self.attempt(search, &reading, best.reach().saturating_add(1))?;
-            if next.reach() > best.reach() || next.stuck.is_none() {
+            if next.reach() > best.reach() || next.reach() == usize::MAX {
                 return Ok(Some(next));
             }
             // A step may need several mends. The first proposal is the certain one, so the others build on it.
@@ -126,44 +180,50 @@ impl Student<'_, '_> {
         goal: usize,
     ) -> Result<Attempt, String> {
         let (flow, began) = (self.flows.read_as(search.flow, reading), self.bench.now());
-        let mut both = vec![self.whole_replay(&flow)?];
-        if both[0].0.step().is_none_or(|it| it >= goal) {
-            both.push(self.whole_replay(&flow)?);
+        let mut both = vec![self.whole_replay(search, &flow)?];
+        if both[0].reach[0] >= goal {
+            both.push(self.whole_replay(search, &flow)?);
         }
-        let reach = |it: &Replay| it.step().unwrap_or(usize::MAX);
-        both.sort_by_key(|it| std::cmp::Reverse(reach(&it.0)));
-        (search.attempts, search.passed) =
-            (search.attempts + 1, search.passed.max(reach(&both[0].0)));
+        both.sort_by_key(|it| std::cmp::Reverse((it.reach[1], it.reach[0])));
+        search.attempts += 1;
         let took = self.bench.now().since(began) / 2;
         let (step, stuck) =
-            both.last_mut().map(|it| (reach(&it.0), it.2.take())).unwrap_or_default();
+            both.last_mut().map(|it| (it.reach[1], it.stuck.take())).unwrap_or_default();
         let change = self.bench.settle(true)?;
         if flow.needs_scripts() {
-            self.fetch_scripts(search, &flow, &both[0].1)?;
+            self.fetch_scripts(search, &flow, &both[0].answers)?;
         }
+        let mut doubts = Vec::from_iter(both.iter().flat_map(|it| it.doubts.clone()));
+        doubts.sort_by_key(|it| it.step);
+        doubts.dedup_by_key(|it| it.step);
         let evidence = Evidence {
-            replays: both.into_iter().map(|it| (it.0, it.1)).collect(),
+            replays: both.into_iter().map(|it| (it.replay, it.answers)).collect(),
             failure: stuck.as_ref().map(|it| (step, it.0.difference.clone())),
-            has_passed: search.passed > step,
             mail: self.bench.mail(),
             scripts: search.scripts.values().cloned().collect(),
+            ..Evidence::default()
         };
-        Ok(Attempt { flow, evidence, stuck, took, change })
+        let mut attempt = Attempt { flow, evidence, stuck, doubts, took, change };
+        search.focus(&mut attempt);
+        Ok(attempt)
     }
 
-    fn whole_replay(&mut self, flow: &Arc<Flow>) -> Result<Ended, String> {
-        let (mut replay, mut answers) = (self.begin(flow.clone()), Vec::new());
-        while replay.step().is_some() {
+    fn whole_replay(&mut self, search: &mut Search, flow: &Arc<Flow>) -> Result<Ended, String> {
+        let (mut replay, mut answers, mut stuck) = (self.begin(flow.clone()), Vec::new(), None);
+        while replay.step().is_some() && stuck.is_none() {
             match self.bench.step(&mut replay)? {
                 Ok(answer) => answers.push(answer),
-                Err(stuck) => {
-                    answers.extend(stuck.answer.clone());
-                    let output = self.bench.state_of_server(&stuck);
-                    return Ok((replay, answers, Some((stuck, output))));
+                Err(it) => {
+                    answers.extend(it.answer.clone());
+                    let output = self.bench.state_of_server(&it);
+                    stuck = Some((it, output));
                 }
             }
         }
-        Ok((replay, answers, None))
+        let (doubts, failed) = (replay.doubts(&answers), replay.step().unwrap_or(usize::MAX));
+        let reach = [search.first_open(&doubts).map_or(failed, |it| it.step), failed];
+        search.passed = [0, 1].map(|it| search.passed[it].max(reach[it]));
+        Ok(Ended { replay, answers, stuck, doubts, reach })
     }
 
     /// Fetches the scripts that some answers name, and those that these scripts load.
@@ -195,5 +255,12 @@ impl Student<'_, '_> {
     }
 }
 
-/// A replay at its end, its answers, and its failure.
-type Ended = (Replay, Vec<Response>, Option<(Stuck, String)>);
+/// A replay at its end.
+struct Ended {
+    replay: Replay,
+    answers: Vec<Response>,
+    stuck: Option<(Stuck, String)>,
+    doubts: Vec<Doubt>,
+    /// Its part of [`Search::passed`].
+    reach: [usize; 2],
+}

@@ -38,13 +38,15 @@ pub(super) struct Student<'s, 'l> {
     /// The flows so far, in the readings that work.
     pub(super) read: Vec<Arc<Flow>>,
     pub(super) in_turns: InTurns,
+    /// See [`Studied::doubts`].
+    pub(super) doubts: Vec<(StepId, String)>,
     replays: u64,
 }
 
 impl<'s, 'l> Student<'s, 'l> {
     pub(super) fn new(flows: &'s Flows, bench: Bench<'s, 'l>) -> Self {
         let (trials, prompt_trials, changes, refused_repetitions, visits) = Default::default();
-        let (forms, marks, read, in_turns, replays) = Default::default();
+        let (forms, marks, read, in_turns, doubts, replays) = Default::default();
         let references = References::beside(bench.file_names());
         Student {
             flows,
@@ -59,6 +61,7 @@ impl<'s, 'l> Student<'s, 'l> {
             marks,
             read,
             in_turns,
+            doubts,
             replays,
         }
     }
@@ -75,6 +78,7 @@ impl<'s, 'l> Student<'s, 'l> {
             return Ok(Studied {
                 readings,
                 failure,
+                doubts: self.doubts,
                 extent: Extent::with_old_side(),
                 ..Studied::default()
             });
@@ -130,7 +134,8 @@ impl<'s, 'l> Student<'s, 'l> {
         if self.try_detours(&mut studied).is_err() {
             studied.extent.leave_out_detours();
         }
-        Ok(Studied { in_turns: Some(self.in_turns), ..studied })
+        let answers = self.answers_to_show(&studied);
+        Ok(Studied { in_turns: Some(self.in_turns), doubts: self.doubts, answers, ..studied })
     }
 
     /// Tries the detours of all flows. Those that may leave the system unusable come last.
@@ -140,7 +145,7 @@ impl<'s, 'l> Student<'s, 'l> {
         let awaits_late_work = take(&mut self.bench.awaits_late_work);
         all.clone().try_for_each(|flow| self.read_pages(flow, studied))?;
         // Those replays may have met the items of others, too.
-        studied.values.private = self.bench.seen.private(self.in_turns.has_failure);
+        studied.values.private = self.bench.seen.private(self.in_turns.has_failure());
         self.bench.awaits_late_work = awaits_late_work;
         all.clone().try_for_each(|flow| self.try_orders(flow, studied))?;
         self.bench.awaits_late_work = false;
@@ -338,7 +343,7 @@ impl<'s, 'l> Student<'s, 'l> {
 
     /// Makes the next step of a replay, and returns it. Returns nothing at the end, and once any step has failed.
     fn take_turn(&mut self, flow: usize, replay: &mut Replay) -> Result<Option<StepId>, String> {
-        let step = replay.step().filter(|_| !self.in_turns.has_failure);
+        let step = replay.step().filter(|_| !self.in_turns.has_failure());
         let Some(step) = step.map(|step| StepId { flow, step }) else { return Ok(None) };
         let answer = self.bench.step(replay)?;
         Ok(answer.inspect_err(|it| self.in_turns.note_failure(step, it)).ok().map(|_| step))
