@@ -103,3 +103,34 @@ fn a_recording_that_fails_is_shown_and_one_line_repairs_it() {
     );
     run("run stormglass.toml --seed 0", 0, &["passed"]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn refusals_with_status_200_are_mended_or_get_a_warning() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
+    let note = r#"{"seq": 1, "text": "I like this board"}"#;
+    let entries = [
+        entry("POST", "/add", (None, r#"{"word": "spring", "text": "I like this board"}"#), note),
+        entry("POST", "/prove", (None, r#"{"proof": 17}"#), "{}"),
+        entry("POST", "/like", (None, r#"{"note": 1}"#), note),
+    ];
+    write("join.har", &json!({ "log": { "entries": entries } }).to_string());
+    write("club.py", include_str!("board.py"));
+    write("stormglass.toml", &format!("{MANIFEST}\nfaults.only = []"));
+    let listed = stormglass(folder.path(), "flow");
+    for part in [
+        "word ← fresh",
+        "→ 200 {\"errors\": [\"wrong proof\"]}\n        WARNING: unlike in the recording, its answer has `errors`\n   3  POST /like",
+        "note ← `seq` in answer 1",
+    ] {
+        assert!(listed.out.contains(part), "{part}: {}{}", listed.out, listed.errors);
+    }
+    assert_eq!((listed.code, listed.out.matches("WARNING").count()), (0, 1));
+    let ran = stormglass(folder.path(), "run stormglass.toml --seed 0");
+    assert!(
+        ran.out.contains("step 2 of `join` (POST /prove) may not replay as recorded"),
+        "{}",
+        ran.out
+    );
+}

@@ -7,7 +7,7 @@ use std::ops::Range;
 use crate::html::Tag;
 use crate::json::{self, Leaf};
 use crate::words::{may_be_escaped, occurrences, shown};
-use crate::{Headers, header, html, url};
+use crate::{Headers, csrf, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
 pub(crate) struct Field {
@@ -153,7 +153,7 @@ impl<'a> Document<'a> {
             let name = match &*tag.name {
                 "option" => select,
                 // Only a script reads an input without a name.
-                "input" => tag.get("name").or(tag.get("id")),
+                "input" => tag.get("name").or(tag.get("id").filter(|it| !csrf::is_key(it))),
                 _ => tag.get("name"),
             };
             if let Some((name, value)) =

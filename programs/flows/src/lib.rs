@@ -59,7 +59,7 @@ pub use {
     recording::{Dropped, Obstacle},
     replay::{Progress, Replay, Request},
     scripts::{excerpt_of_script, scripts_in},
-    secrets::{Secret, secret_values},
+    secrets::{Secret, secret_values, without_tokens},
     sight::{Sign, shows},
     sign::Signature,
     suite::Test,

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::document::{Document, Places, header_links};
 use crate::json::ANY;
+use crate::typed::SHORTEST_INNER;
 use crate::words::{is_distinctive, is_id, is_number, is_uuid, letters, noun};
 use crate::{header, scripts, url};
 
@@ -303,15 +304,19 @@ fn link_offers<'l>(
     offers
 }
 
-/// The end of a text after the last word that may belong to a typed value.
-fn after_typed<'t>(text: &'t str, typed: &[String]) -> &'t str {
-    let is_typed = |word: &str| {
-        let own = letters(word);
-        own.len() >= 3 && typed.iter().any(|it| letters(it).ends_with(&own))
+/// The start of the part of a text that follows the last typed value in it, but at least `start`.
+fn after_typed(text: &str, start: usize, typed: &[String]) -> usize {
+    const LONGEST: usize = 200;
+    let ends_word = |at: &usize| {
+        text[..*at].ends_with(char::is_alphanumeric)
+            && !text[*at..].starts_with(char::is_alphanumeric)
     };
-    let mut words = text.split(|it: char| !it.is_alphanumeric());
-    let end = words.rfind(|it| is_typed(it)).and_then(|it| Some(text.rfind(it)? + it.len()));
-    &text[end.unwrap_or(0)..]
+    let ends_typed = |at: &usize| {
+        let before = letters(&text[text.floor_char_boundary(at.saturating_sub(LONGEST))..*at]);
+        typed.iter().any(|it| it.len() >= SHORTEST_INNER && before.ends_with(&letters(it)))
+    };
+    let mut ends = (start..text.len()).filter(|it| text.is_char_boundary(*it)).filter(ends_word);
+    ends.rfind(ends_typed).unwrap_or(start)
 }
 
 /// Locates a token by the text before it, as in a script or a plain answer. The `typed` values differ between replays.
@@ -334,7 +339,7 @@ pub(crate) fn in_text(
             false => before,
         };
         let before = before.rfind('<').map_or(before, |tag| &before[tag..]);
-        let before = after_typed(before, typed).to_owned();
+        let before = text[after_typed(&text[..at], at - before.len(), typed)..at].to_owned();
         let locator = Locator::Text { before, end: text[end..].chars().next() };
         locator.find(document, value).iter().any(|found| found.value == value).then_some(locator)
     })

@@ -64,7 +64,7 @@ impl Marks {
         !self.0.is_subset(&usual.0)
     }
 
-    /// Those that another answer lacks, spelled as `.class`, `?parameter`, `key:` or `flag: true`.
+    /// The marks that another answer lacks, spelled as `.class`, `?parameter`, `key:` or `flag: true`.
     pub(crate) fn without<'m>(&'m self, other: &'m Self) -> impl Iterator<Item = &'m str> {
         self.0.difference(&other.0).map(String::as_str)
     }

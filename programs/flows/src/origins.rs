@@ -132,9 +132,14 @@ impl Flow {
 
     /// The texts of an HTML page that no recorded page has, such as an error below a form.
     pub fn unrecorded_texts(&self, page: &str) -> Vec<String> {
-        let exchanges = self.recording.iter().flat_map(|it| &it.exchanges);
-        let mut known = BTreeSet::from_iter(exchanges.flat_map(|it| texts(&it.answer)));
-        texts(page).into_iter().filter(|it| known.insert(it.clone())).collect()
+        let known = self.recording.as_ref().map(|own| {
+            own.texts
+                .get_or_init(|| own.exchanges.iter().flat_map(|it| texts(&it.answer)).collect())
+        });
+        let mut seen = BTreeSet::new();
+        let is_new =
+            |it: &String| known.is_none_or(|all| !all.contains(it)) && seen.insert(it.clone());
+        texts(page).into_iter().filter(is_new).collect()
     }
 
     /// True if it sends an id that a script may have.

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::OnceLock;
 
 use stormglass_http::har::is_token;
 
@@ -25,6 +26,8 @@ pub(crate) struct Recording {
     pub dropped: Vec<Dropped>,
     /// The ids in its scripts.
     pub built: BTreeMap<String, Built>,
+    /// The texts of all its pages, once a message has needed them.
+    pub texts: OnceLock<BTreeSet<String>>,
 }
 
 /// The name of an id, and the entry of its script.
@@ -168,7 +171,7 @@ impl Recording {
             )));
         }
         tell_apart(&mut steps);
-        Ok(Self { exchanges, steps, dropped, built })
+        Ok(Self { exchanges, steps, dropped, built, texts: OnceLock::new() })
     }
 
     /// The answer of each step.

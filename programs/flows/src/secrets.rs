@@ -136,6 +136,15 @@ pub(crate) fn find(exchanges: &[Exchange]) -> Vec<Secret> {
     secrets
 }
 
+/// An answer without the tokens that its JSON has.
+pub fn without_tokens(answer: &str) -> String {
+    let (mut text, leaves) = (answer.to_owned(), json::leaves(answer).unwrap_or_default());
+    for leaf in leaves.into_iter().rev().filter(|it| is_secret(it.key(), &it.value)) {
+        text.replace_range(leaf.span, "\"…\"");
+    }
+    text
+}
+
 /// The passwords and tokens of a recording, in the forms in which programs send and print them.
 pub fn secret_values(exchanges: &Exchanges) -> BTreeSet<String> {
     let (mut all, mut typed) = (BTreeSet::new(), BTreeSet::new());

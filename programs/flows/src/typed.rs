@@ -81,7 +81,7 @@ pub(crate) fn typed_values(
 }
 
 /// True for a write, and for a read with a token against forgery, which only an action needs.
-fn acts(step: &Step) -> bool {
+pub(crate) fn acts(step: &Step) -> bool {
     let is_token = |slot: &Slot| {
         slot.place == Place::Query
             && !slot.value.is_empty()
@@ -124,6 +124,10 @@ impl Typist<'_, '_> {
             || is_password_key(name)
             || is_choice(name)
         {
+            return;
+        }
+        // The results of a search show its words, too.
+        if ends_with_any(name, &["q", "query", "search", "term"]) && !slot.value.contains('{') {
             return;
         }
         let runs = slot.value.rsplit(|it: char| !it.is_alphanumeric() && !" ,-".contains(it));

@@ -102,7 +102,10 @@ pub(crate) fn noun(name: &str) -> Option<String> {
     }
     words.retain(|word| !ID_WORDS.contains(&word.as_str()));
     let word = words.pop()?;
-    let word = word.strip_suffix("id").filter(|_| may_be_id_key(&word)).unwrap_or(&word);
+    let word = word
+        .strip_suffix("id")
+        .filter(|_| may_be_id_key(name) && !is_id_key(name))
+        .unwrap_or(&word);
     Some(word.trim_end_matches(['s', 'e', 'i', 'y']).to_owned())
 }
 

@@ -300,6 +300,8 @@ fn frameworks_need_no_procfile() {
             "web",
             &["-S 0.0.0.0:8000 -t .\"", "left out `watch"][..],
         ),
+        (&["config.ru ", "Gemfile "], "web", &["bundle exec rackup -o 0.0.0.0 -p 8000"]),
+        (&["app.psgi "], "web", &["plackup --listen 0.0.0.0:8000"]),
         (&["artisan ", "public/index.php "], "migrate web", &["-t public", "migrate --force"]),
         (&["artisan ", QUEUE, SCHEDULE], "migrate worker scheduler", &["queue:work"]),
         (
@@ -321,6 +323,22 @@ fn frameworks_need_no_procfile() {
         assert_eq!(Vec::from_iter(names).join(" "), nodes, "{text}");
         assert_has(&text, parts);
     }
+}
+
+#[test]
+fn php_with_the_drivers_of_two_databases_gets_mysql_first() {
+    let text = draft_of(&["index.php pg_connect()", "inc/db.php mysqli_connect()"]);
+    assert!(
+        text.find("inc/db.php has mysqli").unwrap() < text.find("index.php has pgsql").unwrap()
+    );
+}
+
+#[test]
+fn a_local_host_without_a_server_gets_a_note() {
+    assert_has(
+        &draft_of(&[".env PG_HOST=127.0.0.1"]),
+        &["PG_HOST of .env names localhost", "--with"],
+    );
 }
 
 #[test]

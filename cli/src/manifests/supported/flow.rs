@@ -18,7 +18,7 @@ use crate::screen::lines;
 use crate::session::Session;
 
 const DISTURBED: &str =
-    "        fails if two replays take turns, so they share data, and fewer checks apply";
+    "        fails when two replays take turns: they share data, so fewer checks apply";
 const DOUBTED: [&str; 2] = [
     "  A step with a warning, or the write before it, was probably refused or has reached another item.",
     "  Check the values that it sends as recorded. With --write, the recording becomes a file that you can edit.",

@@ -32,7 +32,7 @@ pub struct Evidence {
     pub failure: Option<(usize, Option<Difference>)>,
     /// A doubt about an earlier step, which is to be mended first.
     pub doubt: Option<Doubt>,
-    /// That step has succeeded before.
+    /// The doubted step, or else the failed step, has succeeded before.
     pub has_passed: bool,
     /// All messages that the application has sent to the outside world.
     pub mail: Vec<Arc<str>>,
@@ -118,12 +118,19 @@ impl<'c> Comparison<'c> {
             if covered == Some((spot.step, spot.slot))
                 || !word.is_literal()
                 || mended.contains(&word.identity())
-                // A later step may mean another item by the same small id.
-                || !seen.insert((word.identity(), (word.range.len() < LONG).then_some(spot.step)))
             {
                 continue;
             }
-            let mends = match self.in_form(&spot, &word).or_else(|| self.in_answer(&spot, &word)) {
+            // A later step may mean another item by the same small id.
+            let is_small_id = word.range.len() < LONG
+                && is_number(word.text())
+                && (word.slot.place == Place::Path || may_be_id_key(word.key));
+            let field = self.in_form(&spot, &word);
+            if !seen.insert((word.identity(), is_small_id.then_some(spot.step))) && field.is_none()
+            {
+                continue;
+            }
+            let mends = match field.or_else(|| self.in_answer(&spot, &word)) {
                 Some(it) => Vec::from_iter((it.value != word.text()).then(|| it.mend(&spot))),
                 None => self
                     .in_link(&spot, &word)
@@ -141,14 +148,13 @@ impl<'c> Comparison<'c> {
     /// The field that a browser has sent back, if the latest page with such a field has another value in the replay.
     fn in_form(&self, spot: &Spot, word: &Word) -> Option<Sighting> {
         let Slot { key, place: Place::Body, .. } = word.slot else { return None };
+        let is_made = word.text().contains(|it: char| it.is_ascii_digit()) && !is_password_key(key);
+        (word.is_whole() && is_made).then_some(())?;
         let has_field = |page: &Document| page.fields.iter().any(|it| it.name == *key);
         let step = self.recorded[..spot.step].iter().rposition(has_field)?;
-        // Of several values, the user has chosen one. A text that the application has not made is not sent back by chance.
+        // Of several values, the user has chosen one.
         let mut fields = self.recorded[step].fields.iter().filter(|it| it.name == *key);
-        let is_made = word.text().contains(|it: char| it.is_ascii_digit()) && !is_password_key(key);
-        if !word.is_whole() || !is_made || !fields.all(|it| it.value == word.text()) {
-            return None;
-        }
+        fields.all(|it| it.value == word.text()).then_some(())?;
         let offer = Offer { locator: Locator::Field(key.clone()), key: key.clone(), nouns: vec![] };
         self.sighting((step, spot.step), word.text(), offer).filter(|it| it.value != word.text())
     }
@@ -166,7 +172,12 @@ impl<'c> Comparison<'c> {
         let mut all = Vec::from_iter(self.sightings(spot, word, &agrees));
         // A name such as `pid` does not tell its kind, so it may mean any item that the flow has made.
         if all.is_empty() && may_be_id_key(word.key) && !is_id_key(word.key) {
-            all.extend(self.sightings(spot, word, &|step, it| self.is_new_id(step, it)));
+            all.extend(self.sightings(spot, word, &|_, it| is_id_key(&it.key)));
+            // If a list has the id in all replays, the user has probably chosen a seeded item.
+            let is_seeded = all
+                .iter()
+                .any(|it| self.flow.steps()[it.step].is_query() && it.value == word.text());
+            all.retain(|it| !is_seeded && self.is_new_id(it.step, &it.offer));
             all.sort_by_key(|it| spot.step - it.step);
         }
         // A list may still have a small id, which then belongs to an earlier replay.

@@ -20,7 +20,7 @@ use crate::flow::{Flow, Step};
 use crate::locator::Locator;
 use crate::source::Channel;
 use crate::template::{Piece, Place, Slot};
-use crate::typed::{Typed, typed_values};
+use crate::typed::{Typed, acts, typed_values};
 use crate::words::{is_distinctive, is_id, letters, noun};
 
 /// A value with so many characters is not equal to another by chance.
@@ -231,10 +231,15 @@ impl Flow {
         let unbound = Vec::from_iter(suspects.iter().flat_map(|it| self.without_guesses(*it, *it)));
         let [mut fresh, mut kept] = self.other_freshness(step);
         fresh.rotate_right(1);
-        // A page shows a recorded text even if only an earlier replay has saved it.
-        let hides_doubt = |it: &Mend| matches!(it, Mend::Keep(spot) if spot.word(self.steps()).is_some_and(|it| Some(it.text()) == typed.map(String::as_str)));
+        // A page shows a recorded text even if only an earlier replay has saved it. A search saves nothing.
+        let saved = typed.filter(|it| self.first_use(it).is_some_and(|it| acts(&self.steps()[it])));
+        let hides_doubt = |mend: &Mend| {
+            let Mend::Keep(spot) = mend else { return false };
+            spot.word(self.steps()).zip(saved).is_some_and(|(word, it)| word.text() == it)
+        };
         kept.retain(|all| !all.iter().any(hides_doubt));
         match has_passed {
+            true if typed.is_some() => [taken, fresh, unbound].concat(),
             true => [fresh, taken, unbound].concat(),
             false => [taken, self.without_digits(step), kept, unbound, fresh].concat(),
         }

@@ -23,25 +23,23 @@ fn a_refusal_with_the_usual_status_is_doubted() {
         (r#"{"id": 1}"#, "no way", "its answer is plain text"),
         (r#"{"id": 1}"#, r#"{"errors": ["no"]}"#, "its answer has `errors`"),
         (r#"{"id": 1}"#, r#"{"message": "no"}"#, "its answer lacks `id`"),
-        (r#"{"ok": true}"#, r#"{"ok": false}"#, "its answer lacks `ok: true`"),
-        (
-            r#"{"errno": 0}"#,
-            r#"{"errno": 9}"#,
-            r#"its answer says "errno: 9" instead of "errno: 0""#,
-        ),
-        ("saved", "refused", r#"its answer says "refused" instead of "saved""#),
+        (r#"{"ok": true}"#, r#"{"ok": false}"#, r#"its answer says "ok: false""#),
+        (r#"{"errno": 0}"#, r#"{"errno": 9}"#, r#"its answer says "errno: 9""#),
+        (r#"{"code": 200}"#, r#"{"code": 401}"#, r#"its answer says "code: 401""#),
+        ("1", "-1", r#"its answer says "-1""#),
+        ("saved", "refused", r#"its answer says "refused""#),
         ("<p>a</p>", "<p class=form-error>a</p>", "its page has the class `form-error`"),
         (
             "<title>Bug 1 saved</title>",
             "<title>Collision</title>",
-            r#"its answer says "Collision" instead of "Bug 1 saved""#,
+            r#"its answer says "Collision""#,
         ),
     ] {
         let flow = recorded(&[("POST /a", &format!("200 || {old}"))]);
         assert_eq!(doubt(&flow, &[&format!("200 || {new}")]), Some(format!("1: {expected}")));
     }
     let flow = recorded(&[("POST /a", "302 | Location: /?page=list")]);
-    let expected = r#"1: its answer says "page=login" instead of "page=list""#;
+    let expected = r#"1: its answer says "login""#;
     assert_eq!(doubt(&flow, &["302 | Location: /?page=login"]).unwrap(), expected);
 }
 
@@ -53,6 +51,11 @@ fn other_ids_counts_and_fresh_values_are_not_doubted() {
         ("<title>Bug 1: Printer jams</title>", "<title>Bug 20: <0></title><a class=next></a>"),
         ("", "<title>The browser has left this page out</title>"),
         ("7", "20"),
+        (
+            r#"{"result": 7, "rows": [1], "next": "/2"}"#,
+            r#"{"result": 20, "rows": [], "next": null}"#,
+        ),
+        ("<ul></ul>", "<ul><a class=btn-danger></a></ul>"),
     ] {
         let flow = recorded(&[("POST /a || title=Printer+jams", &format!("200 || {old}"))]);
         assert_eq!(doubt(&flow, &[&format!("200 || {new}")]), None, "{new}");

@@ -340,3 +340,26 @@ fn a_read_may_succeed_although_it_has_failed_in_the_recording() {
     let flow = recorded(&[("GET /news", "502")]);
     mended(&flow, &evidence(&flow, &[&["200"]]), 0).sends(&[], "200");
 }
+
+#[test]
+fn a_short_name_may_mean_an_item_of_a_seeded_list() {
+    let (list, new) = (r#"200 || [{"id": 1}]"#, |id: u8| format!(r#"200 || {{"id": {id}}}"#));
+    let flow =
+        recorded(&[("POST /users", &new(1)), ("GET /kinds", list), ("POST /a || cid=1", "200")]);
+    assert_eq!(flow.mended(&evidence(&flow, &[&[&new(3), list, "200"]])), []);
+}
+
+#[test]
+fn the_text_before_a_value_has_no_typed_value() {
+    for page in ["<li data-task-id=$>", "?p=<0>&amp;task_id=$ "] {
+        let [old, new, next] =
+            ["7", "8", "12"].map(|it| format!("200 || {}", page.replace('$', it)));
+        let flow = recorded(&[
+            ("POST / || title=My_task", &old.replace("<0>", "My_task")),
+            ("POST /a || task_id=7", "200"),
+        ]);
+        mended(&flow, &evidence(&flow, &[&[&new, "200"]]), 0)
+            .sends(&[], &next)
+            .sends(&["task_id=12"], "200");
+    }
+}

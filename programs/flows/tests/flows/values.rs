@@ -289,6 +289,16 @@ fn an_input_for_a_password_makes_its_value_a_secret() {
         flow.secrets()[0].to_string(),
         "entry 2 (POST https://localhost:3000/): the field `p`"
     );
+    let login = recorded(&[
+        ("GET /", "200 || <input type=password name=p>"),
+        ("POST / || p=4711&secret1=secret", "200"),
+    ]);
+    let written = login.converted(&["4711".to_owned(), "secret".to_owned()]).unwrap().to_string();
+    assert!(!written.contains("4711") && written.contains("secret1"), "{written}");
+    assert_eq!(
+        stormglass_flows::without_tokens(r#"{"token": "a1b2c3d4e5", "id": 7}"#),
+        r#"{"token": "…", "id": 7}"#
+    );
 }
 
 #[test]

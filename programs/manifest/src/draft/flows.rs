@@ -96,7 +96,7 @@ pub(super) fn write(found: &Recordings, server: Option<&str>, has_checks: bool, 
     if server.is_none() && !recordings.is_empty() {
         draft
             .notes
-            .push("found no web server for the flows; uncomment [clients], and set its url".into());
+            .push("found no web server for the flows; uncomment [clients] and set its url, or write a Procfile and draft again".into());
     }
     draft.text += &format!("\n{}", if server.is_some() { table } else { commented(&table) });
 }

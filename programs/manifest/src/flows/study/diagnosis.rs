@@ -1,7 +1,7 @@
 //! Describes a step that fails without any fault, beside its recording.
 
 use stormglass_decoders::secrets::masked;
-use stormglass_flows::{Evidence, Flow, Origin, Replay, Request, Suspicion};
+use stormglass_flows::{Evidence, Flow, Origin, Replay, Request, Suspicion, without_tokens};
 use stormglass_http::{Response, header};
 
 use super::Studied;
@@ -37,7 +37,9 @@ fn answer_line(Response { status, headers, body, .. }: &Response, flow: &Flow) -
     let text = String::from_utf8_lossy(body);
     match header(headers, "location") {
         Some(place) => format!("→ {status} to {place}"),
-        None if !text.trim_start().starts_with('<') => format!("→ {status} {text}"),
+        None if !text.trim_start().starts_with('<') => {
+            format!("→ {status} {}", without_tokens(&text))
+        }
         None => match flow.unrecorded_texts(&text).join(" | ") {
             news if news.is_empty() => format!("→ {status}, a page"),
             news => format!("→ {status}, a page that says: {news}"),

@@ -88,7 +88,7 @@ pub(crate) struct Studied {
     pub(crate) failure: Option<String>,
     /// The steps that succeed with answers unlike the recorded ones, each with the difference.
     pub(crate) doubts: Vec<(StepId, String)>,
-    /// The answers of those steps, and of the writes that change no compared data.
+    /// The answers of the doubted steps, and of the writes that change no compared data.
     pub(crate) answers: Vec<(StepId, String)>,
     /// The status and the form of each step's success, if all trials have agreed on them.
     forms: Vec<(StepId, u16, Form)>,

@@ -61,7 +61,7 @@ impl Search {
 
     /// Chooses the difference that the next mends of an attempt are about.
     fn focus(&self, attempt: &mut Attempt) {
-        let failed = attempt.evidence.failure.as_ref().map_or(usize::MAX, |it| it.0);
+        let failed = attempt.failed();
         attempt.evidence.doubt =
             self.first_open(&attempt.doubts).filter(|it| it.step < failed).cloned();
         let passed = self.passed[usize::from(attempt.evidence.doubt.is_none())];
@@ -70,10 +70,14 @@ impl Search {
 }
 
 impl Attempt {
+    /// The step at which it has failed.
+    fn failed(&self) -> usize {
+        self.evidence.failure.as_ref().map_or(usize::MAX, |it| it.0)
+    }
+
     /// The step at which it has failed, or has an open doubt.
     fn reach(&self) -> usize {
-        let doubted = self.evidence.doubt.as_ref().map(|it| it.step);
-        doubted.or(self.evidence.failure.as_ref().map(|it| it.0)).unwrap_or(usize::MAX)
+        self.evidence.doubt.as_ref().map_or(self.failed(), |it| it.step)
     }
 
     /// Differs if a step fails for another reason. The words of a page are too changeable for that.
@@ -122,10 +126,11 @@ impl Student<'_, '_> {
 
     fn best_attempt(&mut self, flow: usize) -> Result<Attempt, String> {
         let search = &mut Search { flow, ..Search::default() };
-        let (mut best, mut accepted) = (self.attempt(search, &Reading::default(), 0)?, None);
+        let mut best = self.attempt(search, &Reading::default(), 0)?;
+        let mut furthest = (0, Reading::default());
         loop {
-            if best.stuck.is_none() {
-                accepted = Some(best.flow.reading().clone());
+            if best.failed() >= furthest.0 {
+                furthest = (best.failed(), best.flow.reading().clone());
             }
             let before = search.attempts;
             if let Some(better) = self.improve(search, &best)? {
@@ -134,14 +139,13 @@ impl Student<'_, '_> {
                 search.tolerated.0.push(doubt);
                 search.tolerated.1 += search.attempts - before;
                 search.focus(&mut best);
+            } else if best.failed() < std::mem::take(&mut furthest.0) {
+                // A doubt may be wrong, so its mend must not end in an earlier failure.
+                search.tolerated.1 = MOST_IN_VAIN;
+                best = self.attempt(search, &furthest.1, 0)?;
             } else {
-                break;
+                return Ok(best);
             }
-        }
-        // A doubt may be wrong, so its mend must not cost a flow that the application accepts.
-        match accepted.filter(|_| best.stuck.is_some()) {
-            Some(reading) => self.attempt(search, &reading, 0),
-            None => Ok(best),
         }
     }
 
@@ -184,7 +188,9 @@ impl Student<'_, '_> {
         if both[0].reach[0] >= goal {
             both.push(self.whole_replay(search, &flow)?);
         }
-        both.sort_by_key(|it| std::cmp::Reverse((it.reach[1], it.reach[0])));
+        // The very first replay may miss data that the recording had.
+        let doubts = both.last().map(|it| it.doubts.clone()).unwrap_or_default();
+        both.sort_by_key(|it| std::cmp::Reverse(it.reach[1]));
         search.attempts += 1;
         let took = self.bench.now().since(began) / 2;
         let (step, stuck) =
@@ -193,9 +199,6 @@ impl Student<'_, '_> {
         if flow.needs_scripts() {
             self.fetch_scripts(search, &flow, &both[0].answers)?;
         }
-        let mut doubts = Vec::from_iter(both.iter().flat_map(|it| it.doubts.clone()));
-        doubts.sort_by_key(|it| it.step);
-        doubts.dedup_by_key(|it| it.step);
         let evidence = Evidence {
             replays: both.into_iter().map(|it| (it.replay, it.answers)).collect(),
             failure: stuck.as_ref().map(|it| (step, it.0.difference.clone())),
@@ -261,6 +264,6 @@ struct Ended {
     answers: Vec<Response>,
     stuck: Option<(Stuck, String)>,
     doubts: Vec<Doubt>,
-    /// Its part of [`Search::passed`].
+    /// The first step with an open doubt or a failure, and the first failed step.
     reach: [usize; 2],
 }
