@@ -2,6 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use crate::cookies::Jar;
 use crate::document::Document;
@@ -18,6 +19,9 @@ use crate::words::{
     occurrences,
 };
 use crate::{csrf, header, url};
+
+/// After so long, a clock that counts seconds has moved on.
+const USERS_PAUSE: Duration = Duration::from_millis(1100);
 
 /// The steps of a flow, and the origins of their variable values.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -100,6 +104,9 @@ pub(crate) fn plan(recording: &Recording, documents: &[Document], reading: &Read
             (step.expected.status, step.expected.redirect) = (None, None);
         }
         step.expected.is_polled |= reading.0.contains(&Mend::Poll(index));
+        if reading.0.contains(&Mend::Wait(index)) {
+            step.wait = USERS_PAUSE;
+        }
         binder.plan.steps.push(step);
     }
     if !reading.0.contains(&Mend::NoAuthorization) {
@@ -319,16 +326,26 @@ impl Binder<'_, '_> {
     /// The latest form that has a value under its name, or for a time also the latest JSON. A script may have sent the
     /// value before, from an unknown place.
     fn latest_namesake(&mut self, slot: &Slot, needed_by: usize) -> Option<usize> {
-        let place = |page: &Document| {
+        // `parent.name` fits better than `name` alone.
+        let place = |page: &Document, needs_parent: bool| {
             let places = page.places_of(&slot.value).filter(|_| slot.place == Place::Body)?;
             let is_field = places.fields.iter().any(|nth| page.fields[*nth].name == slot.key);
             let mut leaves = places.leaves.iter().map(|nth| &page.leaves[*nth]);
-            let leaf = leaves.find(|it| it.key() == slot.name() && !is_id_key(it.key()));
+            let leaf = leaves.find(|it| {
+                it.key() == slot.name()
+                    && !is_id_key(it.key())
+                    && (!needs_parent || it.long_key() == slot.key)
+            });
             (is_field.then(|| Locator::Field(slot.key.clone())))
                 .or(leaf.map(|it| Locator::Json(it.path.clone())))
         };
+        let latest = |needs_parent| {
+            (0..needed_by)
+                .rev()
+                .find_map(|it| Some((it, place(&self.documents[it], needs_parent)?)))
+        };
         let (step, locator) =
-            (0..needed_by).rev().find_map(|it| Some((it, place(&self.documents[it])?)))?;
+            slot.key.contains('.').then(|| latest(true)).flatten().or_else(|| latest(false))?;
         Some(self.add_source(step, needed_by, locator, &slot.value))
     }
 

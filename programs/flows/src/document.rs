@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use crate::html::Tag;
 use crate::json::{self, Leaf};
-use crate::words::{may_be_escaped, occurrences, shown};
+use crate::words::{has_other_number, may_be_escaped, occurrences, shown};
 use crate::{Headers, csrf, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
@@ -79,6 +79,14 @@ impl<'a> Document<'a> {
             links: text.match_indices("http").filter_map(link).collect(),
             ..Self::plain(&[], text)
         }
+    }
+
+    /// The fields with a name. Without any, the name may have the id of an item, as `reply_7` has.
+    pub(crate) fn fields_named(&self, name: &str) -> impl Iterator<Item = &Field> {
+        let is_exact = self.fields.iter().any(|it| it.name == name);
+        self.fields.iter().filter(move |it| {
+            if is_exact { it.name == name } else { has_other_number(&it.name, name) }
+        })
     }
 
     pub(crate) fn places_of(&self, value: &str) -> Option<&Places> {

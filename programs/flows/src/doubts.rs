@@ -104,7 +104,9 @@ fn headline(answer: &Document, follows_write: bool) -> Option<String> {
 fn lasting_words<'h>(headline: &'h str, typed: &[String]) -> Vec<&'h str> {
     let is_typed = |word: &str| typed.iter().any(|it| letters(it).contains(&letters(word)));
     let tokens = headline.split(|it: char| !it.is_alphanumeric() && !"-_".contains(it));
-    let is_word = |it: &&str| it.chars().count() > 2 && !is_id(it) && !is_typed(it);
+    let is_word = |it: &&str| {
+        it.chars().count() > 2 && !is_id(it) && !it.contains(char::is_numeric) && !is_typed(it)
+    };
     match headline {
         "0" | "-1" | "no" => vec![headline],
         _ => tokens.filter(is_word).collect(),
@@ -160,7 +162,12 @@ impl Pair<'_, '_, '_> {
     /// `typed` has the fresh values of the replay.
     fn in_headline(&self, typed: &[String]) -> Option<Contrast> {
         let old = headline(self.old, self.follows_write)?;
-        let (new, old) = (headline(self.new, self.follows_write)?, lasting_words(&old, &[]));
+        let new = headline(self.new, self.follows_write)?;
+        // Data may follow a message.
+        if kind(self.old) == Some(Kind::Text) && old.len() > 1 && new.starts_with(&old) {
+            return None;
+        }
+        let old = lasting_words(&old, &[]);
         let news = Vec::from_iter(
             lasting_words(&new, typed).into_iter().filter(|it| !old.contains(it)).take(MOST_WORDS),
         );

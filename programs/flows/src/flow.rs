@@ -1,4 +1,5 @@
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_http::har;
 
@@ -41,6 +42,8 @@ pub struct Step {
     /// Each user has cookies and CSRF tokens of their own.
     pub(crate) user: usize,
     pub(crate) signature: Option<Signature>,
+    /// The pause before it.
+    pub(crate) wait: Duration,
     /// Overrules the guess whether it must take effect once.
     pub(crate) is_event: Option<bool>,
 }

@@ -26,6 +26,12 @@ impl Leaf {
     pub(crate) fn key(&self) -> &str {
         self.path.iter().rfind(|key| *key != ANY).map_or("", String::as_str)
     }
+
+    /// The two innermost keys. The parent tells what the id in `{"project": {"id": 7}}` is of.
+    pub(crate) fn long_key(&self) -> String {
+        let keys = Vec::from_iter(self.path.iter().filter(|key| *key != ANY).map(String::as_str));
+        keys[keys.len().saturating_sub(2)..].join(".")
+    }
 }
 
 /// Returns `None` unless the text is a JSON object or list.

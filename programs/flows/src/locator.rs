@@ -6,9 +6,9 @@ use std::ops::Range;
 use serde::{Deserialize, Serialize};
 
 use crate::document::{Document, Places, header_links};
-use crate::json::ANY;
+use crate::json::{ANY, is_id_as_key};
 use crate::typed::SHORTEST_INNER;
-use crate::words::{is_distinctive, is_id, is_number, is_uuid, letters, noun};
+use crate::words::{has_other_number, is_distinctive, is_id, is_number, is_uuid, letters, noun};
 use crate::{header, scripts, url};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -94,6 +94,11 @@ impl Locator {
         let mut found = self.find_any(document);
         found.retain(|found| !(found.value.is_empty() || found.is_bare && found.value == "null"));
         if matches!(self, Self::Segment { .. } | Self::Text { .. }) && !recorded.is_empty() {
+            // The counterpart of `reply_7` is `reply_8`.
+            let is_numbered = |it: &Found| has_other_number(&it.value, recorded);
+            if recorded.contains(['_', '-', '[']) && found.iter().any(is_numbered) {
+                found.retain(is_numbered);
+            }
             // `/items/new` is no counterpart of `/items/7`.
             let look = |text| (is_number(text), is_uuid(text));
             let mut alike = found.clone();
@@ -133,7 +138,7 @@ impl Locator {
             Self::Header(name) => Vec::from_iter(
                 header(document.headers, name).map(|value| Found::text(without_scheme(value), 0)),
             ),
-            Self::Field(name) => (document.fields.iter().filter(|field| field.name == *name))
+            Self::Field(name) => (document.fields_named(name))
                 .map(|it| Found { element: it.element.clone(), ..Found::text(&it.value, it.at) })
                 .collect(),
             Self::Segment { in_location, index, .. } => (links(document, *in_location).into_iter())
@@ -297,7 +302,9 @@ fn link_offers<'l>(
             offers.push(Offer { locator, key: "id".into(), nouns });
         }
         for (name, _) in url::parameters(link).filter(|(_, given)| given == value) {
-            let (key, nouns) = (name.clone(), Vec::from_iter(noun(&name)));
+            // `tickets.php?id=7` is about a ticket.
+            let of_script = || noun(segments.last()?.split('.').next()?);
+            let (key, nouns) = (name.clone(), Vec::from_iter(noun(&name).or_else(of_script)));
             offers.push(Offer { locator: Locator::Parameter { in_location, name }, key, nouns });
         }
     }
@@ -330,6 +337,8 @@ pub(crate) fn in_text(
     spellings.dedup();
     let places =
         spellings.iter().flat_map(|it| document.occurrences(it).map(|at| (at, at + it.len())));
+    // A key of JSON is no token, unless it is data.
+    let places = places.filter(|(_, end)| !text[*end..].starts_with("\":") || is_id_as_key(value));
     Vec::from_iter(places.take(8)).into_iter().filter_map(move |(at, end)| {
         // Digits belong to other ids or to times, which differ between replays.
         let stable = text[..at].chars().rev().take(24).take_while(|c| !c.is_ascii_digit());

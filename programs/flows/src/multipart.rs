@@ -84,13 +84,27 @@ pub(crate) fn written(body: &[u8], boundary: &str) -> Option<Vec<Part>> {
     Some(split(body, boundary)?.0.into_iter().map(part).collect())
 }
 
+/// Adds the headers of a part. Its name is a slot if it may have an id.
+fn push_head(template: &mut Template, head: &[u8]) {
+    const START: &str = " name=\"";
+    let parts = str::from_utf8(head).ok().and_then(|it| it.split_once(START));
+    match parts.and_then(|(before, rest)| Some((before, rest.split_once('"')?))) {
+        Some((before, (name, after))) if name.contains(|it: char| it.is_ascii_digit()) => {
+            template.push(format!("{before}{START}"));
+            template.push_slot(Place::Name, "", name, Encoding::Plain);
+            template.push(format!("\"{after}"));
+        }
+        _ => template.push(head),
+    }
+    template.push("\r\n\r\n");
+}
+
 /// Makes a slot of each field that is no file. `is_exact` is false if the recording stores the body as text.
 pub(crate) fn template(body: &[u8], boundary: &str, is_exact: bool) -> Option<Template> {
     let ((parts, rest), mut template) = (split(body, boundary)?, Template::default());
     template.push(format!("--{boundary}"));
     for (head, content) in parts {
-        template.push(head);
-        template.push("\r\n\r\n");
+        push_head(&mut template, head);
         let head = String::from_utf8_lossy(head);
         // Text cannot hold the bytes of a binary file.
         let is_garbled = |text: &str| text.contains(['\0', '\u{fffd}']);

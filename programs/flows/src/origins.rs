@@ -35,6 +35,8 @@ pub enum Suspicion {
     Signed(String),
     /// The value looks random, and has no known origin.
     Unexplained(String),
+    /// The value is sent as recorded, although the answer of the step with this number has another one.
+    Outdated(String, usize),
     /// The step logs in to an account that the flow has not made.
     NoAccount,
     /// The step asks for an item that the flow has not made.
@@ -45,7 +47,7 @@ pub enum Suspicion {
     RateLimit,
 }
 
-fn name_of(slot: &Slot) -> String {
+pub(crate) fn name_of(slot: &Slot) -> String {
     match (slot.place, &*slot.key) {
         (Place::Path, "") => "the path".to_owned(),
         (Place::Path, key) if key.starts_with('?') => key[1..].to_owned(),
@@ -201,7 +203,13 @@ impl Flow {
         };
         match status {
             429 => Some((failed, Suspicion::RateLimit)),
-            _ if evidence.has_passed => Some((failed, Suspicion::UsedUp)),
+            _ if evidence.has_passed => {
+                let steps = [failed].into_iter().chain(self.write_before(failed));
+                let outdated = { steps }.find_map(|it| Some((it, self.outdated_id(it, evidence)?)));
+                let outdated = outdated
+                    .map(|(step, (name, it))| (step, Suspicion::Outdated(name, self.number(it))));
+                outdated.or(Some((failed, Suspicion::UsedUp)))
+            }
             500.. => None,
             _ => self
                 .first_deviation(evidence)

@@ -151,11 +151,8 @@ impl Template {
         let leaves = json::leaves(text)?;
         for (nth, leaf) in leaves.iter().enumerate() {
             let encoding = if leaf.is_string { Encoding::JsonString } else { Encoding::JsonValue };
-            // The parent tells what the id in `{"project": {"id": 7}}` is of.
-            let keys: Vec<_> = leaf.path.iter().filter(|key| *key != json::ANY).cloned().collect();
             let label = json::label(&leaves, nth).filter(|it| is_secret(it, &leaf.value));
-            let key =
-                label.map_or_else(|| keys[keys.len().saturating_sub(2)..].join("."), str::to_owned);
+            let key = label.map_or_else(|| leaf.long_key(), str::to_owned);
             template.push(&text[done..leaf.span.start]);
             template.push_slot(Place::Body, &key, &text[leaf.span.clone()], encoding);
             done = leaf.span.end;

@@ -10,7 +10,7 @@ use crate::recording::Recording;
 use crate::template::{Encoding, Place, Slot};
 use crate::words::{
     ends_with_any, is_distinctive, is_email, is_id_key, is_number, is_password_key, is_uuid,
-    letters, mentions, words,
+    letters, mentions, occurrences, words,
 };
 use crate::{csrf, url};
 
@@ -143,6 +143,14 @@ impl Typist<'_, '_> {
     }
 
     fn add(&mut self, step: usize, value: &str) {
+        // The user may have typed it inside an earlier text, as the link to a new page of a wiki.
+        let has_it = |it: &Step| {
+            acts(it) && it.body.slots().any(|it| occurrences(&it.value, value).next().is_some())
+        };
+        let inner = self.recording.steps[..step].iter().position(has_it);
+        let step = inner
+            .filter(|it| value.len() >= SHORTEST_INNER && self.is_echoed(*it, value))
+            .unwrap_or(step);
         self.typed.push(Typed { value: value.to_owned(), step });
         self.decided.insert(letters(value));
     }

@@ -16,6 +16,16 @@ pub(crate) fn is_time(text: &str) -> bool {
     is_number(text) && text.len() >= 8 || has_date && text.contains(':') && text.len() <= 35
 }
 
+/// True if two words differ at most in their only number.
+pub(crate) fn has_other_number(word: &str, other: &str) -> bool {
+    fn around_number(word: &str) -> Option<(&str, &str)> {
+        let (before, rest) = word.split_at(word.find(|it: char| it.is_ascii_digit())?);
+        let after = rest.trim_start_matches(|it: char| it.is_ascii_digit());
+        (!after.contains(|it: char| it.is_ascii_digit())).then_some((before, after))
+    }
+    around_number(word).is_some_and(|it| Some(it) == around_number(other))
+}
+
 pub(crate) fn is_email(text: &str) -> bool {
     !text.contains([' ', '/', ':'])
         && text.split_once('@').is_some_and(|(user, host)| !user.is_empty() && !host.is_empty())

@@ -20,7 +20,7 @@ use crate::session::Session;
 const DISTURBED: &str =
     "        fails when two replays take turns: they share data, so fewer checks apply";
 const DOUBTED: [&str; 2] = [
-    "  A step with a warning, or the write before it, was probably refused or has reached another item.",
+    "  A step with a warning, or the write before it, may have been refused, or have reached another item.",
     "  Check the values that it sends as recorded. With --write, the recording becomes a file that you can edit.",
 ];
 
@@ -59,6 +59,13 @@ pub(crate) fn flow(
             _ => text.extend(listing(flow)),
         }
     }
+    text.extend(
+        flows
+            .iter()
+            .find_map(|it| it.uncompared.as_ref())
+            .filter(|_| !write)
+            .map(|it| format!("WARNING: {it}")),
+    );
     let failure = failure.map(|it| it.to_string());
     text.extend(
         failure.iter().flat_map(|it| [""].into_iter().chain(it.lines())).map(str::to_owned),

@@ -170,9 +170,13 @@ impl<'c> Comparison<'c> {
         let named = of_target.find(|it| it.text() == word.text()).unwrap_or(word.clone());
         let agrees = |step, it: &Offer| self.agrees(&named, step, it);
         let mut all = Vec::from_iter(self.sightings(spot, word, &agrees));
-        // A name such as `pid` does not tell its kind, so it may mean any item that the flow has made.
-        if all.is_empty() && may_be_id_key(word.key) && !is_id_key(word.key) {
-            all.extend(self.sightings(spot, word, &|_, it| is_id_key(&it.key)));
+        // A name such as `pid` or `parent_id` does not tell its kind, so it may mean any item that the flow has made.
+        if all.is_empty() && may_be_id_key(word.key) {
+            all.extend(
+                self.sightings(spot, word, &|step, it| {
+                    is_id_key(&it.key) || self.is_new_id(step, it)
+                }),
+            );
             // If a list has the id in all replays, the user has probably chosen a seeded item.
             let is_seeded = all
                 .iter()
@@ -184,11 +188,11 @@ impl<'c> Comparison<'c> {
         all.into_iter().find(|it| it.value != word.text())
     }
 
-    /// True for a bare id in the answer of a write.
+    /// True for a bare id in the answer of a write, and for a parameter of its redirect.
     fn is_new_id(&self, step: usize, offer: &Offer) -> bool {
+        let is_bare = is_id_key(&offer.key) && noun(&offer.key).is_none();
         !self.recording.exchanges[step].is_read()
-            && is_id_key(&offer.key)
-            && noun(&offer.key).is_none()
+            && (is_bare || matches!(offer.locator, Locator::Parameter { in_location: true, .. }))
     }
 
     /// The mends that would send another value in a step, the most probable first.
@@ -263,6 +267,7 @@ impl<'c> Comparison<'c> {
         let (text, answered) = (word.text(), self.replayed.last().map_or(0, Vec::len));
         let may_be_made = (is_id(text) || text.len() >= 3 && !text.contains(char::is_whitespace))
             && !is_password_key(word.slot.name())
+            && !["null", "true", "false"].contains(&text)
             && (!text.starts_with('/') || is_distinctive(text));
         (0..spot.step.min(answered) * usize::from(may_be_made)).flat_map(move |step| {
             let varies = |it: &str| it == text || is_id(it) || shows(it, &self.flow.plan.typed);

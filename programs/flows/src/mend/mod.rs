@@ -18,10 +18,11 @@ use crate::doubts::{Contrast, Doubt};
 use crate::expected::Difference;
 use crate::flow::{Flow, Step};
 use crate::locator::Locator;
+use crate::origins::name_of;
 use crate::source::Channel;
 use crate::template::{Piece, Place, Slot};
 use crate::typed::{Typed, acts, typed_values};
-use crate::words::{is_distinctive, is_id, letters, noun};
+use crate::words::{ends_with_any, is_distinctive, is_id, letters, may_be_id_key, noun};
 
 /// A value with so many characters is not equal to another by chance.
 pub(crate) const LONG: usize = 6;
@@ -30,6 +31,8 @@ const MOST_WORDS: usize = 64;
 const MOST_OF_KIND: usize = 5;
 /// Most proposals for each step that may have caused a doubt.
 const MOST_OF_SUSPECT: usize = 3;
+/// The last words of the keys of numbers that are no ids.
+const AMOUNTS: [&str; 7] = ["limit", "offset", "size", "count", "quantity", "qty", "amount"];
 
 /// The differences from the first guess about a flow. It holds no recorded value.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -47,6 +50,8 @@ pub(crate) enum Mend {
     AnySuccess(usize),
     /// This read is repeated until it fits. The user had paused before it, and a replay does not.
     Poll(usize),
+    /// This step comes after a pause. The application may need a later time than that of the earlier steps.
+    Wait(usize),
     Fresh(Spot),
     Keep(Spot),
     /// The value comes from this place. An answer is that of `step`.
@@ -164,7 +169,8 @@ impl Flow {
             };
             let suspects = BTreeSet::from([*step, needy])
                 .into_iter()
-                .chain(self.first_deviation(evidence).map(|it| it.0));
+                .chain(self.first_deviation(evidence).map(|it| it.0))
+                .chain(self.write_before(*step));
             let taken =
                 suspects.flat_map(|step| comparison.iter().flat_map(move |it| it.possible(step)));
             let taken = Vec::from_iter(taken.take(2 * MOST_OF_KIND).map(|it| vec![it]));
@@ -184,7 +190,10 @@ impl Flow {
             );
             let patient = Vec::from_iter((may_come && is_read).then(|| vec![Mend::Poll(*step)]));
             all.extend(match evidence.has_passed {
-                true => [taken, patient, fresh, unbound, lenient, digits, kept].concat(),
+                true => {
+                    [taken, patient, fresh, unbound, lenient, digits, kept, self.later_write(*step)]
+                        .concat()
+                }
                 // The recording may have lacked a provider that the simulation has.
                 false
                     if matches!(
@@ -194,7 +203,9 @@ impl Flow {
                 {
                     lenient
                 }
-                false => [taken, patient, digits, kept, unbound, fresh].concat(),
+                false => {
+                    [taken, patient, digits, kept, unbound, fresh, self.later_write(*step)].concat()
+                }
             });
         }
         let mut readings = Vec::new();
@@ -208,6 +219,31 @@ impl Flow {
         readings
     }
 
+    pub(crate) fn write_before(&self, step: usize) -> Option<usize> {
+        self.steps()[..step].iter().rposition(|it| !it.is_query())
+    }
+
+    /// The mend that lets the latest write up to a step come later.
+    fn later_write(&self, step: usize) -> Vec<Vec<Mend>> {
+        let write = self.write_before(step + 1).filter(|it| *it > 0 && self.recording.is_some());
+        Vec::from_iter(write.map(|it| vec![Mend::Wait(it)]))
+    }
+
+    /// The key of a recorded id that a step still sends, and the step in whose answer the last replay has another one.
+    pub(crate) fn outdated_id(&self, step: usize, evidence: &Evidence) -> Option<(String, usize)> {
+        let texts = evidence.texts();
+        let comparison = Comparison::new(self, self.recording.as_deref()?, evidence, &texts);
+        comparison.possible(step).into_iter().find_map(|mend| {
+            let Mend::Take { spot, channel: Channel::Answer, step: from, .. } = mend else {
+                return None;
+            };
+            let word = spot.word(self.steps()).filter(Word::is_literal)?;
+            let is_reference =
+                matches!(word.slot.place, Place::Path | Place::Query) || may_be_id_key(word.key);
+            (is_reference && !ends_with_any(word.key, &AMOUNTS)).then(|| (name_of(word.slot), from))
+        })
+    }
+
     /// The mends for a doubted step, and for the writes whose effects its answer shows.
     fn against_doubt(
         &self,
@@ -219,14 +255,19 @@ impl Flow {
             Contrast::Lacks(typed) | Contrast::Keeps(typed) => (doubt.step, Some(typed)),
             _ => (doubt.step, None),
         };
-        let write = (0..step).rfind(|it| !self.steps()[*it].is_query());
+        let write = self.write_before(step);
         let suspects =
             [step].into_iter().chain(write).chain(typed.and_then(|it| self.first_use(it)));
         let mut seen = BTreeSet::new();
         let suspects = Vec::from_iter(suspects.filter(|it| seen.insert(*it)));
-        let taken = suspects
-            .iter()
-            .flat_map(|it| comparison.possible(*it).into_iter().take(MOST_OF_SUSPECT));
+        // A longer list shows more texts, which mends nothing.
+        let is_no_amount = |mend: &Mend| {
+            let Mend::Take { spot, .. } = mend else { return true };
+            spot.word(self.steps()).is_none_or(|it| !ends_with_any(it.key, &AMOUNTS))
+        };
+        let taken = suspects.iter().flat_map(|it| {
+            comparison.possible(*it).into_iter().filter(is_no_amount).take(MOST_OF_SUSPECT)
+        });
         let taken = Vec::from_iter(taken.map(|it| vec![it]));
         let unbound = Vec::from_iter(suspects.iter().flat_map(|it| self.without_guesses(*it, *it)));
         let [mut fresh, mut kept] = self.other_freshness(step);
@@ -238,10 +279,11 @@ impl Flow {
             spot.word(self.steps()).zip(saved).is_some_and(|(word, it)| word.text() == it)
         };
         kept.retain(|all| !all.iter().any(hides_doubt));
+        let later = self.later_write(step);
         match has_passed {
-            true if typed.is_some() => [taken, fresh, unbound].concat(),
-            true => [fresh, taken, unbound].concat(),
-            false => [taken, self.without_digits(step), kept, unbound, fresh].concat(),
+            true if typed.is_some() => [later, taken, fresh, unbound].concat(),
+            true => [fresh, later, taken, unbound].concat(),
+            false => [later, taken, self.without_digits(step), kept, unbound, fresh].concat(),
         }
     }
 

@@ -126,12 +126,15 @@ impl Replay {
         mail: &[Arc<str>],
         fresh: &BTreeSet<String>,
     ) -> Progress {
+        self.inbox.earlier.get_or_insert(mail.len());
         let step = self.flow.steps().get(self.step);
+        if let Some(wait) = step.map(|it| it.wait).filter(|it| *it > self.waited) {
+            return Progress::Again(wait - std::mem::replace(&mut self.waited, wait));
+        }
         if step.is_some_and(|it| it.signature.is_some() || it.pieces().any(|it| *it == Piece::Time))
         {
             self.time = clock();
         }
-        self.inbox.earlier.get_or_insert(mail.len());
         let sources = &Arc::clone(&self.flow).plan.sources;
         while let Some(index) = self.lacking(self.step) {
             let source = &sources[index];

@@ -95,6 +95,7 @@ impl Converter<'_> {
             redirect: expected.redirect.as_ref().map(redirect),
             until: expected.states.iter().map(|(path, it)| (path.join("."), it.clone())).collect(),
             poll: (expected.is_polled == expected.states.is_empty()).then_some(expected.is_polled),
+            wait: step.wait,
             may_fail: protocol.is_some() && expected.protocol.is_none(),
             name: has_own_name.then(|| {
                 Vec::from_iter([step.label()].into_iter().chain(step.operation())).join(" ")

@@ -7,6 +7,7 @@ mod placeholders;
 mod toml;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
@@ -45,6 +46,8 @@ pub struct WrittenStep {
     pub until: Vec<(String, String)>,
     /// Whether it is repeated until its answer fits. By default, it is if it has `until`.
     pub poll: Option<bool>,
+    /// The pause before it.
+    pub wait: Duration,
     /// Its operation may report an error.
     pub may_fail: bool,
     /// Its label, and after a further space its operation.
@@ -65,7 +68,7 @@ pub(crate) fn plan(steps: Vec<WrittenStep>) -> Result<Plan, Error> {
     if steps.iter().all(|it| it.skip) {
         return Err(Error("the flow has no step. Add one, such as `request = \"GET /\"`".into()));
     }
-    let (mut scope, mut users) = (Scope::default(), BTreeMap::new());
+    let (mut scope, mut users) = (Scope::of(&steps), BTreeMap::new());
     for (written, number) in steps.into_iter().zip(1..) {
         let request = format!("{} {}", written.method, written.path);
         let wrong = |problem| Error(format!("step {number} ({}): {problem}", request.trim()));
@@ -164,6 +167,7 @@ fn step(written: WrittenStep, scope: &mut Scope) -> Result<Step, String> {
         cookies: cookies.iter().map(cookie).collect(),
         body: body.unwrap_or_default(),
         expected: Expected { status, redirect, is_polled, states, protocol: None },
+        wait: written.wait,
         is_event: written.event,
         signature: written.sign,
         ..Step::default()

@@ -23,6 +23,8 @@ pub(super) struct Scope {
     positions: Vec<Option<usize>>,
     /// Each with the number of its step.
     definitions: BTreeMap<String, (usize, Definition)>,
+    /// The number of the step that defines each name, also of the later steps.
+    defined_by: BTreeMap<String, usize>,
     /// The sources of those that are in use.
     sources: BTreeMap<String, usize>,
 }
@@ -41,6 +43,14 @@ pub(super) fn is_built_in(name: &str) -> bool {
 }
 
 impl Scope {
+    pub(super) fn of(steps: &[WrittenStep]) -> Self {
+        let names = steps
+            .iter()
+            .zip(1..)
+            .flat_map(|(step, number)| step.values.iter().map(move |it| (it.0.clone(), number)));
+        Self { defined_by: names.collect(), ..Self::default() }
+    }
+
     pub(super) fn begin_step(&mut self, step: &WrittenStep) -> Result<(), String> {
         self.positions.push((!step.skip).then_some(self.plan.steps.len()));
         for (name, definition) in &step.values {
@@ -135,6 +145,11 @@ impl Scope {
                     Locator::Written(path.to_owned()),
                     "",
                 )
+            }
+            (_, None) if let Some(number) = self.defined_by.get(name) => {
+                return Err(format!(
+                    "is defined only by the later step {number}. Move its definition here"
+                ));
             }
             (_, None) => return Ok(OF_SITE.into_iter().find(|it| it.0 == name).map(|it| it.1)),
             (_, Some((_, Definition { text: Some(text), .. }))) => {

@@ -98,6 +98,7 @@ fn lines(step: &WrittenStep, shared: &[(String, String)]) -> Vec<String> {
         scalars(&[
             ("status", json!(step.status)),
             ("redirect", json!(step.redirect)),
+            ("wait", json!((!step.wait.is_zero()).then(|| format!("{}ms", step.wait.as_millis())))),
             ("poll", json!(step.poll)),
             ("may_fail", json!(step.may_fail.then_some(true))),
         ]),

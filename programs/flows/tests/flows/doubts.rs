@@ -1,6 +1,8 @@
 //! The answers that a step accepts although they are unlike the recorded ones, and their mends.
 
-use stormglass_flows::{Evidence, Flow};
+use std::time::Duration;
+
+use stormglass_flows::{Evidence, Flow, Progress};
 
 use crate::mends::{evidence, mended};
 use crate::{User, recorded};
@@ -51,6 +53,7 @@ fn other_ids_counts_and_fresh_values_are_not_doubted() {
         ("<title>Bug 1: Printer jams</title>", "<title>Bug 20: <0></title><a class=next></a>"),
         ("", "<title>The browser has left this page out</title>"),
         ("7", "20"),
+        ("TAGS", "TAGS garden,roses"),
         (
             r#"{"result": 7, "rows": [1], "next": "/2"}"#,
             r#"{"result": 20, "rows": [], "next": null}"#,
@@ -101,7 +104,7 @@ fn a_doubt_leads_to_the_id_of_the_replay_s_own_item() {
     let flow =
         recorded(&[("POST /notes || text=I+like+this+page", &old), ("POST /like || note=1", &old)]);
     let evidence = doubted(&flow, &[&item(2, "<0>"), &item(1, "I like that one")]);
-    mended(&flow, &evidence, 0).sends(&[], &item(5, "<0>")).sends(&["note=5"], "200");
+    mended(&flow, &evidence, 1).sends(&[], &item(5, "<0>")).sends(&["note=5"], "200");
     for reading in flow.mended(&evidence) {
         assert!(!User::of(&flow.read_as(&reading)).request().contains("this+page"));
     }
@@ -113,4 +116,23 @@ fn a_doubt_about_a_later_replay_makes_values_unique() {
     let refused = doubted(&flow, &[r#"200 || {"status": "taken"}"#]);
     let request = mended(&flow, &Evidence { has_passed: true, ..refused }, 0).request();
     assert!(!request.contains("spring") && !request.contains("garden"), "{request}");
+}
+
+#[test]
+fn a_write_may_need_a_later_second_than_the_one_before() {
+    let page = |text: &str| format!("200 || <p>{text}</p>");
+    let flow = recorded(&[
+        ("POST /new", "200"),
+        ("POST /edit || text=Water+the+roses", &page("Water the roses")),
+    ]);
+    let flow = flow.read_as(&flow.mended(&doubted(&flow, &["200", &page("")]))[0]);
+    let converted = flow.converted(&[]).unwrap();
+    assert!(converted.to_string().contains("wait = \"1100ms\""), "{converted}");
+    for flow in [flow, Flow::written("test", converted.steps).unwrap()] {
+        let mut user = User::of(&flow);
+        let prepare = |user: &mut User| user.0.prepare(&mut || 0, &[], &[].into());
+        assert_eq!(prepare(&mut user), Progress::Next);
+        assert_eq!(prepare(user.sends(&[], "200")), Progress::Again(Duration::from_millis(1100)));
+        assert_eq!(prepare(&mut user), Progress::Next);
+    }
 }

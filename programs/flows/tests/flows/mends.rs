@@ -363,3 +363,64 @@ fn the_text_before_a_value_has_no_typed_value() {
             .sends(&["task_id=12"], "200");
     }
 }
+
+#[test]
+fn the_id_of_a_redirect_is_followed_into_other_fields_and_their_names() {
+    let [old, new, next] = ["2", "3", "9"].map(|id| {
+        let page =
+            format!("200 || <input name=c1_x value=1><input name=c{id}_code value=x{id}y8z7w6v5>");
+        [format!("302 | Location: /?show={id}"), page]
+    });
+    let flow = recorded(&[
+        ("POST /answer", &old[0]),
+        ("GET /?show=2", &old[1]),
+        ("POST /comment || c2_code=x2y8z7w6v5&c_parentid=2", "200"),
+    ]);
+    mended(&flow, &evidence(&flow, &[&[&new[0], &new[1], "200"]]), 0)
+        .sends(&[], &next[0])
+        .sends(&["show=9"], &next[1])
+        .sends(&["c9_code=x9y8z7w6v5&c_parentid=9"], "200");
+}
+
+#[test]
+fn keys_and_constants_of_json_are_no_tokens() {
+    let options = |next: &str, key: &str| format!(r#"200 || {{"next":{next},"{key}":1}}"#);
+    let flow = recorded(&[
+        ("GET /", &options("null", "storeBlankCellsAsNulls")),
+        (r#"POST / || {"price": null, "more": "storeBlankCellsAsNulls"}"#, "200"),
+    ]);
+    assert_eq!(flow.origins(1).iter().filter(|it| it.from.contains("answer")).count(), 0);
+    let (one, other) = (options("1234", "a"), options("5678", "a"));
+    assert_eq!(flow.mended(&evidence(&flow, &[&[&one, "200"], &[&other, "200"]])), []);
+}
+
+#[test]
+fn an_outdated_id_is_suspected_before_used_up_data() {
+    let flow = recorded(&[("POST /add", r#"200 || {"seq": 1}"#), ("GET /?n=1", "200")]);
+    let suspicion = |second: &str| {
+        flow.suspicion(&evidence(&flow, &[&[r#"200 || {"seq": 1}"#, "200"], &[second, "403"]]), 403)
+    };
+    assert_eq!(suspicion(r#"200 || {"seq": 2}"#), Some((1, Suspicion::Outdated("n".into(), 1))));
+    assert_eq!(suspicion(r#"200 || {"seq": 1}"#), Some((1, Suspicion::UsedUp)));
+}
+
+#[test]
+fn the_names_of_fields_may_differ_between_sessions() {
+    let page =
+        |[one, other]: [&str; 2]| format!("200 || <input name=\"{one}\"><input name=\"{other}\">");
+    let part =
+        |name| format!("--b\r\nContent-Disposition: form-data; name=\"{name}\"\r\n\r\n5\r\n");
+    let request = format!(
+        "POST / | Content-Type: multipart/form-data; boundary=b || {}{}--b--",
+        part("29db4cab59"),
+        part("8f01aa3e77")
+    );
+    let flow = recorded(&[("GET /", &page(["29db4cab59", "8f01aa3e77"])), (&request, "302")]);
+    let flow = flow.read_as(
+        &flow.mended(&evidence(&flow, &[&[&page(["1a2b3c4d5e", "6f7a8b9c0d"]), "200"]]))[0],
+    );
+    for flow in [Flow::written("test", flow.converted(&[]).unwrap().steps).unwrap(), flow] {
+        let request = User::of(&flow).sends(&[], &page(["aa11bb22cc", "dd33ee44ff"])).request();
+        assert!(request.find("\"aa11bb22cc\"").unwrap() < request.find("\"dd33ee44ff\"").unwrap());
+    }
+}

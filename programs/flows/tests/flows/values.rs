@@ -315,3 +315,20 @@ fn a_time_comes_from_the_latest_answer_that_has_it_under_its_name() {
         .sends(&["35:02"], &post("01", "03"))
         .sends(&["35:03"], "200");
 }
+
+#[test]
+fn the_name_of_a_script_tells_the_kind_of_its_id() {
+    let link = |id: u8| format!("200 || <a href=tickets.php?id={id}>");
+    User::of(&recorded(&[("GET /", &link(1)), ("POST /lock/ticket/1", "200")]))
+        .sends(&[], &link(4))
+        .sends(&["/ticket/4 "], "200");
+}
+
+#[test]
+fn a_title_is_fresh_in_the_earlier_text_that_has_introduced_it() {
+    let flow = recorded(&[
+        ("POST /a || text=[[Roses]]", "200 || <p>Roses</p>"),
+        ("POST /b || title=Roses", "200"),
+    ]);
+    assert!(!User::of(&flow).request().contains("Roses"));
+}

@@ -192,3 +192,15 @@ fn the_variable_of_a_secret_has_its_prefix_once() {
     let converted = Flow::from_har("flow", &file).unwrap().converted(&["hunter22".to_owned()]);
     assert_eq!(converted.expect("it is recorded").secrets[0].0, "FLOW_PASSWORD");
 }
+
+#[test]
+fn a_placeholder_that_a_later_step_defines_is_refused() {
+    let step =
+        |path: &str| WrittenStep { method: "POST".into(), path: path.into(), ..Default::default() };
+    let first =
+        WrittenStep { body: Some(WrittenBody::Text("See [[{page}]]".into())), ..step("/a") };
+    let values = vec![("page".to_owned(), stormglass_flows::Definition::constant("Roses".into()))];
+    let error =
+        Flow::written("test", vec![first, WrittenStep { values, ..step("/b") }]).unwrap_err();
+    assert!(error.to_string().contains("`{page}` is defined only by the later step 2"), "{error}");
+}

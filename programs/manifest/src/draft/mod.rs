@@ -103,6 +103,10 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     let mut application = Application::of(&repository, &names, recordings.port());
     application.caches_jobs = true;
     let files = if servers.iter().any(|it| it.is_sql()) { Vec::new() } else { files };
+    if files.is_empty() && !servers.iter().any(|it| it.is_database()) && recordings.port().is_some()
+    {
+        notes.push("found no database; if you have one, draft again with --with postgres, mysql or mongodb".to_owned());
+    }
     application.share(&files);
     application.can_scale = files.is_empty() && servers.iter().any(|it| it.is_database());
 

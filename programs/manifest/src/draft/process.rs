@@ -92,7 +92,10 @@ impl Process {
                 [".venv/bin", "venv/bin", "node_modules/.bin"].map(|bin| format!("{folder}{bin}"))
             })
             .filter(|bin| repository.join(bin).is_dir());
-        if needs_shell(line) {
+        // A script looks for its programs itself.
+        let is_script =
+            line.split(' ').take(2).any(|it| it.ends_with(".sh")) && bins.clone().next().is_some();
+        if needs_shell(line) || is_script {
             let path =
                 String::from_iter(bins.rev().map(|bin| format!("PATH=/project/{bin}:$PATH; ")));
             return format!("sh -c '{path}{}'", line.replace('\'', r"'\''"));

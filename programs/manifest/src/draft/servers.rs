@@ -153,9 +153,10 @@ const DEPENDENCIES: [&str; 8] = [
 ];
 
 /// Code in PHP that opens a database, with its driver.
-const PHP_CONNECTIONS: [(&str, &str); 5] = [
+const PHP_CONNECTIONS: [(&str, &str); 6] = [
     ("new mysqli", "mysqli"),
     ("mysqli_connect", "mysqli"),
+    ("mysqli_real_connect", "mysqli"),
     ("mysql:host", "mysql"),
     ("pgsql:host", "pgsql"),
     ("pg_connect", "pgsql"),
@@ -172,8 +173,9 @@ pub(super) fn used(
         repository.folders_with(name).map(move |folder| format!("{folder}{name}"))
     });
     // Plain PHP lists no dependencies, but its top files open the database.
-    let php =
-        repository.files.iter().filter(|it| it.ends_with(".php") && it.matches('/').count() < 2);
+    let php = repository.files.iter().filter(|it| {
+        it.ends_with(".php") && it.matches('/').count() < 3 && !it.contains("vendor/")
+    });
     let lists = lists.chain(php.filter(|_| !repository.has("artisan")).cloned());
     let lists = Vec::from_iter(lists.map(|file| (dependencies(repository, &file), file)));
     let mut used: Vec<&Server> = Vec::new();

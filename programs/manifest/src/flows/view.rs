@@ -19,6 +19,8 @@ pub struct FlowView {
     pub steps: Vec<StepView>,
     /// The recorded requests that are no steps, each with the reason.
     pub dropped: Vec<String>,
+    /// The reason why a campaign would compare no data.
+    pub uncompared: Option<String>,
     /// The file of its recording, and the written form of that.
     #[serde(skip)]
     pub recording: Option<(PathBuf, Converted)>,
@@ -45,7 +47,13 @@ pub struct StepView {
     pub is_disturbed: bool,
 }
 
-fn view(flows: &Flows, studied: &Studied, flow: usize, read: &Flow) -> FlowView {
+fn view(
+    manifest: &Manifest,
+    flows: &Flows,
+    studied: &Studied,
+    flow: usize,
+    read: &Flow,
+) -> FlowView {
     let text_in = |all: &[(StepId, String)], step| {
         all.iter().find(|it| it.0 == StepId { flow, step }).map(|it| it.1.clone())
     };
@@ -81,6 +89,7 @@ fn view(flows: &Flows, studied: &Studied, flow: usize, read: &Flow) -> FlowView 
             .iter()
             .map(|it| masked(&format!("{}, since {}", it.label, it.obstacle)))
             .collect(),
+        uncompared: studied.extent.problem(manifest),
         recording: read.converted(&flows.secrets).map(|it| (flows.files[flow].0.clone(), it)),
     }
 }
@@ -94,7 +103,7 @@ impl Manifest {
         let studied = programs.studied().map(Studied::read).unwrap_or_default();
         let all = studied.read_flows(flows).into_iter().enumerate();
         (
-            all.map(|(nth, it)| view(flows, &studied, nth, &it)).collect(),
+            all.map(|(nth, it)| view(self, flows, &studied, nth, &it)).collect(),
             self.prepared(programs).err(),
         )
     }

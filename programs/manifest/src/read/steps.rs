@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::Duration;
 
 use serde::de::DeserializeOwned;
 use stormglass_decoders::secrets::add_secret;
@@ -16,10 +17,11 @@ use crate::Error;
 use crate::http::Body;
 use crate::tree::Tree;
 
+const LONGEST_WAIT: Duration = Duration::from_secs(120);
 const BODIES: [&str; 6] = ["json", "form", "body", "json_text", "multipart", "base64"];
-const OTHER_KEYS: [&str; 14] = [
+const OTHER_KEYS: [&str; 15] = [
     "request", "headers", "cookies", "status", "redirect", "until", "poll", "may_fail", "name",
-    "user", "skip", "event", "sign", "values",
+    "user", "skip", "event", "sign", "values", "wait",
 ];
 
 pub(super) fn file(name: &str, file: &Path) -> Result<Recording, Error> {
@@ -134,6 +136,9 @@ fn step(value: &Value) -> Result<WrittenStep, Error> {
         redirect: table.read("redirect", Value::scalar)?,
         until: table.read("until", pairs)?.unwrap_or_default(),
         poll: table.read("poll", Value::boolean)?,
+        wait: table
+            .read("wait", |it| it.duration(Duration::ZERO..=LONGEST_WAIT))?
+            .unwrap_or_default(),
         may_fail: table.read("may_fail", Value::boolean)?.unwrap_or(false),
         name: table.read("name", Value::scalar)?,
         user: table.read("user", Value::scalar)?.unwrap_or_default(),

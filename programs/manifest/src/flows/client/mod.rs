@@ -181,11 +181,15 @@ impl Client {
     ) -> (bool, Ledger) {
         let (mut open, mut pause) =
             (self.begin(RequestId(number), (flow, number), Time::ZERO), Ok(Duration::ZERO));
-        while let (Some(step), &Ok(time)) =
+        while let (Some(step), &Ok(mut time)) =
             (open.replay.step().map(|step| StepId { flow, step }), &pause)
         {
-            if open.replay.prepare(clock, &[], &self.fresh.1) != Progress::Next {
-                return (false, self.ledger);
+            loop {
+                match open.replay.prepare(clock, &[], &self.fresh.1) {
+                    Progress::Next => break,
+                    Progress::Again(wait) => time += wait,
+                    Progress::Differs(_) => return (false, self.ledger),
+                }
             }
             let ended = send(time, step, self.begin_attempt(&mut open, step));
             pause = self.end_attempt(&mut open, step, ended, Time::ZERO);

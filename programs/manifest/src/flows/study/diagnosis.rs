@@ -1,7 +1,7 @@
 //! Describes a step that fails without any fault, beside its recording.
 
 use stormglass_decoders::secrets::masked;
-use stormglass_flows::{Evidence, Flow, Origin, Replay, Request, Suspicion, without_tokens};
+use stormglass_flows::{Doubt, Evidence, Flow, Origin, Replay, Request, Suspicion, without_tokens};
 use stormglass_http::{Response, header};
 
 use super::Studied;
@@ -61,31 +61,43 @@ fn advice(number: usize, suspicion: Suspicion) -> String {
             "Step {number} sends `{name}` as recorded, although it looks random. If the application makes that value, \
              give its origin in `values` of the written form. A value that a script computes cannot be replayed."
         ),
+        Suspicion::Outdated(name, from) => format!(
+            "Step {number} sends `{name}` as recorded, although answer {from} has another value in this replay. If that is \
+             the id of its item, give its origin in `values` of the written form."
+        ),
         Suspicion::NoAccount => format!(
             "Step {number} logs in to an account that the flow has not made. If it is missing, add it in a node with `once = true`."
         ),
         Suspicion::NoItem => format!(
             "Step {number} names an item that the flow has not made. If it is missing, add it in a node with `once = true`."
         ),
-        Suspicion::UsedUp => "An earlier replay has passed this step. Let the flow create the data that it uses up. If \
-            only a first visit differs, remove the step's `redirect` or `status` in the written form, or add `skip = true`."
+        Suspicion::UsedUp => "An earlier replay has passed this step. Let the flow create the data that it uses up, and check \
+            the ids that it sends as recorded. If only a first visit has this step, add `skip = true` in the written form."
             .to_owned(),
         Suspicion::RateLimit => "The application limits the rate of its users; raise that limit for the test.".to_owned(),
     }
 }
 
 impl Student<'_, '_> {
-    /// See [`Studied::answers`].
-    pub(super) fn answers_to_show(&self, studied: &Studied) -> Vec<(StepId, String)> {
-        let line = |Visit { step, answer, .. }: &Visit| {
-            let is_doubted = self.doubts.iter().any(|it| it.0 == *step);
-            let is_idle =
-                !self.flows.step(*step).is_query() && !studied.footprints.has_lasting_effect(*step);
-            let line =
-                (is_doubted || is_idle).then(|| answer_line(answer, &self.read[step.flow]))?;
-            Some((*step, one_line(&line, SHORT_WIDTH)))
+    /// Keeps the doubts about the last replay of a flow, with their answers.
+    pub(super) fn note_doubts(&mut self, flow: usize, doubts: &[Doubt], evidence: &Evidence) {
+        let Some((replay, answers)) = evidence.replays.last() else { return };
+        for doubt @ &Doubt { step, .. } in doubts {
+            let line = one_line(&answer_line(&answers[step], replay.flow()), SHORT_WIDTH);
+            self.doubts.push((StepId { flow, step }, masked(&doubt.to_string())));
+            self.answers.push((StepId { flow, step }, line));
+        }
+    }
+
+    /// Keeps the answers of the writes that change no compared data.
+    pub(super) fn note_idle_writes(&mut self, studied: &Studied) {
+        let is_idle = |it: &&Visit| {
+            !self.flows.step(it.step).is_query() && !studied.footprints.has_lasting_effect(it.step)
         };
-        self.visits.iter().filter_map(line).collect()
+        let line = |Visit { step, answer, .. }: &Visit| {
+            (*step, one_line(&answer_line(answer, &self.read[step.flow]), SHORT_WIDTH))
+        };
+        self.answers.extend(self.visits.iter().filter(is_idle).map(line));
     }
 
     /// The account of a failure after two replays have passed.
@@ -141,13 +153,16 @@ impl Student<'_, '_> {
                 .map(|it| format!("{}: {}", it.value, it.from))
                 .collect(),
         );
-        let earlier = read.first_deviation(evidence);
-        add(
-            "earlier",
-            Vec::from_iter(
-                earlier.map(|(step, words)| format!("{} differs first: {words}", describe(step))),
-            ),
-        );
+        if let Some((step, words)) = read.first_deviation(evidence) {
+            let answer = evidence.replays.last().map(|it| answer_line(&it.1[step], read));
+            add(
+                "earlier",
+                [format!("{} differs first: {words}", describe(step))]
+                    .into_iter()
+                    .chain(answer)
+                    .collect(),
+            );
+        }
         text += output;
         let suspicion = stuck.answer.as_ref().and_then(|it| read.suspicion(evidence, it.status));
         text.extend(suspicion.map(|(step, it)| format!("\n{}", advice(read.number(step), it))));

@@ -204,29 +204,36 @@ impl Extent {
                 warn(counters, &format!("the comparison lacks {first} and {others} more"))
             }
         }
-        let reason = match self.nothing {
-            None => return,
-            Some(Nothing::OldSide) => {
-                return warn(
-                    counters,
-                    "no data and no answers are compared, since the deploy changes the code",
-                );
+        match (self.nothing, self.problem(manifest)) {
+            (None, _) => {}
+            (Some(Nothing::OldSide), _) => warn(
+                counters,
+                "no data and no answers are compared, since the deploy changes the code",
+            ),
+            (_, None) => {
+                counters.raise(ScopePart::LeftOut.of("all data", "`checks.stores` is empty"))
             }
-            _ if manifest.checks.stores.as_ref().is_some_and(Vec::is_empty) => {
-                return counters
-                    .raise(ScopePart::LeftOut.of("all data", "`checks.stores` is empty"));
+            (_, Some(problem)) => {
+                warn(counters, &problem);
+                counters.raise(CounterKind::Unjudged(&problem));
             }
-            Some(Nothing::Unread) => "they cannot be read (name a login in `checks.stores`",
-            Some(Nothing::NoDatabase) => "no database was found (name a server in `checks.stores`",
-            Some(Nothing::NoChange) => {
+        }
+    }
+
+    /// The reason why a campaign would compare no data, unless the manifest expects that.
+    pub(crate) fn problem(&self, manifest: &Manifest) -> Option<String> {
+        let reason = match self.nothing? {
+            Nothing::OldSide => return None,
+            _ if manifest.checks.stores.as_ref().is_some_and(Vec::is_empty) => return None,
+            Nothing::Unread => "they cannot be read (name a login in `checks.stores`",
+            Nothing::NoDatabase => "no database was found (name a server in `checks.stores`",
+            Nothing::NoChange => {
                 "no flow changes a database in the same way each time (record one that adds something"
             }
         };
-        let problem = format!(
+        Some(format!(
             "no data are compared, since {reason}, or write `stores = []` in [checks] to test without data)"
-        );
-        warn(counters, &problem);
-        counters.raise(CounterKind::Unjudged(&problem));
+        ))
     }
 }
 

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Doubt, Evidence, Flow, Reading, Replay, scripts_in};
 use stormglass_http::Response;
 use stormglass_process::internal::HttpRequest;
@@ -80,6 +79,15 @@ impl Attempt {
         self.evidence.doubt.as_ref().map_or(self.failed(), |it| it.step)
     }
 
+    /// True if another attempt with this [reach](Self::reach) and this failed step does better, or has no flaw.
+    /// The mend of a failure may bring new doubts.
+    fn is_surpassed_by(&self, reach: usize, failed: usize) -> bool {
+        match self.evidence.doubt {
+            Some(_) => reach > self.reach(),
+            None => failed > self.failed() || reach == usize::MAX,
+        }
+    }
+
     /// Differs if a step fails for another reason. The words of a page are too changeable for that.
     fn symptom(&self) -> Option<(String, usize)> {
         if let Some(doubt) = &self.evidence.doubt {
@@ -105,9 +113,7 @@ impl Student<'_, '_> {
         if let Some((stuck, output)) = stuck {
             return Ok(Some(self.account(flow, &evidence, &stuck, &output)));
         }
-        self.doubts.extend(
-            doubts.iter().map(|it| (StepId { flow, step: it.step }, masked(&it.to_string()))),
-        );
+        self.note_doubts(flow, &doubts, &evidence);
         for (_, answers) in &evidence.replays {
             answers
                 .iter()
@@ -126,7 +132,7 @@ impl Student<'_, '_> {
 
     fn best_attempt(&mut self, flow: usize) -> Result<Attempt, String> {
         let search = &mut Search { flow, ..Search::default() };
-        let mut best = self.attempt(search, &Reading::default(), 0)?;
+        let mut best = self.attempt(search, &Reading::default(), None)?;
         let mut furthest = (0, Reading::default());
         loop {
             if best.failed() >= furthest.0 {
@@ -142,7 +148,7 @@ impl Student<'_, '_> {
             } else if best.failed() < std::mem::take(&mut furthest.0) {
                 // A doubt may be wrong, so its mend must not end in an earlier failure.
                 search.tolerated.1 = MOST_IN_VAIN;
-                best = self.attempt(search, &furthest.1, 0)?;
+                best = self.attempt(search, &furthest.1, None)?;
             } else {
                 return Ok(best);
             }
@@ -158,13 +164,14 @@ impl Student<'_, '_> {
         while search.attempts < end
             && let Some(reading) = left.iter().find(|it| !tried.contains(*it)).cloned()
         {
-            let next = self.attempt(search, &reading, best.reach().saturating_add(1))?;
-            if next.reach() > best.reach() || next.reach() == usize::MAX {
+            let next = self.attempt(search, &reading, Some(best))?;
+            if best.is_surpassed_by(next.reach(), next.failed()) {
                 return Ok(Some(next));
             }
             // A step may need several mends. The first proposal is the certain one, so the others build on it.
-            if next.reach() == best.reach() && (symptoms.insert(next.symptom()) || tried.is_empty())
-            {
+            let is_equal = next.reach() == best.reach()
+                || best.evidence.doubt.is_none() && next.failed() == best.failed();
+            if is_equal && (symptoms.insert(next.symptom()) || tried.is_empty()) {
                 let further = next.flow.mended(&next.evidence);
                 left.retain(|it| !tried.contains(it) && *it != reading);
                 let turns = (0..left.len().max(further.len()))
@@ -176,16 +183,16 @@ impl Student<'_, '_> {
         Ok(None)
     }
 
-    /// The second replay is left out if the first one fails before the step `goal`.
+    /// The second replay is left out if the first one does no better than a `rival`.
     fn attempt(
         &mut self,
         search: &mut Search,
         reading: &Reading,
-        goal: usize,
+        rival: Option<&Attempt>,
     ) -> Result<Attempt, String> {
         let (flow, began) = (self.flows.read_as(search.flow, reading), self.bench.now());
         let mut both = vec![self.whole_replay(search, &flow)?];
-        if both[0].reach[0] >= goal {
+        if rival.is_none_or(|it| it.is_surpassed_by(both[0].reach[0], both[0].reach[1])) {
             both.push(self.whole_replay(search, &flow)?);
         }
         // The very first replay may miss data that the recording had.

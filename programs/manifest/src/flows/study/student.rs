@@ -40,13 +40,15 @@ pub(super) struct Student<'s, 'l> {
     pub(super) in_turns: InTurns,
     /// See [`Studied::doubts`].
     pub(super) doubts: Vec<(StepId, String)>,
+    /// See [`Studied::answers`].
+    pub(super) answers: Vec<(StepId, String)>,
     replays: u64,
 }
 
 impl<'s, 'l> Student<'s, 'l> {
     pub(super) fn new(flows: &'s Flows, bench: Bench<'s, 'l>) -> Self {
         let (trials, prompt_trials, changes, refused_repetitions, visits) = Default::default();
-        let (forms, marks, read, in_turns, doubts, replays) = Default::default();
+        let (forms, marks, read, in_turns, doubts, answers, replays) = Default::default();
         let references = References::beside(bench.file_names());
         Student {
             flows,
@@ -62,6 +64,7 @@ impl<'s, 'l> Student<'s, 'l> {
             read,
             in_turns,
             doubts,
+            answers,
             replays,
         }
     }
@@ -79,6 +82,7 @@ impl<'s, 'l> Student<'s, 'l> {
                 readings,
                 failure,
                 doubts: self.doubts,
+                answers: self.answers,
                 extent: Extent::with_old_side(),
                 ..Studied::default()
             });
@@ -134,8 +138,9 @@ impl<'s, 'l> Student<'s, 'l> {
         if self.try_detours(&mut studied).is_err() {
             studied.extent.leave_out_detours();
         }
-        let answers = self.answers_to_show(&studied);
-        Ok(Studied { in_turns: Some(self.in_turns), doubts: self.doubts, answers, ..studied })
+        self.note_idle_writes(&studied);
+        let Student { in_turns, doubts, answers, .. } = self;
+        Ok(Studied { in_turns: Some(in_turns), doubts, answers, ..studied })
     }
 
     /// Tries the detours of all flows. Those that may leave the system unusable come last.
