@@ -2,7 +2,6 @@
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use crate::cookies::Jar;
 use crate::document::Document;
@@ -19,9 +18,6 @@ use crate::words::{
     occurrences,
 };
 use crate::{csrf, header, url};
-
-/// After so long, a clock that counts seconds has moved on.
-const USERS_PAUSE: Duration = Duration::from_millis(1100);
 
 /// The steps of a flow, and the origins of their variable values.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -104,8 +100,12 @@ pub(crate) fn plan(recording: &Recording, documents: &[Document], reading: &Read
             (step.expected.status, step.expected.redirect) = (None, None);
         }
         step.expected.is_polled |= reading.0.contains(&Mend::Poll(index));
-        if reading.0.contains(&Mend::Wait(index)) {
-            step.wait = USERS_PAUSE;
+        for mend in &reading.0 {
+            if let &Mend::Wait(own, wait) = mend
+                && own == index
+            {
+                step.wait = wait;
+            }
         }
         binder.plan.steps.push(step);
     }

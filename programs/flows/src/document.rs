@@ -6,7 +6,7 @@ use std::ops::Range;
 
 use crate::html::Tag;
 use crate::json::{self, Leaf};
-use crate::words::{has_other_number, may_be_escaped, occurrences, shown};
+use crate::words::{has_other_number, is_random_name, may_be_escaped, occurrences, shown};
 use crate::{Headers, csrf, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
@@ -81,11 +81,13 @@ impl<'a> Document<'a> {
         }
     }
 
-    /// The fields with a name. Without any, the name may have the id of an item, as `reply_7` has.
+    /// The fields with a name. A random name stands for all such names, and a missing one may have an id, as `reply_7` has.
     pub(crate) fn fields_named(&self, name: &str) -> impl Iterator<Item = &Field> {
         let is_exact = self.fields.iter().any(|it| it.name == name);
-        self.fields.iter().filter(move |it| {
-            if is_exact { it.name == name } else { has_other_number(&it.name, name) }
+        self.fields.iter().filter(move |it| match () {
+            () if is_random_name(name) => is_random_name(&it.name),
+            () if is_exact => it.name == name,
+            () => has_other_number(&it.name, name),
         })
     }
 

@@ -22,7 +22,7 @@ const MOST_WORDS: usize = 8;
 /// The last words of the keys under which JSON reports an outcome.
 const OUTCOMES: [&str; 7] = ["status", "result", "success", "ok", "code", "errno", "error"];
 /// Parts of the keys and CSS classes that usually come with a refusal.
-const REFUSALS: [&str; 5] = ["error", "fail", "invalid", "danger", "denied"];
+pub(crate) const REFUSALS: [&str; 5] = ["error", "fail", "invalid", "danger", "denied"];
 
 /// An answer that its step accepts, although it is unlike the recorded one.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

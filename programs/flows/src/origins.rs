@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::Serialize;
 use stormglass_http::Response;
 
+use crate::doubts::REFUSALS;
 use crate::flow::{Flow, Step};
-use crate::html::texts;
+use crate::html::{Tag, tags, texts};
 use crate::locator::Locator;
 use crate::mend::{Evidence, words_of};
 use crate::operation::ACTION;
@@ -141,7 +142,10 @@ impl Flow {
         let mut seen = BTreeSet::new();
         let is_new =
             |it: &String| known.is_none_or(|all| !all.contains(it)) && seen.insert(it.clone());
-        texts(page).into_iter().filter(is_new).collect()
+        // A menu with the user's name may precede the error.
+        let is_error = |it: &Tag| it.get("class").is_some_and(|it| mentions(it, &REFUSALS));
+        let error = tags(page).into_iter().find(is_error).map(|it| texts(&page[it.at..]));
+        error.into_iter().flatten().chain(texts(page)).filter(is_new).collect()
     }
 
     /// True if it sends an id that a script may have.

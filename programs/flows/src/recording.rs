@@ -206,7 +206,7 @@ fn tell_apart(steps: &mut [Step]) {
         // A front controller has the route in its first parameter. Released labels stay, since manifests name them.
         let first = step.target.slots().find(|it| it.place == Place::Query);
         let route = first.filter(|it| {
-            it.value.starts_with('/')
+            it.value.contains('/')
                 && mentions(&it.key, &["route"])
                 && !step.label.contains(&it.value)
         });

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::document::Document;
 use crate::events::is_event_id;
+use crate::exchange::Exchange;
 use crate::flow::Step;
 use crate::fresh::can_vary;
 use crate::recording::Recording;
@@ -187,7 +188,7 @@ impl Typist<'_, '_> {
             Place::Body | Place::Query
                 if !step.is_read() || exchange.status == 201 || acts(step) =>
             {
-                match account(slot, step, &exchange.target, exchange.status) {
+                match account(slot, step, exchange) {
                     Some(is_new) if is_new || self.wants_all => Some(Freshness::Account),
                     Some(_) => Some(Freshness::Login),
                     None => {
@@ -241,15 +242,20 @@ fn offers(document: &Document, value: &str) -> bool {
 }
 
 /// If the slot names an account, tells whether the request seems to create that account.
-fn account(slot: &Slot, step: &Step, target: &str, status: u16) -> Option<bool> {
+fn account(
+    slot: &Slot,
+    step: &Step,
+    Exchange { target, status, passwords, .. }: &Exchange,
+) -> Option<bool> {
     const NAMES: [&str; 8] =
         ["email", "mail", "username", "user", "login", "identity", "identifier", "account"];
     // A password in an object with a name and a value says nothing about the other names.
     let is_labelled = |slot: &Slot| {
         step.body.slots().any(|it| ["name", "key"].contains(&it.name()) && it.value == slot.key)
     };
-    let passwords =
-        step.body.slots().filter(|it| is_password_key(it.name()) && !is_labelled(it)).count();
+    let is_password =
+        |it: &&Slot| is_password_key(it.name()) && !is_labelled(it) || passwords.contains(&it.key);
+    let passwords = step.body.slots().filter(is_password).count();
     let path = url::path(target);
     let says = |parts| mentions(path, parts);
     let is_sign_up = says(&["signup", "regist", "join", "create", "install", "setup"]);
@@ -258,7 +264,7 @@ fn account(slot: &Slot, step: &Step, target: &str, status: u16) -> Option<bool> 
         || ends_with_any(slot.name(), &NAMES)
         || ["name", "username"].contains(&letters(slot.name()).as_str()) && passwords > 0;
     (is_name && !is_password_key(slot.name()) && (passwords > 0 || is_sign_up || is_login))
-        .then_some(is_sign_up || passwords > 1 || !is_login && (status == 201 || says(&["user"])))
+        .then_some(is_sign_up || passwords > 1 || !is_login && (*status == 201 || says(&["user"])))
 }
 
 fn needs(slot: &Slot) -> Option<Freshness> {

@@ -19,12 +19,13 @@ pub(crate) fn split_extension(segment: &str) -> (&str, &str) {
     }
 }
 
-/// The pairs of a query or a form, each with the separator after it. Old applications separate a query by semicolons.
+/// The pairs of a query or a form, each with the separator after it. Some applications separate a query by semicolons.
 pub(crate) fn pairs(text: &str, is_query: bool) -> impl Iterator<Item = (&str, &str)> {
     let has_semicolons =
-        is_query && !text.contains('&') && text.split(';').all(|it| it.contains('='));
-    let separator = if has_semicolons { ';' } else { '&' };
-    text.split_inclusive(separator).map(move |it| it.split_at(it.trim_end_matches(separator).len()))
+        is_query && text.split('&').flat_map(|it| it.split(';').skip(1)).any(|it| it.contains('='));
+    let separators: &[char] = if has_semicolons { &['&', ';'] } else { &['&'] };
+    text.split_inclusive(separators)
+        .map(move |it| it.split_at(it.trim_end_matches(separators).len()))
 }
 
 /// The decoded parameters of a URL.

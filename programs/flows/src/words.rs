@@ -16,6 +16,11 @@ pub(crate) fn is_time(text: &str) -> bool {
     is_number(text) && text.len() >= 8 || has_date && text.contains(':') && text.len() <= 35
 }
 
+/// True for the name of a field that an application makes anew against forgery or spam.
+pub(crate) fn is_random_name(name: &str) -> bool {
+    name.len() >= 7 && name.bytes().all(|it| it.is_ascii_hexdigit())
+}
+
 /// True if two words differ at most in their only number.
 pub(crate) fn has_other_number(word: &str, other: &str) -> bool {
     fn around_number(word: &str) -> Option<(&str, &str)> {
@@ -38,6 +43,7 @@ pub(crate) fn is_id(text: &str) -> bool {
     }
     let count = |class: fn(&u8) -> bool| text.bytes().filter(class).count();
     is_number(text)
+        || is_random_name(text)
         || text.len() >= 6 && count(u8::is_ascii_digit) > 0
         || text.len() >= 8 && count(u8::is_ascii_uppercase).min(count(u8::is_ascii_lowercase)) >= 3
         || text.len() >= 20 && count(u8::is_ascii_alphabetic) == text.len()

@@ -17,7 +17,8 @@ use crate::scripts::{is_built, named_ids};
 use crate::source::{Channel, Choice, Source};
 use crate::template::{Piece, Place, Slot};
 use crate::words::{
-    is_distinctive, is_id, is_id_key, is_number, is_password_key, letters, may_be_id_key, noun,
+    is_distinctive, is_id, is_id_key, is_number, is_password_key, is_random_name, letters,
+    may_be_id_key, noun,
 };
 
 /// Most places of a value in one answer that are compared.
@@ -311,7 +312,9 @@ impl<'c> Comparison<'c> {
         let value = values.next()??;
         // `/login` in place of `/home` is no new value, since each replay gets it.
         let is_made = recorded.contains(|it: char| it.is_ascii_digit())
-            && (is_id(recorded) || matches!(offer.locator, Locator::Field(_)))
+            && (is_id(recorded)
+                || matches!(offer.locator, Locator::Field(_) | Locator::Parameter { .. }))
+            || is_random_name(recorded)
             || is_distinctive(recorded)
             || value == recorded
             || value.len() == recorded.len() && values.flatten().any(|it| it != value);

@@ -9,6 +9,7 @@ mod in_mail;
 
 use std::collections::BTreeSet;
 use std::ops::Range;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -31,6 +32,8 @@ const MOST_WORDS: usize = 64;
 const MOST_OF_KIND: usize = 5;
 /// Most proposals for each step that may have caused a doubt.
 const MOST_OF_SUSPECT: usize = 3;
+/// In milliseconds. After the first pause, a clock that counts seconds has moved on. The others satisfy guards against spam.
+const PAUSES: [u64; 3] = [1_100, 5_100, 15_100];
 /// The last words of the keys of numbers that are no ids.
 const AMOUNTS: [&str; 7] = ["limit", "offset", "size", "count", "quantity", "qty", "amount"];
 
@@ -51,7 +54,7 @@ pub(crate) enum Mend {
     /// This read is repeated until it fits. The user had paused before it, and a replay does not.
     Poll(usize),
     /// This step comes after a pause. The application may need a later time than that of the earlier steps.
-    Wait(usize),
+    Wait(usize, Duration),
     Fresh(Spot),
     Keep(Spot),
     /// The value comes from this place. An answer is that of `step`.
@@ -189,11 +192,9 @@ impl Flow {
                 Some(Difference::Status { given: 404, .. } | Difference::Missing { .. })
             );
             let patient = Vec::from_iter((may_come && is_read).then(|| vec![Mend::Poll(*step)]));
+            let later = self.later_write(*step, &PAUSES);
             all.extend(match evidence.has_passed {
-                true => {
-                    [taken, patient, fresh, unbound, lenient, digits, kept, self.later_write(*step)]
-                        .concat()
-                }
+                true => [taken, patient, fresh, unbound, lenient, later, digits, kept].concat(),
                 // The recording may have lacked a provider that the simulation has.
                 false
                     if matches!(
@@ -203,9 +204,7 @@ impl Flow {
                 {
                     lenient
                 }
-                false => {
-                    [taken, patient, digits, kept, unbound, fresh, self.later_write(*step)].concat()
-                }
+                false => [taken, patient, digits, kept, unbound, later, fresh].concat(),
             });
         }
         let mut readings = Vec::new();
@@ -223,10 +222,13 @@ impl Flow {
         self.steps()[..step].iter().rposition(|it| !it.is_query())
     }
 
-    /// The mend that lets the latest write up to a step come later.
-    fn later_write(&self, step: usize) -> Vec<Vec<Mend>> {
+    /// The mends that let the latest write up to a step come after one of these pauses.
+    fn later_write(&self, step: usize, pauses: &[u64]) -> Vec<Vec<Mend>> {
         let write = self.write_before(step + 1).filter(|it| *it > 0 && self.recording.is_some());
-        Vec::from_iter(write.map(|it| vec![Mend::Wait(it)]))
+        let after = |write| {
+            pauses.iter().map(move |it| vec![Mend::Wait(write, Duration::from_millis(*it))])
+        };
+        write.into_iter().flat_map(after).collect()
     }
 
     /// The key of a recorded id that a step still sends, and the step in whose answer the last replay has another one.
@@ -279,7 +281,7 @@ impl Flow {
             spot.word(self.steps()).zip(saved).is_some_and(|(word, it)| word.text() == it)
         };
         kept.retain(|all| !all.iter().any(hides_doubt));
-        let later = self.later_write(step);
+        let later = self.later_write(step, &PAUSES[..1]);
         match has_passed {
             true if typed.is_some() => [later, taken, fresh, unbound].concat(),
             true => [fresh, later, taken, unbound].concat(),

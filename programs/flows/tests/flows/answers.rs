@@ -134,6 +134,10 @@ fn the_new_texts_of_a_page_are_named() {
     let flow = recorded(&[("GET /login", "200 || <h1>Log in</h1>")]);
     let page = "<h1>Log in</h1><script>a<b && c>d</script><p class=a> No such\n user &amp; key</p>";
     assert_eq!(flow.unrecorded_texts(page), ["No such user & key"]);
+    assert_eq!(
+        flow.unrecorded_texts("<p>Annie</p><p class=errorbox>Too quick</p>"),
+        ["Too quick", "Annie"]
+    );
 }
 
 #[test]

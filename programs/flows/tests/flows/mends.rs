@@ -424,3 +424,30 @@ fn the_names_of_fields_may_differ_between_sessions() {
         assert!(request.find("\"aa11bb22cc\"").unwrap() < request.find("\"dd33ee44ff\"").unwrap());
     }
 }
+
+#[test]
+fn a_token_may_have_a_random_name() {
+    let page = |names: [&str; 2], value: &str| {
+        let inputs =
+            names.map(|it| format!("<input type=\"hidden\" name=\"{it}\" value=\"{value}{it}\">"));
+        format!("200 || {}", inputs.concat())
+    };
+    let flow = recorded(&[
+        ("GET /", &page(["b2c4ec94", "bdbacecb"], "a1")),
+        ("POST /?a=1;b=2&c=3 || bdbacecb=a1bdbacecb", "302"),
+    ]);
+    mended(&flow, &evidence(&flow, &[&[&page(["c6ce15f53414", "e0d9a77"], "b2"), "200"]]), 0)
+        .sends(&[], &page(["a1b2c3d4e", "f00dfeed12"], "c3"))
+        .sends(&["/?a=1;b=2&c=3 ", "|| f00dfeed12=c3f00dfeed12"], "302");
+}
+
+#[test]
+fn a_form_may_refuse_a_user_who_is_too_quick() {
+    let flow = recorded(&[("GET /", "200"), ("POST /", "302")]);
+    let pauses = flow.mended(&evidence(&flow, &[&["200", "200"]])).into_iter().map(|it| {
+        User::of(&flow.read_as(&it)).sends(&[], "200").0.prepare(&mut || 0, &[], &[].into())
+    });
+    let expected =
+        [1_100, 5_100, 15_100].map(|it| Progress::Again(std::time::Duration::from_millis(it)));
+    assert_eq!(Vec::from_iter(pauses), expected);
+}

@@ -90,6 +90,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         notes.push(format!("added {name}"));
     }
     let (files, given) = (servers::sqlite_files(&repository), Variables::of(&repository));
+    let is_guessed = servers.is_empty();
     let servers = match servers {
         [] => servers::used(&repository, &given, files.first().copied(), &mut notes),
         named => SERVERS
@@ -103,7 +104,10 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     let mut application = Application::of(&repository, &names, recordings.port());
     application.caches_jobs = true;
     let files = if servers.iter().any(|it| it.is_sql()) { Vec::new() } else { files };
-    if files.is_empty() && !servers.iter().any(|it| it.is_database()) && recordings.port().is_some()
+    if is_guessed
+        && files.is_empty()
+        && !servers.iter().any(|it| it.is_database())
+        && recordings.port().is_some()
     {
         notes.push("found no database; if you have one, draft again with --with postgres, mysql or mongodb".to_owned());
     }
