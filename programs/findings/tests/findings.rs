@@ -406,3 +406,20 @@ fn the_texts_of_an_application_stay_text_in_each_form() {
             .is_some_and(|it| it.contains(r"\[a\](b)") && it.contains("{{0}}"))
     );
 }
+
+#[test]
+fn a_commit_of_sqlite_that_a_power_failure_undoes_names_its_setting() {
+    let help = |protocol| {
+        let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
+        run.requests = vec![request(1, [0, 9], 201)];
+        run.faults = vec![fault(3, FaultKind::PowerFailure, 2)];
+        (run.acts[2].ended, run.acts[2].meaning.protocol) = (Some(ms(3)), protocol);
+        output::text(
+            &explain(&Harm::Flaw(stormglass_findings::Flaw::Lost), [&run, &control]),
+            &[],
+            200,
+        )
+    };
+    assert!(help(Protocol::Sqlite).contains("PRAGMA synchronous"));
+    assert!(!help(Protocol::Postgres).contains("PRAGMA"));
+}

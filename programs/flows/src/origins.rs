@@ -76,6 +76,16 @@ fn is_fixed_id(slot: &Slot) -> bool {
 }
 
 impl Flow {
+    /// The slots of a step, apart from the inputs for passwords and a parameter that only evades caches.
+    fn telling_slots(&self, step: usize) -> impl Iterator<Item = &Slot> {
+        let is_password = move |key: &String| {
+            self.recording.iter().any(|it| it.exchanges[step].passwords.contains(key))
+        };
+        self.steps()[step]
+            .slots()
+            .filter(move |it| !it.is_constant() || it.key != "_" && !is_password(&it.key))
+    }
+
     /// The origins of the values of a step.
     pub fn origins(&self, step: usize) -> Vec<Origin> {
         let words = |piece: &Piece| match piece {
@@ -88,7 +98,7 @@ impl Flow {
         };
         let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
         let mut of_forms = BTreeMap::<_, BTreeSet<_>>::new();
-        for slot in self.steps()[step].slots().filter(|it| it.place != Place::Referer) {
+        for slot in self.telling_slots(step).filter(|it| it.place != Place::Referer) {
             if let [Piece::Taken(source)] = slot.pieces[..]
                 && let Source { locator: Locator::Field(name), step, recorded, .. } =
                     &self.plan.sources[source]
@@ -187,7 +197,10 @@ impl Flow {
                     .all(|it| it.value != slot.value)
             };
             let named = |fits: &dyn Fn(&Slot) -> bool| {
-                kept().filter(|it| fits(it)).find(is_new).map(name_of)
+                self.telling_slots(nth)
+                    .filter(|it| it.is_constant() && fits(it))
+                    .find(is_new)
+                    .map(name_of)
             };
             let has_typed =
                 self.steps()[..=nth].iter().flat_map(|it| it.slots()).any(Slot::is_fresh);

@@ -3,11 +3,12 @@
 use stormglass_simulator::internal::steps::Protocol;
 
 use super::{Analysis, Course};
-use crate::Harm;
 use crate::account::{Act, Fault, FaultKind, Request};
+use crate::{Flaw, Harm};
 
 /// Most lines of each fact.
 const MOST_LINES: usize = 3;
+const SYNC_SQLITE: &str = "Set `PRAGMA synchronous` to EXTRA, or to FULL with a WAL, or switch power failures off in [faults].";
 const REPLACE_FILE: &str = "Write a new file, sync it, and rename it over the old one.";
 
 pub(super) fn answer(request: &Request) -> &str {
@@ -196,11 +197,19 @@ impl<'a> Analysis<'a> {
         all
     }
 
+    /// True if the power has failed at a commit of SQLite whose request has succeeded.
+    fn has_undone_commit(&self) -> bool {
+        self.fault.is_some_and(|it| it.kind == FaultKind::PowerFailure)
+            && self.hit().is_some_and(|it| it.meaning.protocol == Protocol::Sqlite)
+            && self.request().is_some_and(has_succeeded)
+    }
+
     pub(super) fn cure(&self, course: &Course<'a>) -> &'static str {
         let work = match (self.harm, course) {
             _ if self.is_of_two_nodes() => {
                 return "Let one instance claim the job before the call, with a lock or a lease.";
             }
+            (Harm::Flaw(Flaw::Lost), _) if self.has_undone_commit() => return SYNC_SQLITE,
             (Harm::Flaw(flaw), _) if let Some(cure) = flaw.cure() => return cure,
             (Harm::Lag(_), _) => return "Read a user's own recent writes from the primary.",
             (Harm::MissingTimeout(..), _) => {
@@ -243,6 +252,7 @@ impl<'a> Analysis<'a> {
             Harm::Stuck => {
                 "Recover from this fault: replace broken connections, release locks, and repair files at the start."
             }
+            _ if self.has_undone_commit() => SYNC_SQLITE,
             _ if is_surplus => "Make the work idempotent, for example with a unique key.",
             _ => "Answer only when the work is durable, and let a retry finish it.",
         }

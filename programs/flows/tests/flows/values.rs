@@ -289,6 +289,11 @@ fn an_input_for_a_password_makes_its_value_a_secret() {
         flow.secrets()[0].to_string(),
         "entry 2 (POST https://localhost:3000/): the field `p`"
     );
+    let flow = recorded(&[
+        ("GET /", "200 || <input type=password name=p>"),
+        ("POST /?_=1700000000 || p=wiki-Pass-4711", "200"),
+    ]);
+    assert_eq!(flow.origins(1), []);
     let login = recorded(&[
         ("GET /", "200 || <input type=password name=p>"),
         ("POST / || p=4711&secret1=secret", "200"),

@@ -51,7 +51,7 @@ pub(super) fn draft(
     let is_outside = built.is_empty() && !services.is_empty() && server.is_none();
     if has_programs {
         draft.notes.push(format!(
-            "to test this checkout without {file} and its images, delete the draft, and name its database: --with postgres, mysql or sqlite"
+            "to test this checkout without {file} and its images, delete the draft, and name its database: --with postgres, mysql, mongodb or sqlite"
         ));
     }
     if !is_outside {
