@@ -121,7 +121,9 @@ impl Binder<'_, '_> {
         if !mended.is_empty() {
             return self.inner_pieces(value, step, mended);
         }
-        if is_password_key(slot.name()) && slot.place != Place::Path || slot.place == Place::Name {
+        let is_password = is_password_key(slot.name())
+            || self.recording.exchanges[step].passwords.contains(&slot.key);
+        if is_password && slot.place != Place::Path || slot.place == Place::Name {
             return Vec::new();
         }
         if let Some(piece) = self.cookie(slot, step) {

@@ -157,6 +157,11 @@ impl Step {
         self.operation.as_deref()
     }
 
+    /// The pause before it.
+    pub fn wait(&self) -> Duration {
+        self.wait
+    }
+
     /// Its user. They count from 0.
     pub fn user(&self) -> usize {
         self.user

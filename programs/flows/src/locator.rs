@@ -5,7 +5,7 @@ use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
 
-use crate::document::{Document, Places, header_links};
+use crate::document::{Document, Field, Places, header_links};
 use crate::json::{ANY, is_id_as_key};
 use crate::typed::SHORTEST_INNER;
 use crate::words::{has_other_number, is_distinctive, is_id, is_number, is_uuid, letters, noun};
@@ -56,6 +56,10 @@ pub(crate) struct Found {
 impl Found {
     pub(crate) fn text(value: &str, at: usize) -> Self {
         Self { value: value.to_owned(), at, ..Self::default() }
+    }
+
+    fn of_field(field: &Field) -> Self {
+        Self { element: field.element.clone(), ..Self::text(&field.value, field.at) }
     }
 }
 
@@ -130,17 +134,16 @@ impl Locator {
                 .collect(),
             Self::Written(path) => at_path(document.text, path).map_or_else(
                 || {
-                    let places = [Self::Field(path.clone()), Self::Header(path.clone())];
-                    places.iter().flat_map(|place| place.find_any(document)).collect()
+                    let fields = document.fields.iter().filter(|it| it.name == *path);
+                    let headers = Self::Header(path.clone()).find_any(document);
+                    fields.map(Found::of_field).chain(headers).collect()
                 },
                 |found| vec![found],
             ),
             Self::Header(name) => Vec::from_iter(
                 header(document.headers, name).map(|value| Found::text(without_scheme(value), 0)),
             ),
-            Self::Field(name) => (document.fields_named(name))
-                .map(|it| Found { element: it.element.clone(), ..Found::text(&it.value, it.at) })
-                .collect(),
+            Self::Field(name) => document.fields_named(name).map(Found::of_field).collect(),
             Self::Segment { in_location, index, .. } => (links(document, *in_location).into_iter())
                 .filter(|(link, _)| self.fits_route(link))
                 .filter_map(|(link, place)| {

@@ -136,13 +136,18 @@ pub(crate) fn find(exchanges: &[Exchange]) -> Vec<Secret> {
     secrets
 }
 
-/// An answer without the tokens that its JSON has.
+/// An answer or a link without its long random words, and without the tokens that its JSON names.
 pub fn without_tokens(answer: &str) -> String {
     let (mut text, leaves) = (answer.to_owned(), json::leaves(answer).unwrap_or_default());
     for leaf in leaves.into_iter().rev().filter(|it| is_secret(it.key(), &it.value)) {
         text.replace_range(leaf.span, "\"…\"");
     }
-    text
+    let is_separator = |it: char| !it.is_alphanumeric();
+    let hidden = |part| {
+        let (word, end) = str::split_at(part, str::trim_end_matches(part, is_separator).len());
+        [if looks_random(word) { "…" } else { word }, end]
+    };
+    text.split_inclusive(is_separator).flat_map(hidden).collect()
 }
 
 /// The passwords and tokens of a recording, in the forms in which programs send and print them.
@@ -155,7 +160,8 @@ pub fn secret_values(exchanges: &Exchanges) -> BTreeSet<String> {
         typed.extend(texts.map(|it| letters(&it.value)));
         let segments = url::segments(&exchange.target).into_iter();
         all.extend(segments.filter(|it| looks_random(it) && !typed.contains(&letters(it))));
-        let raw_query = url::split_query(&exchange.target).1.split(['&', '=']);
+        let raw_query = url::pairs(url::split_query(&exchange.target).1, true);
+        let raw_query = Vec::from_iter(raw_query.flat_map(|it| it.0.split('=')));
         visit(exchange, &mut |_, name, value| {
             let token =
                 value.split_once(' ').filter(|_| mentions(name, &["authorization"])).map(|it| it.1);
@@ -177,7 +183,10 @@ pub fn secret_values(exchanges: &Exchanges) -> BTreeSet<String> {
                 own.map(|it| String::from_utf8_lossy(&it.recorded).trim_matches('"').to_owned()),
             );
             all.extend(
-                raw_query.clone().filter(|it| url::decode_form(it) == value).map(str::to_owned),
+                raw_query
+                    .iter()
+                    .filter(|it| url::decode_form(it) == value)
+                    .map(|it| (*it).to_owned()),
             );
             all.insert(token.unwrap_or(value).to_owned());
             // A short password alone would hide unrelated data.

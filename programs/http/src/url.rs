@@ -41,11 +41,6 @@ pub fn path(url: &str) -> &str {
     split_query(split_origin(url).1).0
 }
 
-/// The decoded parameters of a URL's query.
-pub fn parameters(url: &str) -> impl Iterator<Item = (String, String)> {
-    fields(split_query(split_origin(url).1).1)
-}
-
 /// The decoded fields of a form or a query.
 pub fn fields(form: &str) -> impl Iterator<Item = (String, String)> {
     form.split('&')

@@ -153,9 +153,13 @@ impl<'c> Comparison<'c> {
         (word.is_whole() && is_made).then_some(())?;
         let has_field = |page: &Document| page.fields.iter().any(|it| it.name == *key);
         let step = self.recorded[..spot.step].iter().rposition(has_field)?;
+        let has_no_other = |page: &Document| {
+            page.fields.iter().all(|it| it.name != *key || it.value == word.text())
+        };
         // Of several values, the user has chosen one.
-        let mut fields = self.recorded[step].fields.iter().filter(|it| it.name == *key);
-        fields.all(|it| it.value == word.text()).then_some(())?;
+        has_no_other(&self.recorded[step]).then_some(())?;
+        // Most fields of a large form are unchanged, and need no search.
+        self.replayed.last()?.get(step).filter(|it| !(has_field(it) && has_no_other(it)))?;
         let offer = Offer { locator: Locator::Field(key.clone()), key: key.clone(), nouns: vec![] };
         self.sighting((step, spot.step), word.text(), offer).filter(|it| it.value != word.text())
     }

@@ -193,17 +193,12 @@ impl Flow {
             );
             let patient = Vec::from_iter((may_come && is_read).then(|| vec![Mend::Poll(*step)]));
             let later = self.later_write(*step, &PAUSES);
+            // The recording may have lacked a provider that the simulation has.
+            let had_failed =
+                matches!(difference, Some(Difference::Status { expected: Some(500..), .. }));
             all.extend(match evidence.has_passed {
                 true => [taken, patient, fresh, unbound, lenient, later, digits, kept].concat(),
-                // The recording may have lacked a provider that the simulation has.
-                false
-                    if matches!(
-                        difference,
-                        Some(Difference::Status { expected: Some(500..), .. })
-                    ) =>
-                {
-                    lenient
-                }
+                false if had_failed && !lenient.is_empty() => lenient,
                 false => [taken, patient, digits, kept, unbound, later, fresh].concat(),
             });
         }

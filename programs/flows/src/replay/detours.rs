@@ -24,10 +24,16 @@ fn reverse_lists(value: &mut Value) {
 }
 
 impl Replay {
-    /// The same users at another step, if they have its values.
+    /// The same users at another step, if they have its values. They send it without its pause.
     pub fn at(&self, step: usize) -> Option<Replay> {
         let is_ready = step < self.flow.steps().len() && self.lacking(step).is_none();
-        is_ready.then(|| Replay { step, waited: Duration::ZERO, corrected: None, ..self.clone() })
+        is_ready.then(|| Replay {
+            step,
+            waited: Duration::ZERO,
+            has_paused: true,
+            corrected: None,
+            ..self.clone()
+        })
     }
 
     /// Lets it reverse the lists in its JSON, and exchange its first two writes to each route.

@@ -31,8 +31,10 @@ pub struct Replay {
     flow: Arc<Flow>,
     pub(crate) draw: Draw,
     step: usize,
-    /// The sum of the current step's pauses.
+    /// The sum of the pauses in which the current step has polled.
     waited: Duration,
+    /// The pause before the current step is over, or does not apply.
+    has_paused: bool,
     /// The browser of each user.
     browsers: Vec<Browser>,
     inbox: Inbox,
@@ -81,7 +83,6 @@ pub enum Progress {
 impl Replay {
     /// Begins at the first step. Replays with different numbers have different fresh values.
     pub fn new(flow: Arc<Flow>, number: u64) -> Self {
-        let (step, waited, inbox, time, corrected, is_reversed, old) = Default::default();
         let draw = Draw { number, needs_digit: !flow.reading.0.contains(&Mend::NoDigits) };
         let browsers =
             vec![Browser::default(); flow.steps().iter().map(|it| it.user + 1).max().unwrap_or(0)];
@@ -96,7 +97,20 @@ impl Replay {
             })
         };
         let taken = flow.plan.sources.iter().enumerate().filter_map(built).collect();
-        Self { flow, draw, step, waited, browsers, inbox, time, corrected, is_reversed, taken, old }
+        Self {
+            flow,
+            draw,
+            step: 0,
+            waited: Duration::ZERO,
+            has_paused: false,
+            browsers,
+            inbox: Inbox::default(),
+            time: 0,
+            corrected: None,
+            is_reversed: false,
+            taken,
+            old: BTreeMap::new(),
+        }
     }
 
     /// The number that decides its fresh values.
@@ -128,8 +142,9 @@ impl Replay {
     ) -> Progress {
         self.inbox.earlier.get_or_insert(mail.len());
         let step = self.flow.steps().get(self.step);
-        if let Some(wait) = step.map(|it| it.wait).filter(|it| *it > self.waited) {
-            return Progress::Again(wait - std::mem::replace(&mut self.waited, wait));
+        if let Some(wait) = step.map(|it| it.wait).filter(|it| !it.is_zero() && !self.has_paused) {
+            self.has_paused = true;
+            return Progress::Again(wait);
         }
         if step.is_some_and(|it| it.signature.is_some() || it.pieces().any(|it| *it == Piece::Time))
         {
@@ -378,7 +393,7 @@ impl Replay {
         tokens.update(document);
         self.taken.extend(taken);
         self.step += 1;
-        (self.waited, self.corrected) = (Duration::ZERO, None);
+        (self.waited, self.has_paused, self.corrected) = (Duration::ZERO, false, None);
         Ok(())
     }
 }

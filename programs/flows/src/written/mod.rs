@@ -113,7 +113,10 @@ fn target(path: &str) -> Template {
     let (mut target, mut key) = (Template::default(), String::new());
     for part in path.split_inclusive('}') {
         let (text, placeholder) = part.split_at(part.rfind('{').unwrap_or(part.len()));
-        if let Some((name, _)) = text.rsplit_once(['?', '&']).and_then(|it| it.1.split_once('=')) {
+        if !placeholder.is_empty()
+            && let Some((name, _)) =
+                text.rsplit_once(['?', '&']).and_then(|it| it.1.split_once('='))
+        {
             key = format!("?{name}");
         }
         target.push(text);

@@ -451,3 +451,11 @@ fn a_form_may_refuse_a_user_who_is_too_quick() {
         [1_100, 5_100, 15_100].map(|it| Progress::Again(std::time::Duration::from_millis(it)));
     assert_eq!(Vec::from_iter(pauses), expected);
 }
+
+#[test]
+fn a_write_with_a_recorded_error_is_mended_like_any_other() {
+    let flow = recorded(&[("POST /add", r#"200 || {"seq": 1}"#), ("POST /pay?n=1", "502")]);
+    mended(&flow, &evidence(&flow, &[&[r#"200 || {"seq": 2}"#, "404"]]), 0)
+        .sends(&[], r#"200 || {"seq": 3}"#)
+        .sends(&["/pay?n=3 "], "502");
+}

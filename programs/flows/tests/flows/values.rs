@@ -304,6 +304,7 @@ fn an_input_for_a_password_makes_its_value_a_secret() {
         stormglass_flows::without_tokens(r#"{"token": "a1b2c3d4e5", "id": 7}"#),
         r#"{"token": "…", "id": 7}"#
     );
+    assert_eq!(stormglass_flows::without_tokens("/cb?t=9f86d081884c7d659a2f&n=7"), "/cb?t=…&n=7");
 }
 
 #[test]
@@ -336,4 +337,14 @@ fn a_title_is_fresh_in_the_earlier_text_that_has_introduced_it() {
         ("POST /b || title=Roses", "200"),
     ]);
     assert!(!User::of(&flow).request().contains("Roses"));
+}
+
+#[test]
+fn a_password_stays_although_a_later_title_has_its_letters() {
+    let flow = recorded(&[
+        ("GET /", "200 || <input type=password name=p>"),
+        ("POST /in || u=ann&p=garden", "200"),
+        ("POST /posts || title=Garden", "200"),
+    ]);
+    User::of(&flow).sends(&[], "200").sends(&["&p=garden"], "200").sends(&["title=<0>"], "200");
 }

@@ -1,7 +1,9 @@
 //! Flows that a manifest spells out.
 
+use std::time::Duration;
+
 use serde_json::json;
-use stormglass_flows::{Flow, WrittenBody, WrittenStep};
+use stormglass_flows::{Flow, Progress, WrittenBody, WrittenStep};
 
 use crate::{User, recorded};
 
@@ -203,4 +205,44 @@ fn a_placeholder_that_a_later_step_defines_is_refused() {
     let error =
         Flow::written("test", vec![first, WrittenStep { values, ..step("/b") }]).unwrap_err();
     assert!(error.to_string().contains("`{page}` is defined only by the later step 2"), "{error}");
+}
+
+#[test]
+fn a_placeholder_means_the_field_with_its_exact_name() {
+    let user = |path| {
+        let steps = vec![step("GET /", None), step(path, None)];
+        User::of(&Flow::written("test", steps).expect("it is valid"))
+    };
+    let page =
+        "200 || <input name=1000231 value=a><input name=1000232 value=b><input name=line1 value=c>";
+    user("GET /{1.1000232}").sends(&[], page).sends(&["GET /b "], "200");
+    assert!(user("GET /{1.line2}").difference(page).contains("lacks `line2`"));
+}
+
+#[test]
+fn a_constant_parameter_replaces_no_csrf_token() {
+    let steps = vec![step("GET /", None), step("POST /save?csrf_check=1", None)];
+    User::of(&Flow::written("test", steps).expect("it is valid"))
+        .sends(&[], "200 | Set-Cookie: csrftoken=c")
+        .sends(&["X-CSRFToken: c"], "200");
+}
+
+#[test]
+fn a_pause_shortens_no_poll_and_delays_no_detour() {
+    let wait = Duration::from_secs(120);
+    let steps = vec![WrittenStep { wait, poll: Some(true), ..step("GET /{site.time}", None) }];
+    let mut user = User::of(&Flow::written("test", steps).expect("it is valid"));
+    let prepare = |user: &mut User| user.0.prepare(&mut || 99, &[], &[].into());
+    let mut detour = User(user.0.at(0).expect("it needs no values"));
+    assert_eq!(prepare(&mut detour), Progress::Next);
+    detour.sends(&["GET /99 "], "200");
+    assert_eq!([prepare(&mut user), prepare(&mut user)], [Progress::Again(wait), Progress::Next]);
+    assert_eq!(user.gets("404"), Progress::Again(Duration::from_millis(250)));
+}
+
+#[test]
+fn an_encoded_password_between_semicolons_is_a_secret() {
+    let file = crate::har(&[crate::entry("GET /?password=p%40ssw0rd;user=ann", "200")]);
+    let exchanges = stormglass_flows::Exchanges::of(stormglass_http::har::read(&file).unwrap());
+    assert!(stormglass_flows::secret_values(&exchanges).contains("p%40ssw0rd"));
 }

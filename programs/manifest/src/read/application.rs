@@ -88,15 +88,16 @@ pub(super) fn complete(
         manifest.work.push(work::work(table, &workload.listed, reader)?.into());
     }
     manifest.flows = flows::read(reader, &manifest.folder)?;
-    if let Some(steps) =
-        manifest.flows.iter().flat_map(|it| it.all()).map(|it| it.steps().len()).max()
-    {
+    let flows = manifest.flows.iter().flat_map(|it| it.all());
+    let lengths =
+        flows.map(|it| it.steps().iter().map(|it| STEP + 2 * it.wait()).sum::<Duration>());
+    if let Some(longest) = lengths.max() {
         let (phases, automatic) = (&mut manifest.phases, &mut manifest.checks.automatic);
         if clients.get("patience").is_none() {
-            phases.patience = RETRIES + STEP * steps as u32;
+            phases.patience = RETRIES + longest;
         }
         if faults.is_none_or(|it| it.get("lasts").is_none()) {
-            phases.faults += STEP * steps as u32;
+            phases.faults += longest;
         }
         if automatic.mode == Mode::Warn {
             automatic.mode = Mode::Fail;

@@ -36,7 +36,7 @@ fn request_lines(
 fn answer_line(Response { status, headers, body, .. }: &Response, flow: &Flow) -> String {
     let text = String::from_utf8_lossy(body);
     match header(headers, "location") {
-        Some(place) => format!("→ {status} to {place}"),
+        Some(place) => format!("→ {status} to {}", without_tokens(place)),
         None if !text.trim_start().starts_with('<') => {
             format!("→ {status} {}", without_tokens(&text))
         }
