@@ -10,7 +10,7 @@ use crate::flow::Step;
 use crate::locator::{self, Locator, Offer};
 use crate::mend::{Mend, Reading, Word};
 use crate::recording::Recording;
-use crate::source::{Channel, Choice, Source};
+use crate::source::{Anchor, Channel, Choice, Source};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::typed::{SHORTEST_INNER, Typed, typed_values};
 use crate::words::{
@@ -404,7 +404,7 @@ impl Binder<'_, '_> {
             page.status == 200 && page.answer_type.contains("html") && page.answer.is_empty()
         })?;
         let typed = self.typed.iter().filter(|typed| typed.step <= step);
-        let choice = Choice::Unrecorded(typed.map(|typed| typed.value.clone()).collect());
+        let choice = Choice::Unrecorded(typed.map(|typed| Anchor::fresh(&typed.value)).collect());
         let (locator, recorded) =
             (Locator::Segment { in_location: false, route, index }, slot.value.clone());
         if is_distinctive(&recorded) {

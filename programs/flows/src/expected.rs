@@ -125,7 +125,7 @@ impl Expected {
         }
         if let Some(expected) = &self.redirect {
             let given = document.location().unwrap_or_default();
-            let (old, new) = (url::segments(expected), url::segments(given));
+            let (old, new) = (url::segments(url::path(expected)), url::segments(url::path(given)));
             let fits = |(old, new): (&String, &String)| {
                 // A random id may lack digits.
                 old == new

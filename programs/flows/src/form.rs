@@ -51,7 +51,7 @@ impl Form {
         }
         if let Some(expected) = &fault_free.redirect {
             let given = self.redirect.as_deref().unwrap_or("nowhere");
-            let (new, old) = (url::segments(given), url::segments(expected));
+            let (new, old) = (url::segments(url::path(given)), url::segments(url::path(expected)));
             // Fresh values keep their length, and a random id may lack digits.
             let fits =
                 |(new, old): (&String, &String)| new.len() == old.len() || is_id(new) && is_id(old);

@@ -54,6 +54,7 @@ pub(crate) fn name_of(slot: &Slot) -> String {
         (Place::Path, key) if key.starts_with('?') => key[1..].to_owned(),
         (Place::Path, key) => format!("the path after /{key}"),
         (Place::Name, _) => "the name of a field".to_owned(),
+        (Place::Query, "") => "the query".to_owned(),
         (_, "") => "the body".to_owned(),
         (_, key) => key.to_owned(),
     }
@@ -155,7 +156,10 @@ impl Flow {
         // A menu with the user's name may precede the error.
         let is_error = |it: &Tag| it.get("class").is_some_and(|it| mentions(it, &REFUSALS));
         let error = tags(page).into_iter().find(is_error).map(|it| texts(&page[it.at..]));
-        error.into_iter().flatten().chain(texts(page)).filter(is_new).collect()
+        let shown = texts(page);
+        // The tag of the error may be part of a script.
+        let error = error.filter(|it| shown.ends_with(it));
+        error.into_iter().flatten().chain(shown).filter(is_new).collect()
     }
 
     /// True if it sends an id that a script may have.

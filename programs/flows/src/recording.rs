@@ -160,6 +160,8 @@ impl Recording {
                 step.expected.protocol =
                     protocol.error_in(&exchange.answer).is_none().then_some(protocol);
             }
+            let route = url::path_in_query(url::split_query(&exchange.target).1);
+            step.operation = step.operation.or((!route.is_empty()).then(|| url::route(route)));
             steps.push(step);
             set_cookies.extend(cookies_set(&exchange));
             exchanges.push(exchange);
@@ -189,7 +191,7 @@ fn tell_apart(steps: &mut [Step]) {
                 && !is_password_key(&slot.key)
                 && !mentions(&slot.key, &["token", "secret", "key"])
         };
-        let query = step.target.slots().filter(|slot| slot.place == Place::Query);
+        let query = step.target.slots().filter(|it| it.place == Place::Query && !it.key.is_empty());
         let pairs = query
             .take(2)
             .filter(is_word)

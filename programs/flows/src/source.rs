@@ -33,15 +33,33 @@ pub(crate) struct Source {
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) enum Choice {
     /// The value in the element of a JSON list that holds this typed value.
-    Within(String),
+    Within(Anchor),
     /// The value next to an occurrence of a typed value in a page.
-    Beside { typed: String, occurrence: usize, is_before: bool },
+    Beside { typed: Anchor, occurrence: usize, is_before: bool },
     /// A value that the answer of an earlier step did not yet have. `later` such values follow it.
     NewSince { step: usize, later: usize },
     /// The recorded value if it is there, or else the value at this position among the distinct ones.
     Position(usize),
     /// The value nearest to the last of these typed values that the page shows, or else the recorded value.
-    Unrecorded(Vec<String>),
+    Unrecorded(Vec<Anchor>),
+}
+
+/// A text by which a user recognises an item.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct Anchor {
+    pub text: String,
+    /// Only a written flow has constant anchors.
+    pub is_fresh: bool,
+}
+
+impl Anchor {
+    pub(crate) fn fresh(text: &str) -> Self {
+        Self { text: text.to_owned(), is_fresh: true }
+    }
+
+    fn in_replay(&self, draw: Draw) -> String {
+        if self.is_fresh { fresh(&self.text, draw) } else { self.text.clone() }
+    }
 }
 
 fn distinct(found: &[Found]) -> Vec<&Found> {
@@ -103,7 +121,7 @@ impl Choice {
         let mut nearest = None;
         for &typed in typed.iter().filter(|it| document.shows(it)) {
             if within(&found, document.text, typed).filter(is_it).is_some() {
-                return Self::Within(typed.into());
+                return Self::Within(Anchor::fresh(typed));
             }
             let is_in_page = document.has_markup && !matches!(locator, Locator::Json(_));
             let places = shown(document.text, typed).filter(|_| is_in_page);
@@ -112,7 +130,7 @@ impl Choice {
                     let Some(found) = beside(&found, at, is_before).filter(is_it) else { continue };
                     let distance = found.at.abs_diff(at);
                     if nearest.as_ref().is_none_or(|(least, _)| distance < *least) {
-                        let typed = typed.into();
+                        let typed = Anchor::fresh(typed);
                         nearest = Some((distance, Self::Beside { typed, occurrence, is_before }));
                     }
                 }
@@ -181,7 +199,7 @@ impl Source {
             Choice::Within(typed) | Choice::Beside { typed, .. }
                 if !self.all(document).is_empty() =>
             {
-                format!("{place} beside the replay's text for {typed:?}")
+                format!("{place} beside the replay's text for {:?}", typed.text)
             }
             Choice::NewSince { .. } if !self.all(document).is_empty() => {
                 format!("{place} of a new item")
@@ -199,14 +217,14 @@ impl Source {
     pub(crate) fn take(&self, document: &Document, draw: Draw, old: &[String]) -> Option<Found> {
         let found = self.locator.find(document, &self.recorded);
         match &self.choice {
-            Choice::Within(typed) => within(&found, document.text, &fresh(typed, draw)),
+            Choice::Within(typed) => within(&found, document.text, &typed.in_replay(draw)),
             Choice::Beside { typed, occurrence, is_before } => {
-                let typed = fresh(typed, draw);
+                let typed = typed.in_replay(draw);
                 let at = shown(document.text, &typed).take(occurrence + 1).last()?;
                 beside(&found, at, *is_before)
             }
             Choice::Unrecorded(typed) => {
-                let place = |typed: &String| shown(document.text, &fresh(typed, draw)).last();
+                let place = |typed: &Anchor| shown(document.text, &typed.in_replay(draw)).last();
                 let at = typed.iter().rev().find_map(place);
                 let nearest = at.and_then(|at| {
                     found.iter().min_by_key(|found| distance(document.text, found.at, at))

@@ -108,17 +108,26 @@ impl Template {
     /// Adds a path with its query.
     pub(crate) fn push_target(&mut self, target: &str, [in_path, in_query]: [Place; 2]) {
         let (path, query) = url::split_query(target);
-        let mut key = "";
-        for segment in path.split('/').skip(1) {
+        self.push_segments(in_path, path);
+        if target.contains('?') {
+            let (route, pairs) = query.split_at(url::path_in_query(query).len());
+            self.push("?");
+            self.push_segments(in_path, route);
+            self.push_pairs(in_query, pairs);
+        }
+    }
+
+    /// Adds a slot for each segment after a slash.
+    fn push_segments(&mut self, place: Place, path: &str) {
+        let mut segments = path.split('/');
+        let mut key = segments.next().unwrap_or_default();
+        self.push(key);
+        for segment in segments {
             let (stem, extension) = url::split_extension(segment);
             self.push("/");
-            self.push_slot(in_path, key, stem, Encoding::Percent);
+            self.push_slot(place, key, stem, Encoding::Percent);
             self.push(extension);
             key = if is_id(stem) { key } else { stem };
-        }
-        if target.contains('?') {
-            self.push("?");
-            self.push_pairs(in_query, query);
         }
     }
 
@@ -130,6 +139,10 @@ impl Template {
                     self.push_name(place, key);
                     self.push("=");
                     self.push_slot(place, &url::decode_form(key), raw, Encoding::Percent);
+                }
+                // Some wikis name a page as in `wiki.cgi?Roses`.
+                None if place != Place::Body && !pair.is_empty() => {
+                    self.push_slot(place, "", pair, Encoding::Percent);
                 }
                 None => self.push(pair),
             }

@@ -262,6 +262,7 @@ fn account(
     let is_login = says(&["login", "signin", "logon", "session", "token", "auth"]);
     let is_name = is_email(&slot.value)
         || ends_with_any(slot.name(), &NAMES)
+        || matches!(&words(slot.name())[..], [.., kind, last] if last == "name" && NAMES.contains(&&**kind))
         || ["name", "username"].contains(&letters(slot.name()).as_str()) && passwords > 0;
     (is_name && !is_password_key(slot.name()) && (passwords > 0 || is_sign_up || is_login))
         .then_some(is_sign_up || passwords > 1 || !is_login && (*status == 201 || says(&["user"])))

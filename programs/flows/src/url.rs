@@ -33,9 +33,17 @@ pub(crate) fn parameters(url: &str) -> impl Iterator<Item = (String, String)> {
     pairs(split_query(split_origin(url).1).1, true).flat_map(|it| fields(it.0))
 }
 
-/// The decoded segments of a URL's path.
+/// The beginning of a query if it continues the path, as in `index.php?/posts/7`.
+pub(crate) fn path_in_query(query: &str) -> &str {
+    let first = query.split(['&', ';']).next();
+    first.filter(|it| it.contains('/') && !it.contains('=')).unwrap_or_default()
+}
+
+/// The decoded segments of a URL's path, and of the [path in its query](path_in_query).
 pub(crate) fn segments(url: &str) -> Vec<String> {
-    let segments = path(url).split('/').filter(|segment| !segment.is_empty());
+    let (path, query) = split_query(split_origin(url).1);
+    let segments = path.split('/').chain(path_in_query(query).split('/'));
+    let segments = segments.filter(|segment| !segment.is_empty());
     segments.map(|segment| decode(split_extension(segment).0)).collect()
 }
 

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::json::ANY;
 use crate::locator::Locator;
-use crate::source::{Channel, Choice, Source};
+use crate::source::{Anchor, Channel, Choice, Source};
 use crate::url;
 use crate::words::is_number;
 
@@ -103,12 +103,12 @@ impl Definition {
     }
 
     /// Its source, if the step with the number `defined_by` has it. `step` gives the position of a number, and `typed` the
-    /// pattern of a fresh value.
+    /// text of a name.
     pub(super) fn source(
         &self,
         (defined_by, needed_by): (usize, usize),
         step: &dyn Fn(usize) -> Result<usize, String>,
-        typed: &dyn Fn(&String) -> Result<String, String>,
+        typed: &dyn Fn(&String) -> Result<Anchor, String>,
     ) -> Result<Source, String> {
         let (channel, from) = match self.part {
             Some(Carrier::Mail) => (Channel::Mail, needed_by),
@@ -184,16 +184,18 @@ impl Definition {
             NonZeroU16::new((position + 1).try_into().ok()?).filter(|_| position > 0)
         };
         match &source.choice {
-            Choice::Within(typed) => it.within = Some(name(typed)),
+            Choice::Within(typed) => it.within = Some(name(&typed.text)),
             Choice::Beside { typed, occurrence, is_before } => {
                 let side = if *is_before { &mut it.precedes } else { &mut it.follows };
-                (*side, it.nth) = (Some(name(typed)), nth(*occurrence));
+                (*side, it.nth) = (Some(name(&typed.text)), nth(*occurrence));
             }
             Choice::NewSince { step, later } => {
                 (it.new_since, it.nth) = (Some(step + 1), nth(*later))
             }
             Choice::Position(position) => it.nth = nth(*position),
-            Choice::Unrecorded(typed) => it.near = Some(typed.iter().map(name).collect()),
+            Choice::Unrecorded(typed) => {
+                it.near = Some(typed.iter().map(|it| name(&it.text)).collect())
+            }
         }
         it
     }

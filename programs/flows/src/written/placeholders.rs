@@ -6,7 +6,7 @@ use super::{Definition, WrittenStep};
 use crate::bind::Plan;
 use crate::fresh::can_vary;
 use crate::locator::Locator;
-use crate::source::{Channel, Source};
+use crate::source::{Anchor, Channel, Source};
 use crate::template::{Piece, Place};
 use crate::url;
 use crate::words::{is_email, is_number};
@@ -163,9 +163,12 @@ impl Scope {
             }
             (_, Some((number, definition))) => {
                 let typed = |name: &String| {
-                    let pattern = self.definitions.get(name).and_then(|it| it.1.fresh.clone());
-                    pattern.ok_or(format!(
-                        "is chosen by `{name}`, which is not fresh. Choose it by `nth`"
+                    let anchor = self.definitions.get(name).and_then(|(_, it)| {
+                        let text = it.fresh.clone().or(it.text.clone())?;
+                        Some(Anchor { text, is_fresh: it.fresh.is_some() })
+                    });
+                    anchor.ok_or(format!(
+                        "is chosen by `{name}`, which is neither fresh nor a text. Choose it by `nth`"
                     ))
                 };
                 definition.source((number, needed_by), &|it| self.position(it), &typed)?

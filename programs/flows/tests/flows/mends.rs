@@ -459,3 +459,21 @@ fn a_write_with_a_recorded_error_is_mended_like_any_other() {
         .sends(&[], r#"200 || {"seq": 3}"#)
         .sends(&["/pay?n=3 "], "502");
 }
+
+#[test]
+fn a_random_name_may_begin_with_a_word() {
+    let page = |name: &str, value: &str| {
+        format!("200 || <input name='login_name'><input name='{name}' value='{value}'>")
+    };
+    let flow = recorded(&[
+        ("GET /", &page("TOKEN972783693X1798956422", "feVx6EgTx8rW")),
+        ("POST / || login_name=admin&login_pass=x&TOKEN972783693X1798956422=feVx6EgTx8rW", "302"),
+    ]);
+    mended(
+        &flow,
+        &evidence(&flow, &[&[&page("TOKEN1200413X1796083265", "Qm4ZpR7wLk2d"), "200"]]),
+        0,
+    )
+    .sends(&[], &page("TOKEN55120987X1796083299", "b8NcT3vYh6Js"))
+    .sends(&["login_name=admin&login_pass=x&TOKEN55120987X1796083299=b8NcT3vYh6Js"], "302");
+}

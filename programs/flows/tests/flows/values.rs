@@ -348,3 +348,27 @@ fn a_password_stays_although_a_later_title_has_its_letters() {
     ]);
     User::of(&flow).sends(&[], "200").sends(&["&p=garden"], "200").sends(&["title=<0>"], "200");
 }
+
+#[test]
+fn a_query_may_continue_the_path_or_name_a_page() {
+    let link =
+        |post: &str| format!("200 || <a href=\"/index.php?/archives/{post}.html#top\">View</a>");
+    let flow = recorded(&[
+        ("POST /admin.php || title=Roses", &link("1-Roses")),
+        ("GET /index.php?/archives/1-Roses.html&all=1", "200"),
+        ("GET /wiki.cgi?Roses", "200"),
+    ]);
+    assert_eq!(flow.steps()[1].operation(), Some("/archives/{id}.html"));
+    for flow in [Flow::written("test", flow.converted(&[]).unwrap().steps).unwrap(), flow] {
+        User::of(&flow)
+            .sends(&[], &link("8-<0>"))
+            .sends(&["GET /index.php?/archives/8-<0>.html&all=1 "], "200")
+            .sends(&["GET /wiki.cgi?<0> "], "200");
+    }
+}
+
+#[test]
+fn an_error_in_a_script_is_no_text_of_its_page() {
+    let page = "<script>show('<p class=error>No cookies</p>');</script><p>Welcome</p>";
+    assert_eq!(recorded(&[("GET /", "200")]).unrecorded_texts(page), ["Welcome"]);
+}

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use stormglass_flows::{Flow, Progress, WrittenBody, WrittenStep};
+use stormglass_flows::{Definition, Flow, Progress, WrittenBody, WrittenStep};
 
 use crate::{User, recorded};
 
@@ -100,7 +100,7 @@ fn a_converted_recording_sends_the_same_requests() {
     let values = converted.steps.iter_mut().flat_map(|it| &mut it.values);
     values
         .filter(|it| it.1.secret.is_some())
-        .for_each(|it| it.1 = stormglass_flows::Definition::constant("hunter22".into()));
+        .for_each(|it| it.1 = Definition::constant("hunter22".into()));
     let written = Flow::written("test", converted.steps).expect("it is valid");
     assert!(
         flow.steps().iter().map(|it| it.label()).eq(written.steps().iter().map(|it| it.label()))
@@ -201,7 +201,7 @@ fn a_placeholder_that_a_later_step_defines_is_refused() {
         |path: &str| WrittenStep { method: "POST".into(), path: path.into(), ..Default::default() };
     let first =
         WrittenStep { body: Some(WrittenBody::Text("See [[{page}]]".into())), ..step("/a") };
-    let values = vec![("page".to_owned(), stormglass_flows::Definition::constant("Roses".into()))];
+    let values = vec![("page".to_owned(), Definition::constant("Roses".into()))];
     let error =
         Flow::written("test", vec![first, WrittenStep { values, ..step("/b") }]).unwrap_err();
     assert!(error.to_string().contains("`{page}` is defined only by the later step 2"), "{error}");
@@ -245,4 +245,14 @@ fn an_encoded_password_between_semicolons_is_a_secret() {
     let file = crate::har(&[crate::entry("GET /?password=p%40ssw0rd;user=ann", "200")]);
     let exchanges = stormglass_flows::Exchanges::of(stormglass_http::har::read(&file).unwrap());
     assert!(stormglass_flows::secret_values(&exchanges).contains("p%40ssw0rd"));
+}
+
+#[test]
+fn a_constant_text_chooses_an_item() {
+    let id = serde_json::from_value(json!({ "json": "*.id", "within": "name" })).unwrap();
+    let values = vec![("name".into(), Definition::constant("Roses".into())), ("id".into(), id)];
+    let steps = vec![WrittenStep { values, ..step("GET /", None) }, step("GET /{id}", None)];
+    User::of(&Flow::written("test", steps).expect("it is valid"))
+        .sends(&[], r#"200 || [{"id": 4, "name": "Tulips"}, {"id": 7, "name": "Roses"}]"#)
+        .sends(&["GET /7 "], "200");
 }
