@@ -34,7 +34,14 @@ impl Marks {
     /// The body is not compressed.
     pub fn of(headers: &Headers, body: &[u8]) -> Self {
         let parameters = header_links(headers).flat_map(|it| url::split_query(it).1.split('&'));
-        let names = parameters.filter_map(|it| it.split('=').next()).filter(|it| !it.is_empty());
+        // `?/posts/7` and `?Roses7` name an item, and no parameter.
+        let is_item = |it: &str| {
+            !it.contains('=') && it.contains(|it: char| it == '/' || it.is_ascii_digit())
+        };
+        let names = parameters
+            .filter(|it| !is_item(it))
+            .filter_map(|it| it.split('=').next())
+            .filter(|it| !it.is_empty());
         let mut marks = BTreeSet::from_iter(names.map(|name| format!("?{name}")));
         match serde_json::from_slice(body) {
             Ok(Value::Object(all)) => marks.extend(keys(&all)),

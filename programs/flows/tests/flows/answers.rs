@@ -147,3 +147,13 @@ fn a_page_shows_a_value_although_it_escapes_it() {
         assert!(!shows(page, "Ann's café 8") && !shows(page, "nn's café 7"), "{page}");
     }
 }
+
+#[test]
+fn the_item_in_the_query_of_a_redirect_is_no_mark() {
+    let marks = |query: &str| {
+        stormglass_flows::Marks::of(&[("Location".into(), format!("/index.php?{query}"))], b"")
+    };
+    assert!(!marks("/posts/8-tulips&saved=1").exceed(&marks("/posts/7-roses&saved=1")));
+    assert!(!marks("Tulips3").exceed(&marks("Roses7")));
+    assert!(marks("/posts/8-tulips&error").exceed(&marks("/posts/7-roses")));
+}
