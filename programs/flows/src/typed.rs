@@ -132,7 +132,12 @@ impl Typist<'_, '_> {
             return;
         }
         let runs = slot.value.rsplit(|it: char| !it.is_alphanumeric() && !" ,-".contains(it));
-        let runs = runs.map(|it| it.trim_matches([' ', ',', '-'])).filter(|it| is_prose(it));
+        // A quoted name may be the only text by which a replay finds its own item in a list.
+        let is_alone =
+            slot.value.contains(['"', '\'']) && self.typed.iter().all(|it| it.step != index);
+        let fewest = FEWEST_WORDS - usize::from(is_alone);
+        let runs =
+            runs.map(|it| it.trim_matches([' ', ',', '-'])).filter(|it| is_prose(it, fewest));
         let is_new = |run: &&str| {
             !self.decided.contains(&letters(run))
                 && self.typed.iter().all(|it| !run.contains(&it.value))
@@ -207,9 +212,9 @@ impl Typist<'_, '_> {
     }
 }
 
-fn is_prose(text: &str) -> bool {
+fn is_prose(text: &str, fewest_words: usize) -> bool {
     let words = text.split(' ').filter(|it| it.contains(char::is_alphabetic));
-    words.count() >= FEWEST_WORDS && text.ends_with(char::is_alphabetic) && can_vary(text)
+    words.count() >= fewest_words && text.ends_with(char::is_alphabetic) && can_vary(text)
 }
 
 fn is_choice(name: &str) -> bool {

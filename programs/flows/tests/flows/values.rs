@@ -372,3 +372,20 @@ fn an_error_in_a_script_is_no_text_of_its_page() {
     let page = "<script>show('<p class=error>No cookies</p>');</script><p>Welcome</p>";
     assert_eq!(recorded(&[("GET /", "200")]).unrecorded_texts(page), ["Welcome"]);
 }
+
+#[test]
+fn a_name_inside_the_only_field_of_a_write_is_fresh() {
+    let row = |id: u32, name: &str| format!("<tr><a href=\"/docs/{id}\">Open</a>{name}</tr>");
+    let flow = recorded(&[
+        ("POST /docs || document=%7Bname%3A'Maria+Santos'%7D", "200"),
+        ("GET /docs", &format!("200 || {}", row(1, "Maria Santos"))),
+        ("POST /docs/1", "200"),
+    ]);
+    User::of(&flow)
+        .sends(&[], "200")
+        .sends(
+            &[],
+            &format!("200 || {}", [row(4, "Ann Lee"), row(5, "<0>"), row(6, "Bo Li")].concat()),
+        )
+        .sends(&["POST /docs/5 "], "200");
+}
