@@ -218,7 +218,10 @@ fn tell_apart(steps: &mut [Step]) {
 
 fn repeats(exchange: &Exchange, next: &Exchange) -> bool {
     // A parameter such as `_=1700000000` only evades caches.
-    let parameters = |target| url::parameters(target).filter(|(name, _)| name != "_");
+    let parameters = |target| {
+        let pairs = url::pairs(url::split_query(target).1, true).map(|it| url::decode_form(it.0));
+        pairs.filter(|it| !it.starts_with("_="))
+    };
     exchange.is_read()
         && next.method == exchange.method
         && !(300..400).contains(&exchange.status)

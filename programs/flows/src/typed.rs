@@ -10,7 +10,7 @@ use crate::fresh::can_vary;
 use crate::recording::Recording;
 use crate::template::{Encoding, Place, Slot};
 use crate::words::{
-    ends_with_any, is_distinctive, is_email, is_id_key, is_number, is_password_key, is_uuid,
+    ends_with_any, is_distinctive, is_email, is_id, is_id_key, is_number, is_password_key, is_uuid,
     letters, mentions, occurrences, words,
 };
 use crate::{csrf, url};
@@ -102,7 +102,12 @@ impl Typist<'_, '_> {
         }
         let Some(mut needs) = self.freshness(index, slot, value) else { return };
         // Replays that share the name of an item would disturb each other.
-        if needs == Freshness::Possible && is_reused && self.is_echoed(index, value) {
+        let may_be_route = slot.place == Place::Path && self.recording.steps[index].method != "PUT";
+        if needs == Freshness::Possible
+            && is_reused
+            && !may_be_route
+            && self.is_echoed(index, value)
+        {
             needs = Freshness::Name;
         }
         // A user may search for a value or check it before it is saved, and get it back.
@@ -166,16 +171,30 @@ impl Typist<'_, '_> {
         self.documents.iter().position(|it| it.shows(text)).is_some_and(|first| first >= index)
     }
 
+    /// The user may have typed a name into the address, as that of a wiki's new page. Most segments are routes, though.
+    fn freshness_of_segment(&self, index: usize, value: &str) -> Option<Freshness> {
+        let is_written = self.last_use.get(&letters(value)).is_some_and(|last| *last >= index);
+        (is_written && !is_id(value) && self.is_echoed(index, value)).then_some(())?;
+        let names_item = |answer: &Document| {
+            let mut leaves = answer.places_of(value).into_iter().flat_map(|it| &it.leaves);
+            leaves.any(|nth| {
+                ends_with_any(answer.leaves[*nth].key(), &["key", "name", "title", "slug"])
+            })
+        };
+        let is_new = self.recording.exchanges[index].status == 404
+            || self.documents[index..].iter().any(names_item);
+        let is_name = value.contains(' ') || is_new && self.is_last_segment(index, value);
+        Some(if is_name { Freshness::Name } else { Freshness::Possible })
+    }
+
+    fn is_last_segment(&self, index: usize, value: &str) -> bool {
+        let segments = self.recording.steps[index].target.slots().filter(|it| is_segment(it));
+        segments.last().is_some_and(|it| it.value == value)
+    }
+
     /// `value` is that of the slot, or the last word of its URL.
     fn freshness(&self, index: usize, slot: &Slot, value: &str) -> Option<Freshness> {
         let (step, exchange) = (&self.recording.steps[index], &self.recording.exchanges[index]);
-        let is_last = || {
-            step.target
-                .slots()
-                .filter(|it| is_segment(it))
-                .last()
-                .is_some_and(|it| std::ptr::eq(it, slot))
-        };
         match slot.place {
             _ if is_event_id(slot, step) => Some(Freshness::Name),
             Place::Header if mentions(&slot.key, &["idempotency", "requestid"]) => {
@@ -183,11 +202,14 @@ impl Typist<'_, '_> {
             }
             Place::Header if is_uuid(value) => Some(Freshness::Possible),
             // The client chooses the name of what it creates.
-            Place::Path if exchange.method != "POST" && !slot.key.is_empty() && is_last() => {
+            Place::Path => {
+                let is_item = exchange.method != "POST"
+                    && !slot.key.is_empty()
+                    && self.is_last_segment(index, &slot.value);
                 match (exchange.status, exchange.method.as_str()) {
-                    (201, _) => Some(Freshness::Name),
-                    (_, "PUT") => Some(Freshness::Possible),
-                    _ => None,
+                    (201, _) if is_item => Some(Freshness::Name),
+                    (_, "PUT") if is_item => Some(Freshness::Possible),
+                    _ => self.freshness_of_segment(index, value),
                 }
             }
             Place::Body | Place::Query

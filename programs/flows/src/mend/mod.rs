@@ -101,9 +101,13 @@ impl Spot {
 }
 
 impl<'s> Word<'s> {
+    pub(crate) fn whole(slot: &'s Slot) -> Self {
+        Word { slot, range: 0..slot.value.len(), key: &slot.key }
+    }
+
     pub(crate) fn all(slot: &'s Slot) -> Vec<Self> {
         let (text, mut key, mut at) = (&*slot.value, &*slot.key, 0);
-        let mut all = vec![Word { slot, range: 0..text.len(), key }];
+        let mut all = vec![Word::whole(slot)];
         let is_separator = |it: char| !it.is_alphanumeric() && !"-_".contains(it);
         for part in text.split_inclusive(is_separator) {
             let escape = 2 * usize::from(text[..at].ends_with('%'));
@@ -185,8 +189,11 @@ impl Flow {
                 Some(Difference::Status { given: ..400, .. } | Difference::Redirect { .. })
             );
             let is_read = self.steps()[*step].is_read() && self.recording.is_some();
-            let lenient =
-                Vec::from_iter((is_success && is_read).then(|| vec![Mend::AnySuccess(*step)]));
+            // An item that the recording has not found belongs to an earlier replay.
+            let was_missing = self.steps()[*step].expected.status == Some(404);
+            let lenient = Vec::from_iter(
+                (is_success && is_read && !was_missing).then(|| vec![Mend::AnySuccess(*step)]),
+            );
             let may_come = matches!(
                 difference,
                 Some(Difference::Status { given: 404, .. } | Difference::Missing { .. })

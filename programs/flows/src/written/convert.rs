@@ -12,11 +12,15 @@ use super::{Definition, WrittenBody, WrittenStep};
 use crate::document::Document;
 use crate::flow::{Flow, Step};
 use crate::locator::Locator;
-use crate::mend::LONG;
+use crate::mend::{LONG, Word};
 use crate::operation::Protocol;
+use crate::recording::Recording;
 use crate::source::{Channel, Choice};
 use crate::template::{Encoding, Piece, Place, Slot, Template};
-use crate::words::{is_distinctive, is_email, is_number, is_password_key, is_uuid, words};
+use crate::typed::typed_values;
+use crate::words::{
+    is_distinctive, is_email, is_id, is_number, is_password_key, is_uuid, may_be_id_key, words,
+};
 use crate::{header, json, multipart, url};
 
 /// The written form of a recording.
@@ -33,7 +37,10 @@ struct Converter<'c> {
     secrets: &'c [String],
     converted: Converted,
     step: usize,
-    named: Vec<(Piece, String)>,
+    /// The recorded ids and names that several steps send. Each gets a name, so that one line changes all its uses.
+    shared: BTreeSet<(&'c str, Option<String>)>,
+    /// The pieces with their names. A short text has the kind of its item beside it.
+    named: Vec<((Piece, Option<String>), String)>,
     /// The names of those pieces, and the words that the requests have in braces.
     used: BTreeSet<String>,
 }
@@ -48,8 +55,9 @@ impl Flow {
             steps: vec![WrittenStep::default(); self.steps().len()],
             secrets: Vec::new(),
         };
+        let (shared, named) = (self.shared_values(recording), Vec::new());
         let mut converter =
-            Converter { flow: self, secrets, converted, step: 0, named: Vec::new(), used };
+            Converter { flow: self, secrets, converted, step: 0, shared, named, used };
         for (nth, (step, exchange)) in self.steps().iter().zip(&recording.exchanges).enumerate() {
             converter.step = nth;
             let written = converter.written(step, &exchange.target);
@@ -57,6 +65,23 @@ impl Flow {
             *own = WrittenStep { values: std::mem::take(&mut own.values), ..written };
         }
         Some(converter.converted)
+    }
+
+    fn shared_values(&self, recording: &Recording) -> BTreeSet<(&str, Option<String>)> {
+        let typed = typed_values(recording, &recording.documents(), true);
+        let is_item = |slot: &&Slot| {
+            let is_reference = slot.place == Place::Path || may_be_id_key(slot.name());
+            let is_in_target = matches!(slot.place, Place::Path | Place::Query);
+            is_reference && is_id(&slot.value)
+                || is_in_target && typed.iter().any(|it| it.value == slot.value)
+        };
+        let (mut seen, mut shared) = (BTreeSet::new(), BTreeSet::new());
+        for step in self.steps() {
+            let own = step.target.slots().chain(step.body.slots()).filter(|it| it.is_constant());
+            let own = BTreeSet::from_iter(own.filter(is_item).map(|it| Word::whole(it).identity()));
+            shared.extend(own.into_iter().filter(|it| !seen.insert(it.clone())));
+        }
+        shared
     }
 }
 
@@ -179,14 +204,24 @@ impl Converter<'_> {
                 done = at + it.len();
             }
         }
-        all.push((&text[done..], false));
+        all.push((&text[done..], done == 0 && self.is_shared(slot)));
         all.into_iter().map(|(it, is_named)| (Piece::Text(it.to_owned()), is_named)).collect()
+    }
+
+    /// True for a [shared](Self::shared) value that a placeholder spells as it was recorded.
+    fn is_shared(&self, slot: &Slot) -> bool {
+        let is_usual = slot.encoding != Encoding::Percent
+            || String::from_utf8_lossy(&slot.recorded).replace('+', "%20")
+                == url::encode(&slot.value);
+        slot.is_constant() && is_usual && self.shared.contains(&Word::whole(slot).identity())
     }
 
     /// The name of a piece. Its first use defines it.
     fn name(&mut self, piece: &Piece, slot: &Slot) -> String {
-        let of_site = OF_SITE.map(|(name, piece)| (piece, name.to_owned()));
-        if let Some((_, name)) = of_site.iter().chain(&self.named).find(|it| it.0 == *piece) {
+        let key =
+            (piece.clone(), self.is_shared(slot).then(|| Word::whole(slot).identity().1).flatten());
+        let of_site = OF_SITE.map(|(name, piece)| ((piece, None), name.to_owned()));
+        if let Some((_, name)) = of_site.iter().chain(&self.named).find(|it| it.0 == key) {
             return name.clone();
         }
         let mut stem = words(slot.name());
@@ -195,7 +230,7 @@ impl Converter<'_> {
         let stem = Some(stem.join("_")).filter(|it| !it.is_empty()).unwrap_or("value".to_owned());
         let mut names = [stem.clone()].into_iter().chain((2..).map(|nth| format!("{stem}_{nth}")));
         let name = names.find(|it| self.used.insert(it.clone())).expect("the names have no end");
-        self.named.push((piece.clone(), name.clone()));
+        self.named.push((key, name.clone()));
         let definition = match piece {
             Piece::Taken(index) => self.taken(*index, slot),
             Piece::Fresh(it) => Definition::with(|own| own.fresh = Some(self.example(it))),

@@ -477,3 +477,11 @@ fn a_random_name_may_begin_with_a_word() {
     .sends(&[], &page("TOKEN55120987X1796083299", "b8NcT3vYh6Js"))
     .sends(&["login_name=admin&login_pass=x&TOKEN55120987X1796083299=b8NcT3vYh6Js"], "302");
 }
+
+#[test]
+fn a_name_in_a_path_is_made_fresh_if_replays_collide() {
+    let page = "200 || <h1>roses</h1>";
+    let flow = recorded(&[("POST /roses/create", page), ("POST /roses/save", page)]);
+    let evidence = evidence(&flow, &[&[page, page], &["409"]]);
+    mended(&flow, &evidence, 0).sends(&["POST /<0>/create "], page).sends(&["/<0>/save "], page);
+}

@@ -389,3 +389,23 @@ fn a_name_inside_the_only_field_of_a_write_is_fresh() {
         )
         .sends(&["POST /docs/5 "], "200");
 }
+
+#[test]
+fn a_name_that_the_user_has_typed_into_the_address_is_fresh() {
+    let fresh = |name: &str, first: &str, answer: &str| {
+        let path = format!("/api/{name}");
+        let flow = recorded(&[(&format!("GET {path}"), first), (&format!("POST {path}"), answer)]);
+        let user = User::of(&flow);
+        !user.request().contains(&path)
+    };
+    assert!(fresh("Meeting%20Notes", "200", "200 || <h1>Meeting Notes</h1>"));
+    assert!(fresh("roses", "404", "200 || <h1>roses</h1>"));
+    assert!(fresh("greeting", "200", r#"200 || {"key": "greeting"}"#));
+    assert!(!fresh("orders", "200", r#"200 || {"type": "orders"}"#));
+    assert!(!fresh("Meeting%20Notes", "200", "200"));
+}
+
+#[test]
+fn reads_that_differ_in_a_bare_parameter_are_two_steps() {
+    assert_eq!(recorded(&[("GET /page", "200"), ("GET /page?edit", "200")]).steps().len(), 2);
+}

@@ -256,3 +256,25 @@ fn a_constant_text_chooses_an_item() {
         .sends(&[], r#"200 || [{"id": 4, "name": "Tulips"}, {"id": 7, "name": "Roses"}]"#)
         .sends(&["GET /7 "], "200");
 }
+
+#[test]
+fn an_id_that_several_steps_send_is_defined_once() {
+    let exchanges = [
+        ("GET /posts/7?user_id=7&page=7", "200"),
+        ("POST /posts/7 | Referer: https://localhost:3000/posts/7 || user_id=7", "200"),
+        (r#"PUT /likes || {"post_id": 7}"#, "200"),
+    ];
+    let flow = recorded(&exchanges);
+    let converted = flow.converted(&[]).unwrap();
+    let text = converted.to_string();
+    for part in ["GET /posts/{posts_id}?user_id={user_id}&page=7", "origin}/posts/{posts_id}"] {
+        assert!(text.contains(part), "{text}");
+    }
+    assert_eq!(text.matches("= \"7\"").count(), 2, "{text}");
+    let [mut old, mut new] =
+        [flow, Flow::written("test", converted.steps).unwrap()].map(|it| User::of(&it));
+    for _ in exchanges {
+        assert_eq!(new.request(), old.request());
+        [&mut old, &mut new].into_iter().for_each(|it| _ = it.sends(&[], "200"));
+    }
+}
