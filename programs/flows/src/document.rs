@@ -16,6 +16,8 @@ pub(crate) struct Field {
     pub at: usize,
     pub element: Option<Range<usize>>,
     pub is_meta: bool,
+    /// It is the option that a browser sends unless the user chooses another one.
+    pub is_selected: bool,
 }
 
 pub(crate) struct Link {
@@ -170,7 +172,8 @@ impl<'a> Document<'a> {
                 name.zip(tag.get(if is_meta { "content" } else { "value" }))
             {
                 let (name, value, element) = (name.into(), value.into(), element.cloned());
-                self.fields.push(Field { name, value, at, element, is_meta });
+                let is_selected = tag.get("selected").is_some();
+                self.fields.push(Field { name, value, at, element, is_meta, is_selected });
             }
             for (key, url) in &tag.attributes {
                 if is_link(url) || ["href", "action"].contains(&&**key) {

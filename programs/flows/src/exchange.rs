@@ -34,6 +34,7 @@ pub(crate) struct Exchange {
     pub entry: usize,
     /// The first of the equal reads that have ended with it.
     pub first_entry: usize,
+    pub day: Option<String>,
     pub method: String,
     /// Empty if the URL is not one of HTTP.
     pub origin: String,
@@ -60,6 +61,7 @@ impl Exchange {
         Exchange {
             entry: entry.number,
             first_entry: entry.number,
+            day: entry.day,
             method: entry.method,
             origin: origin.to_owned(),
             target: format!("/{}", target.strip_prefix('/').unwrap_or(target)),

@@ -114,6 +114,11 @@ impl Flow {
         self.recording.as_ref()?.exchanges.first()?.origin.rsplit('/').next()
     }
 
+    /// The date of its last recorded request, such as `2026-12-01`.
+    pub fn recorded_day(&self) -> Option<&str> {
+        self.recording.as_ref()?.exchanges.last()?.day.as_deref()
+    }
+
     /// The recorded requests that are no steps, apart from those for static files.
     pub fn dropped(&self) -> &[Dropped] {
         self.recording.as_ref().map_or(&[], |recording| &recording.dropped)

@@ -51,6 +51,8 @@ pub(crate) struct Found {
     pub value: String,
     /// Whether the value is JSON other than a string.
     pub is_bare: bool,
+    /// See [`Field::is_selected`].
+    pub is_selected: bool,
     pub at: usize,
     pub element: Option<Range<usize>>,
 }
@@ -61,7 +63,11 @@ impl Found {
     }
 
     fn of_field(field: &Field) -> Self {
-        Self { element: field.element.clone(), ..Self::text(&field.value, field.at) }
+        Self {
+            element: field.element.clone(),
+            is_selected: field.is_selected,
+            ..Self::text(&field.value, field.at)
+        }
     }
 }
 
@@ -133,6 +139,7 @@ impl Locator {
                 .map(|leaf| Found {
                     value: leaf.value.clone(),
                     is_bare: !leaf.is_string,
+                    is_selected: false,
                     at: leaf.span.start,
                     element: leaf.element.clone(),
                 })

@@ -40,6 +40,8 @@ pub(crate) enum Choice {
     NewSince { step: usize, later: usize },
     /// The recorded value if it is there, or else the value at this position among the distinct ones.
     Position(usize),
+    /// The option that the page has selected, such as the current minute, or else the first value.
+    Selected,
     /// The value nearest to the last of these typed values that the page shows, or else the recorded value.
     Unrecorded(Vec<Anchor>),
 }
@@ -106,6 +108,10 @@ impl Choice {
     ) -> Self {
         let found = locator.find(document, value);
         let is_it = |found: &&Found| found.value == value;
+        if matches!(Vec::from_iter(found.iter().filter(|it| it.is_selected))[..], [it] if is_it(&it))
+        {
+            return Self::Selected;
+        }
         let position = Self::Position(distinct(&found).iter().position(is_it).unwrap_or(0));
         let is_listed = match locator {
             Locator::Header(_)
@@ -240,6 +246,7 @@ impl Source {
                 let new = new_values(&found, old);
                 new.get(*later).or(new.last()).copied()
             }
+            Choice::Selected => found.iter().find(|it| it.is_selected).or(found.first()),
             Choice::Position(position) => {
                 let found = distinct(&found);
                 let recorded = found.iter().find(|found| found.value == self.recorded);

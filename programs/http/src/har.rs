@@ -25,6 +25,8 @@ pub type Entries = Vec<Result<Entry, String>>;
 pub struct Entry {
     /// The position in the file, from 1.
     pub number: usize,
+    /// The date on which the request began, such as `2026-12-01`.
+    pub day: Option<String>,
     /// In capital letters.
     pub method: String,
     pub url: String,
@@ -121,8 +123,8 @@ pub fn read_with(text: &str, attachments: &mut Attachments<'_>) -> Result<Entrie
     let mut entries = Vec::new();
     for (value, number) in file.log.entries.into_iter().zip(1..) {
         let wrong = |problem| format!("entry {number}: {problem}. {SAVE_AGAIN}");
-        let mut stored = Stored::deserialize(value).map_err(|error| error.to_string());
-        let started = stored.as_mut().ok().and_then(|it| it.started.take());
+        let stored = Stored::deserialize(value).map_err(|error| error.to_string());
+        let started = stored.as_ref().ok().and_then(|it| it.started.clone());
         entries.push((started, stored.and_then(|it| it.entry(number, attachments)).map_err(wrong)));
     }
     // Times of one format and zone sort as text.
@@ -167,7 +169,7 @@ fn headers(pairs: Option<Vec<Pair>>, name: &str, value: Option<String>) -> Vec<(
 
 impl Stored {
     fn entry(self, number: usize, attachments: &mut Attachments<'_>) -> Result<Entry, String> {
-        let Stored { request, response, resource, .. } = self;
+        let Stored { started, request, response, resource } = self;
         if !is_token(&request.method) {
             return Err(format!("{:?} is not a method of HTTP", request.method));
         }
@@ -178,6 +180,7 @@ impl Stored {
         let answer_type = header(&answer_headers, "content-type").or(content.mime_type.as_deref());
         Ok(Entry {
             number,
+            day: started.and_then(|it| Some(it.get(..10)?.to_owned())),
             method: request.method.to_ascii_uppercase(),
             url: request.url,
             body: sent.take_bytes(attachments)?,

@@ -131,3 +131,16 @@ fn a_document_may_refer_to_other_files() {
             .contains("`../pet.json#/Pet` of api/paths/pets.yaml names no file")
     );
 }
+
+#[test]
+fn the_runs_of_a_draft_begin_after_its_recording() {
+    let draft = |time: &str| {
+        let started = format!(r#""startedDateTime": "{time}", "request""#);
+        draft_of(&[WEB, &format!("a.har {}", HAR.replace("\"request\"", &started))])
+    };
+    let text = draft("2027-02-27T23:59:00.000-08:00");
+    assert!(text.contains("\nstart_date = 2027-03-01\n"), "{text}");
+    for time in ["2026-01-01T00:00:00Z", "9999-12-31T00:00:00Z", "yesterday at noon"] {
+        assert!(!draft(time).contains("start_date"), "{time}");
+    }
+}

@@ -134,6 +134,9 @@ impl Definition {
                 Choice::Unrecorded(names.iter().map(typed).collect::<Result<_, _>>()?)
             }
             (.., Some(number)) => Choice::NewSince { step: step(number)?, later: occurrence },
+            _ if self.field.is_some() && self.nth.is_none() && self.like.is_none() => {
+                Choice::Selected
+            }
             _ => Choice::Position(occurrence),
         };
         let (locator, like) =
@@ -192,6 +195,7 @@ impl Definition {
             Choice::NewSince { step, later } => {
                 (it.new_since, it.nth) = (Some(step + 1), nth(*later))
             }
+            Choice::Selected => it.like = None,
             Choice::Position(position) => it.nth = nth(*position),
             Choice::Unrecorded(typed) => {
                 it.near = Some(typed.iter().map(|it| name(&it.text)).collect())

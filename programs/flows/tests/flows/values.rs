@@ -409,3 +409,19 @@ fn a_name_that_the_user_has_typed_into_the_address_is_fresh() {
 fn reads_that_differ_in_a_bare_parameter_are_two_steps() {
     assert_eq!(recorded(&[("GET /page", "200"), ("GET /page?edit", "200")]).steps().len(), 2);
 }
+
+#[test]
+fn an_option_that_the_user_has_left_is_the_one_that_the_page_selects() {
+    let page = |selected: u8| {
+        let option =
+            |it| format!("<option value={it}{}>", if it == selected { " selected" } else { "" });
+        let options = String::from_iter((10..20).map(option));
+        format!(
+            "200 || <select name=minute>{options}</select><select name=limit>{options}</select>"
+        )
+    };
+    let flow = recorded(&[("GET /", &page(12)), ("POST / || minute=12&limit=15", "200")]);
+    for flow in [Flow::written("test", flow.converted(&[]).unwrap().steps).unwrap(), flow] {
+        User::of(&flow).sends(&[], &page(17)).sends(&["minute=17&limit=15"], "200");
+    }
+}

@@ -1,21 +1,29 @@
 //! The workload of a draft: the recordings in the repository, or else flows from its OpenAPI document.
 
 use std::path::Path;
+use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::json;
 use stormglass_flows::Flow;
+use stormglass_simulator::internal::USUAL_START_DATE;
 
 use super::repository::Repository;
 use super::{Draft, commented, openapi};
 use crate::read::recording;
 
 const MOST_RECORDINGS: usize = 20;
+/// A recording from a later time has a wrong date.
+const FURTHEST: Duration = Duration::from_hours(100 * 365 * 24);
 
 const CLIENTS: &str = "\
 [clients]
 url = \"http://<server>\"
 # Frameworks such as Django and Rails refuse a host that their settings do not list.
 headers = { Host = \"<host>\" }
+";
+
+const START_DATE: &str = "\
+# Runs begin after the recording, so that no data are from the future. For the changes of summer time, add `on = [\"calendar\"]` to [faults].
 ";
 
 const CHECKS: &str = "
@@ -29,6 +37,8 @@ pub(super) struct Recordings<'r> {
     repository: Repository<'r>,
     /// The header `Host` of the first one, which the application has accepted.
     host: Option<String>,
+    /// The beginning of the latest day on which one was made.
+    day: Option<SystemTime>,
     /// Those that can be replayed.
     usable: Vec<String>,
     notes: Vec<String>,
@@ -38,6 +48,7 @@ impl<'r> Recordings<'r> {
     pub(super) fn find(folder: &'r Path) -> Self {
         let repository = Repository::with_tests(folder);
         let (mut host, mut usable, mut notes) = (None, Vec::<String>::new(), Vec::new());
+        let mut day = None;
         let files = repository.files.iter().filter(|it| it.ends_with(".har"));
         for (nth, file) in files.take(MOST_RECORDINGS).enumerate() {
             let flow = recording::flow(file, &folder.join(file)).map(|it| it.flow);
@@ -54,10 +65,21 @@ impl<'r> Recordings<'r> {
                 Ok(flow) => {
                     notes.extend(notes_on(&flow, usable.is_empty()));
                     usable.push(file.clone());
+                    let midnight = |it| humantime::parse_rfc3339(&format!("{it}T00:00:00Z")).ok();
+                    day = day.max(flow.recorded_day().and_then(midnight));
                 }
             }
         }
-        Recordings { repository, host, usable, notes }
+        Recordings { repository, host, day, usable, notes }
+    }
+
+    /// The lines that let runs begin after them in each time zone, unless the default date does.
+    pub(super) fn start_date(&self) -> Option<String> {
+        let start = self.day? + Duration::from_hours(48);
+        let usual = UNIX_EPOCH + Duration::from_nanos(USUAL_START_DATE.as_nanos());
+        let time = (start > usual && start < usual + FURTHEST)
+            .then(|| humantime::format_rfc3339(start).to_string())?;
+        Some(format!("{START_DATE}start_date = {}\n", &time[..10]))
     }
 
     /// The port of the application in the first one.
@@ -68,7 +90,7 @@ impl<'r> Recordings<'r> {
 
 /// Adds the table of clients for a host and its port. Without these, the table is a comment.
 pub(super) fn write(found: &Recordings, server: Option<&str>, has_checks: bool, draft: &mut Draft) {
-    let Recordings { repository, host, usable: recordings, notes } = found;
+    let Recordings { repository, host, usable: recordings, notes, .. } = found;
     let clients = CLIENTS
         .replace("<server>", server.unwrap_or("web:8000"))
         .replace("<host>", host.as_deref().unwrap_or("localhost"));

@@ -121,6 +121,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     if application.processes.iter().any(|it| it.is_active && it.is_of_node()) {
         text += AGE_OF_NODE;
     }
+    text.extend(recordings.start_date());
     if folder.join(".env").is_file() {
         text += "env_file = \".env\"\n";
     }
