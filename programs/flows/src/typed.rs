@@ -11,7 +11,7 @@ use crate::recording::Recording;
 use crate::template::{Encoding, Place, Slot};
 use crate::words::{
     ends_with_any, is_distinctive, is_email, is_id, is_id_key, is_number, is_password_key, is_uuid,
-    letters, mentions, occurrences, words,
+    letters, mentions, occurrences, shown, words,
 };
 use crate::{csrf, url};
 
@@ -175,6 +175,14 @@ impl Typist<'_, '_> {
     fn freshness_of_segment(&self, index: usize, value: &str) -> Option<Freshness> {
         let is_written = self.last_use.get(&letters(value)).is_some_and(|last| *last >= index);
         (is_written && !is_id(value) && self.is_echoed(index, value)).then_some(())?;
+        // Links and the keys of JSON repeat a route, too.
+        let has_text = |answer: &Document| {
+            shown(answer.text, value).any(|at| {
+                let rest = answer.text[at..].strip_prefix(value).unwrap_or_default();
+                !answer.text[..at].ends_with('/') && !rest.starts_with("\":")
+            })
+        };
+        self.documents[index..].iter().any(has_text).then_some(())?;
         let names_item = |answer: &Document| {
             let mut leaves = answer.places_of(value).into_iter().flat_map(|it| &it.leaves);
             leaves.any(|nth| {

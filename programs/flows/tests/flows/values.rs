@@ -425,3 +425,9 @@ fn an_option_that_the_user_has_left_is_the_one_that_the_page_selects() {
         User::of(&flow).sends(&[], &page(17)).sends(&["minute=17&limit=15"], "200");
     }
 }
+
+#[test]
+fn a_fresh_name_may_have_an_extension() {
+    let flow = recorded(&[("PUT /pages/garden-notes", "201"), ("GET /garden-notes.json", "200")]);
+    User::of(&flow).sends(&["PUT /pages/<0> "], "201").sends(&["GET /<0>.json "], "200");
+}

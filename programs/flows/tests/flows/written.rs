@@ -278,3 +278,10 @@ fn an_id_that_several_steps_send_is_defined_once() {
         [&mut old, &mut new].into_iter().for_each(|it| _ = it.sends(&[], "200"));
     }
 }
+
+#[test]
+fn a_route_that_answers_repeat_stays_in_the_path() {
+    let answer = r#"200 || {"queries": [], "next": "/api/queries"}"#;
+    let text = without_secrets(&[("POST /api/queries", answer), ("GET /api/queries", answer)]);
+    assert!(text.contains("GET /api/queries"), "{text}");
+}
