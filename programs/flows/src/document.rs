@@ -6,7 +6,9 @@ use std::ops::Range;
 
 use crate::html::Tag;
 use crate::json::{self, Leaf};
-use crate::words::{has_other_number, is_random_name, may_be_escaped, occurrences, shown};
+use crate::words::{
+    has_other_end, has_other_number, is_random_name, may_be_escaped, occurrences, shown,
+};
 use crate::{Headers, csrf, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
@@ -89,7 +91,7 @@ impl<'a> Document<'a> {
         self.fields.iter().filter(move |it| match () {
             () if is_random_name(name) => is_random_name(&it.name),
             () if is_exact => it.name == name,
-            () => has_other_number(&it.name, name),
+            () => has_other_number(&it.name, name) || has_other_end(&it.name, name),
         })
     }
 

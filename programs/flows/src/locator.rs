@@ -9,7 +9,7 @@ use crate::document::{Document, Field, Places, header_links};
 use crate::json::{ANY, is_id_as_key};
 use crate::typed::SHORTEST_INNER;
 use crate::words::{
-    has_other_number, is_distinctive, is_id, is_number, is_uuid, letters, noun, stem,
+    has_other_end, has_other_number, is_distinctive, is_id, is_number, is_uuid, letters, noun,
 };
 use crate::{header, scripts, url};
 
@@ -108,11 +108,11 @@ impl Locator {
         if matches!(self, Self::Segment { .. } | Self::Text { .. }) && !recorded.is_empty() {
             // The counterpart of `reply_7` is `reply_8`.
             let is_numbered = |it: &Found| has_other_number(&it.value, recorded);
-            // A random token may also begin with a few letters.
-            let has_name =
-                recorded.contains(['_', '-', '[']) || stem(recorded).is_some_and(|it| it.len() > 3);
-            if has_name && found.iter().any(is_numbered) {
+            let has_stem = |it: &Found| has_other_end(&it.value, recorded);
+            if recorded.contains(['_', '-', '[']) && found.iter().any(is_numbered) {
                 found.retain(is_numbered);
+            } else if matches!(self, Self::Text { .. }) && found.iter().any(has_stem) {
+                found.retain(has_stem);
             }
             // `/items/new` is no counterpart of `/items/7`.
             let look = |text| (is_number(text), is_uuid(text));

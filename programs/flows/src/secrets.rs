@@ -145,7 +145,9 @@ pub fn without_tokens(answer: &str) -> String {
     let is_separator = |it: char| !it.is_alphanumeric();
     let hidden = |part| {
         let (word, end) = str::split_at(part, str::trim_end_matches(part, is_separator).len());
-        [if looks_random(word) { "…" } else { word }, end]
+        let is_token =
+            word.is_ascii() && word.contains(|it: char| it.is_ascii_digit()) && looks_random(word);
+        [if is_token { "…" } else { word }, end]
     };
     text.split_inclusive(is_separator).flat_map(hidden).collect()
 }

@@ -108,11 +108,10 @@ impl Choice {
     ) -> Self {
         let found = locator.find(document, value);
         let is_it = |found: &&Found| found.value == value;
-        if matches!(Vec::from_iter(found.iter().filter(|it| it.is_selected))[..], [it] if is_it(&it))
-        {
-            return Self::Selected;
-        }
-        let position = Self::Position(distinct(&found).iter().position(is_it).unwrap_or(0));
+        let position = match Vec::from_iter(found.iter().filter(|it| it.is_selected))[..] {
+            [it] if is_it(&it) => Self::Selected,
+            _ => Self::Position(distinct(&found).iter().position(is_it).unwrap_or(0)),
+        };
         let is_listed = match locator {
             Locator::Header(_)
             | Locator::Segment { in_location: true, .. }

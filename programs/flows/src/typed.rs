@@ -190,6 +190,7 @@ impl Typist<'_, '_> {
             })
         };
         let is_new = self.recording.exchanges[index].status == 404
+            && self.documents[index].leaves.is_empty()
             || self.documents[index..].iter().any(names_item);
         let is_name = value.contains(' ') || is_new && self.is_last_segment(index, value);
         Some(if is_name { Freshness::Name } else { Freshness::Possible })

@@ -21,16 +21,22 @@ pub(crate) fn is_random_name(name: &str) -> bool {
     name.len() >= 7 && name.bytes().all(|it| it.is_ascii_hexdigit())
 }
 
-/// The word before the random part of a name such as `TOKEN972783693X17` or `key_9f86d081`.
-pub(crate) fn stem(name: &str) -> Option<&str> {
-    let rest = name.trim_end_matches(|it: char| it.is_ascii_alphanumeric());
-    let start = rest.len() + name[rest.len()..].find(|it: char| it.is_ascii_digit())?;
-    // After a separator, the random part may begin with letters.
-    let start = if rest.is_empty() { start } else { rest.len() };
-    (start > 0 && name.len() - start >= 7).then(|| &name[..start])
+/// True if two names have random parts after the same word, as `TOKEN972783693X17` or `key_9f86d081` have.
+pub(crate) fn has_other_end(name: &str, other: &str) -> bool {
+    fn stem(name: &str) -> Option<&str> {
+        let (word, end) = name.split_once(['_', '-']).unwrap_or_else(|| {
+            name.split_at(name.find(|it: char| !it.is_ascii_uppercase()).unwrap_or(0))
+        });
+        let is_word = word.len() >= 3 && word.bytes().all(|it| it.is_ascii_alphabetic());
+        let is_random = end.len() >= 7
+            && end.bytes().all(|it| it.is_ascii_alphanumeric())
+            && end.contains(|it: char| it.is_ascii_digit());
+        (is_word && is_random).then_some(word)
+    }
+    stem(name).is_some_and(|it| Some(it) == stem(other))
 }
 
-/// True if two words differ at most in their only number, or in their random ends.
+/// True if two words differ at most in their only number.
 pub(crate) fn has_other_number(word: &str, other: &str) -> bool {
     fn around_number(word: &str) -> Option<(&str, &str)> {
         let (before, rest) = word.split_at(word.find(|it: char| it.is_ascii_digit())?);
@@ -38,7 +44,6 @@ pub(crate) fn has_other_number(word: &str, other: &str) -> bool {
         (!after.contains(|it: char| it.is_ascii_digit())).then_some((before, after))
     }
     around_number(word).is_some_and(|it| Some(it) == around_number(other))
-        || stem(word).is_some_and(|it| Some(it) == stem(other))
 }
 
 pub(crate) fn is_email(text: &str) -> bool {

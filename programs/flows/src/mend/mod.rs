@@ -306,15 +306,16 @@ impl Flow {
         all.sort_by_key(|it| last - it.step);
         [(false, Mend::Fresh as fn(_) -> _), (true, Mend::Keep)].map(|(is_fresh, mend)| {
             let own = all.iter().filter(|it| fresh.contains(&letters(&it.value)) == is_fresh);
-            let spots = Vec::from_iter(own.filter_map(|it| Spot::of_typed(self.steps(), it)));
+            let spots = own.filter_map(|it| Spot::of_typed(self.steps(), it));
+            // A segment may be a route, so it is the first to be kept, and the last to become fresh.
+            let (segments, fields): (Vec<_>, Vec<_>) = spots.partition(|it| {
+                it.word(self.steps()).is_some_and(|it| it.slot.place == Place::Path)
+            });
             let together =
-                spots.iter().filter(|it| it.step == spots[0].step).cloned().map(mend).collect();
-            spots
-                .into_iter()
-                .take(MOST_OF_KIND)
-                .map(|it| vec![mend(it)])
-                .chain([together])
-                .collect()
+                fields.iter().filter(|it| it.step == fields[0].step).cloned().map(mend).collect();
+            let spots = if is_fresh { [segments, fields] } else { [fields, segments] };
+            let singles = spots.into_iter().flat_map(|it| it.into_iter().take(MOST_OF_KIND));
+            singles.map(|it| vec![mend(it)]).chain([together]).collect()
         })
     }
 

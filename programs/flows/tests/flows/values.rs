@@ -305,6 +305,10 @@ fn an_input_for_a_password_makes_its_value_a_secret() {
         r#"{"token": "…", "id": 7}"#
     );
     assert_eq!(stormglass_flows::without_tokens("/cb?t=9f86d081884c7d659a2f&n=7"), "/cb?t=…&n=7");
+    for error in ["SQLIntegrityConstraintViolationException", "密码长度必须至少为8个字符"]
+    {
+        assert_eq!(stormglass_flows::without_tokens(error), error);
+    }
 }
 
 #[test]
@@ -401,6 +405,7 @@ fn a_name_that_the_user_has_typed_into_the_address_is_fresh() {
     assert!(fresh("Meeting%20Notes", "200", "200 || <h1>Meeting Notes</h1>"));
     assert!(fresh("roses", "404", "200 || <h1>roses</h1>"));
     assert!(fresh("greeting", "200", r#"200 || {"key": "greeting"}"#));
+    assert!(!fresh("profile", r#"404 || {"detail": "no profile"}"#, "200"));
     assert!(!fresh("orders", "200", r#"200 || {"type": "orders"}"#));
     assert!(!fresh("Meeting%20Notes", "200", "200"));
 }
@@ -408,6 +413,8 @@ fn a_name_that_the_user_has_typed_into_the_address_is_fresh() {
 #[test]
 fn reads_that_differ_in_a_bare_parameter_are_two_steps() {
     assert_eq!(recorded(&[("GET /page", "200"), ("GET /page?edit", "200")]).steps().len(), 2);
+    let polls = [("GET /job?1700000001", "202"), ("GET /job?1700000002", "200")];
+    assert_eq!(recorded(&polls).steps().len(), 1);
 }
 
 #[test]
@@ -430,4 +437,27 @@ fn an_option_that_the_user_has_left_is_the_one_that_the_page_selects() {
 fn a_fresh_name_may_have_an_extension() {
     let flow = recorded(&[("PUT /pages/garden-notes", "201"), ("GET /garden-notes.json", "200")]);
     User::of(&flow).sends(&["PUT /pages/<0> "], "201").sends(&["GET /<0>.json "], "200");
+}
+
+#[test]
+fn a_link_with_a_uuid_keeps_its_position_among_others() {
+    let id = |run: u8, nth: u8| format!("{run}f2504e{nth}-4f89-41d3-9a0c-0305e82c3301");
+    let page = |run| {
+        let link = |nth| format!("<a href=\"/projects/{}\">Open</a>", id(run, nth));
+        format!("200 || {}", [1, 2, 3].map(link).concat())
+    };
+    let flow = recorded(&[("GET /", &page(1)), (&format!("GET /projects/{}", id(1, 2)), "200")]);
+    User::of(&flow).sends(&[], &page(2)).sends(&[&id(2, 2)], "200");
+}
+
+#[test]
+fn the_replay_s_own_option_beats_the_selected_one() {
+    let page = |options: &str| format!("200 || <select name=address_id>{options}</select>");
+    let flow = recorded(&[
+        ("POST /addresses || name=Holiday", &page("<option value=7 selected>Holiday")),
+        ("POST /orders || address_id=7", "200"),
+    ]);
+    User::of(&flow)
+        .sends(&[], &page("<option value=7 selected>Office<option value=8> <0>"))
+        .sends(&["address_id=8"], "200");
 }
