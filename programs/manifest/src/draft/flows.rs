@@ -1,19 +1,19 @@
 //! The workload of a draft: the recordings in the repository, or else flows from its OpenAPI document.
 
+use std::ops::Range;
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use serde_json::json;
 use stormglass_flows::Flow;
-use stormglass_simulator::internal::USUAL_START_DATE;
 
 use super::repository::Repository;
 use super::{Draft, commented, openapi};
 use crate::read::recording;
 
 const MOST_RECORDINGS: usize = 20;
-/// A recording from a later time has a wrong date.
-const FURTHEST: Duration = Duration::from_hours(100 * 365 * 24);
+/// The values of `start_date` after its default, in seconds since 1970: from December 2026 to 2200.
+const LATER_DATES: Range<u64> = 1_796_083_201..7_258_118_400;
 
 const CLIENTS: &str = "\
 [clients]
@@ -75,10 +75,10 @@ impl<'r> Recordings<'r> {
 
     /// The lines that let runs begin after them in each time zone, unless the default date does.
     pub(super) fn start_date(&self) -> Option<String> {
-        let start = self.day? + Duration::from_hours(48);
-        let usual = UNIX_EPOCH + Duration::from_nanos(USUAL_START_DATE.as_nanos());
-        let time = (start > usual && start < usual + FURTHEST)
-            .then(|| humantime::format_rfc3339(start).to_string())?;
+        let start = Some(self.day? + Duration::from_hours(48)).filter(|it| {
+            LATER_DATES.contains(&it.duration_since(UNIX_EPOCH).unwrap_or_default().as_secs())
+        })?;
+        let time = humantime::format_rfc3339(start).to_string();
         Some(format!("{START_DATE}start_date = {}\n", &time[..10]))
     }
 
