@@ -59,7 +59,8 @@ fn advice(number: usize, suspicion: Suspicion) -> String {
         ),
         Suspicion::Unexplained(name) => format!(
             "Step {number} sends `{name}` as recorded, although it looks random. If the application makes that value, \
-             give its origin in `values` of the written form. A value that a script computes cannot be replayed."
+             give its origin in `values` of the written form. A value that a script computes cannot be replayed: \
+             switch that check off in the application's settings, and record again."
         ),
         Suspicion::Outdated(name, from) => format!(
             "Step {number} sends `{name}` as recorded, although answer {from} has another value in this replay. If that is \
