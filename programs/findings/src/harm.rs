@@ -54,11 +54,17 @@ pub enum Flaw {
     Redelivery,
     /// An older event overwrites a newer one.
     Disorder,
+    /// The repetition of a request makes a later step fail.
+    Repetition,
+    /// Requests that arrive at once all wait for each other.
+    Jam,
+    /// A page stays open to a user who has lost the access to it.
+    Access,
 }
 
 impl Flaw {
     /// Each with the beginning of the names of its findings. Logs contain these, so they are final.
-    const NAMES: [(Flaw, &'static str); 9] = [
+    const NAMES: [(Flaw, &'static str); 12] = [
         (Flaw::Lost, "lost"),
         (Flaw::Stale, "stale"),
         (Flaw::Foreign, "foreign"),
@@ -68,6 +74,9 @@ impl Flaw {
         (Flaw::Expiry, "expiry"),
         (Flaw::Redelivery, "redelivery"),
         (Flaw::Disorder, "order"),
+        (Flaw::Repetition, "retry"),
+        (Flaw::Jam, "burst"),
+        (Flaw::Access, "access"),
     ];
 
     /// The word before the colon in the names of its findings.
@@ -106,6 +115,13 @@ impl Flaw {
             Flaw::Disorder => {
                 "Ignore an event that is older than the stored state, or fetch the current state."
             }
+            Flaw::Repetition => {
+                "Find the result of the first request by a unique key, and change nothing again."
+            }
+            Flaw::Jam => "Do not wait for a second connection of a pool while you hold one.",
+            Flaw::Access => {
+                "Fail the request if the cached right cannot be removed, or let it expire within seconds."
+            }
         })
     }
 }
@@ -118,7 +134,7 @@ impl Harm {
             Harm::Hang | Harm::Stuck | Harm::Leak(_) => Damage::Stuck,
             Harm::FalseSuccess | Harm::Race(_) | Harm::MissingTimeout(..) => Damage::Error,
             Harm::Lag(_) | Harm::Flaw(Flaw::Expiry) => Damage::Error,
-            Harm::Flaw(Flaw::Broken) => Damage::Stuck,
+            Harm::Flaw(Flaw::Broken | Flaw::Repetition | Flaw::Jam) => Damage::Stuck,
             Harm::Flaw(_) => Damage::WrongData,
             Harm::Other(damage) => *damage,
         }

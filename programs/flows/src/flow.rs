@@ -157,6 +157,11 @@ impl Step {
         &self.label
     }
 
+    /// Such as `POST`.
+    pub fn method(&self) -> &str {
+        &self.method
+    }
+
     /// The name of its operation, if the requests of its protocol share their route.
     pub fn operation(&self) -> Option<&str> {
         self.operation.as_deref()

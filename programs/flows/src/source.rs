@@ -3,9 +3,9 @@
 use serde::{Deserialize, Serialize};
 
 use crate::document::Document;
-use crate::fresh::{Draw, fresh};
 use crate::locator::{Found, Locator};
 use crate::recording::Recording;
+use crate::replay::Replay;
 use crate::words::{is_distinctive, shown};
 
 /// The way in which a value reaches a user.
@@ -59,8 +59,8 @@ impl Anchor {
         Self { text: text.to_owned(), is_fresh: true }
     }
 
-    fn in_replay(&self, draw: Draw) -> String {
-        if self.is_fresh { fresh(&self.text, draw) } else { self.text.clone() }
+    fn in_replay(&self, replay: &Replay) -> String {
+        if self.is_fresh { replay.fresh(&self.text) } else { self.text.clone() }
     }
 }
 
@@ -219,17 +219,22 @@ impl Source {
     }
 
     /// Takes the value from a replay's answer. `old` has the values that [`Choice::NewSince`] excludes.
-    pub(crate) fn take(&self, document: &Document, draw: Draw, old: &[String]) -> Option<Found> {
+    pub(crate) fn take(
+        &self,
+        document: &Document,
+        replay: &Replay,
+        old: &[String],
+    ) -> Option<Found> {
         let found = self.locator.find(document, &self.recorded);
         match &self.choice {
-            Choice::Within(typed) => within(&found, document.text, &typed.in_replay(draw)),
+            Choice::Within(typed) => within(&found, document.text, &typed.in_replay(replay)),
             Choice::Beside { typed, occurrence, is_before } => {
-                let typed = typed.in_replay(draw);
+                let typed = typed.in_replay(replay);
                 let at = shown(document.text, &typed).take(occurrence + 1).last()?;
                 beside(&found, at, *is_before)
             }
             Choice::Unrecorded(typed) => {
-                let place = |typed: &Anchor| shown(document.text, &typed.in_replay(draw)).last();
+                let place = |typed: &Anchor| shown(document.text, &typed.in_replay(replay)).last();
                 let at = typed.iter().rev().find_map(place);
                 let nearest = at.and_then(|at| {
                     found.iter().min_by_key(|found| distance(document.text, found.at, at))

@@ -15,7 +15,7 @@ sqlite3.connect("/tmp/notes.db").executescript("""
                                       stamp default 0, credit default 30, token, expires, file);
     create table if not exists deliveries (event);
 """)
-turn, cache, current = threading.Lock(), {}, {}
+turn, pool, cache, current = threading.Lock(), threading.Semaphore(10), {}, {}
 
 
 def sql(text, *values):
@@ -160,6 +160,71 @@ def leave(key, _):
         if sql("delete from deliveries where event = ? returning 1", key) or MODE == "forgets":
             sql("update notes set stamp = stamp - 1 where id = ?", key)
     return 200, {}
+
+
+def tag(key, given):
+    """Adds a tag once, and counts the tags of its note."""
+    with slowly(key) as row:
+        if not sql("select 1 from deliveries where event = ?", given["name"]):
+            if row["stamp"] >= given["most"]:
+                return 409, {}
+            sql("insert into deliveries values (?)", given["name"])
+            save(key, stamp=row["stamp"] + 1)
+    return 200, {}
+
+
+def pay(key, given):
+    """Pays for a note with the credit of another one."""
+    with slowly(given["from"]) as row:
+        if load(key)["state"] == "new":
+            if row["credit"] < 20:
+                return 402, {}
+            sql("update notes set credit = credit - 20 where id = ?", row["id"])
+            save(key, state="paid")
+    return 200, {}
+
+
+def remark(key, given):
+    """Keeps the remarks of a note in one file, or only the latest."""
+    with contextlib.nullcontext() if MODE in ("unlocked", "latest") else turn:
+        texts = {*([] if MODE == "latest" else remarks(key, None)[1]), given["text"]}
+        time.sleep(0.1)
+        with open(f"/tmp/remarks{key}", "w") as file:
+            json.dump(sorted(texts), file)
+    return 200, {}
+
+
+def remarks(key, _):
+    with open(f"/tmp/remarks{key}", "a+") as file:
+        file.seek(0)
+        return 200, json.loads(file.read() or "[]")
+
+
+def part(key, _):
+    sql(f"update notes set stamp = {'1' if MODE == 'none' else 'stamp + 1'} where id = ?", key)
+    return 200, {}
+
+
+def whole(key, _):
+    return 200 if load(key)["stamp"] == 1 or MODE == "revises" else 409, {}
+
+
+def pooled(key, _):
+    time.sleep(6 if MODE == "batches" else 0)
+    with pool:
+        time.sleep(0.05)
+        if MODE == "nests":
+            if not pool.acquire(timeout=8):
+                return 503, {}
+            pool.release()
+        save(key, state="saved")
+    return 200, {}
+
+
+def private(key, _):
+    if cache.get(key, (0,))[0] < time.time():
+        cache[key] = time.time() + (60 if MODE == "expiring" else 290), load(key)
+    return 200 if cache[key][1]["body"] is None else 403, {}
 
 
 def serve(client):

@@ -198,6 +198,9 @@ fn a_detour_that_fits_no_step_does_no_harm() {
         r#"{"swaps":[1,9]}"#,
         r#"{"redelivers":9}"#,
         r#""resumes""#,
+        r#"{"forks":{"from":9,"step":1,"earlier":255}}"#,
+        r#"{"resends":9}"#,
+        r#"{"floods":9}"#,
         r#"{"approaches":[9,{"repeated":255}]}"#,
     ] {
         notes.assert_run_passes(&[USE, beside(detour)]);
@@ -241,4 +244,102 @@ fn a_double_click_takes_effect_only_if_a_later_step_has_undone_its_step() {
         (service("forgets", "'crash'", &steps), |at| [USE, Event::DoubleClick { name: "use", at }]);
     notes.assert_run_passes(&click(70));
     notes.assert_run_fails(&click(180), "[values: notes.stamp, namely too low", "");
+}
+
+/// The race of two items of one user.
+fn with_two_items(fork: &'static str) -> [Event; 3] {
+    [
+        alone(fork),
+        Event::Detour { client: 0, detour: r#""resumes""#, at: 1_000 },
+        Event::Detour { client: 1, detour: r#""second""#, at: 1_050 },
+    ]
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_items_of_one_user_both_count_and_keep_their_limit() {
+    let tag = |most| {
+        format!(
+            "{{ request = 'POST /tag/{{1.id}}', json = {{ name = 'Tag {{fresh}}', most = {most} }} }}"
+        )
+    };
+    assert_only_first_fails(
+        &["unlocked", "none"],
+        &[&tag(99)],
+        &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
+        ["[values: notes.stamp, namely too low", ""],
+    );
+    assert_only_first_fails(
+        &["unlocked", "none"],
+        &[&tag(3)],
+        &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":2}}"#),
+        ["[limit: POST /tag/{1.id}]", "for 4 items"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_lets_two_orders_race_for_one_credit() {
+    let steps = [
+        CREATE,
+        &CREATE.replace("Draft", "Order"),
+        "{ request = 'POST /pay/{2.id}', json.from = '{1.id}' }",
+    ];
+    let accepting = |mode| {
+        let notes = service(mode, HOLDS, &steps);
+        let text = std::fs::read_to_string(notes.0.path().join("stormglass.toml")).unwrap();
+        notes.with("stormglass.toml", text + "\nchecks.accept = ['values: *, namely *']")
+    };
+    accepting("unlocked").assert_swept(&["[limit: POST /pay/{2.id}]", "for 2 items"]);
+    let report = service("none", HOLDS, &steps).swept();
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_page_shows_both_items_unless_it_keeps_only_the_latest() {
+    assert_only_first_fails(
+        &["unlocked", "latest", "none"],
+        &[
+            "{ request = 'POST /remark/{1.id}', json.text = 'Remark {fresh}' }",
+            "'GET /remarks/{1.id}'",
+        ],
+        &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
+        ["[lost: POST /remark/{1.id}, namely GET /remarks/{1.id}]", "still lacks \"Remark sg"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_repeated_put_may_count_a_revision_but_not_break_a_page() {
+    assert_only_first_fails(
+        &["counts", "revises", "none"],
+        &["'PUT /part/{1.id}'", "'GET /whole/{1.id}'"],
+        &[alone(r#"{"resends":1}"#)],
+        ["[retry: PUT /part/{1.id}, namely GET /whole/{1.id}]", "status 409"],
+    );
+    let posts = service("counts", "", &[CREATE, "'POST /part/{1.id}'", "'GET /whole/{1.id}'"]);
+    posts.assert_run_passes(&[alone(r#"{"resends":1}"#)]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_burst_may_be_slow_but_must_not_stall() {
+    assert_only_first_fails(
+        &["nests", "batches", "none"],
+        &["'POST /pooled/{1.id}'"],
+        &[alone(r#"{"floods":1}"#)],
+        ["[burst: POST /pooled/{1.id}]", "16 requests"],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_cache_may_keep_a_right_only_briefly() {
+    assert_only_first_fails(
+        &["early", "expiring", "none"],
+        &["'GET /private/{1.id}'", "{ request = 'POST /change/{1.id}', json.body = 'locked' }"],
+        &[USE, beside(r#"{"looks":2}"#)],
+        ["[access: POST /change/{1.id}, namely GET /private/{1.id}]", "in turns it gets 403"],
+    );
 }

@@ -310,7 +310,7 @@ impl<'c> Comparison<'c> {
             } else {
                 Vec::new()
             };
-            Some(source.take(answers.get(step)?, replay.draw, &old)?.value)
+            Some(source.take(answers.get(step)?, replay, &old)?.value)
         };
         let mut values = self.evidence.replays.iter().zip(&self.replayed).rev().map(take);
         let value = values.next()??;

@@ -6,6 +6,7 @@ use std::time::Duration;
 use serde_json::Value;
 
 use super::Replay;
+use crate::fresh::{Draw, fresh};
 use crate::locator::Locator;
 use crate::mend::LONG;
 use crate::source::Channel;
@@ -33,6 +34,28 @@ impl Replay {
             has_paused: true,
             corrected: None,
             ..self.clone()
+        })
+    }
+
+    /// The same users, who go back to a step to make another item. The number decides the values that they type from there on.
+    pub fn another(&self, from: usize, number: u64) -> Option<Replay> {
+        let (draw, stem) = (Draw { number, ..self.draw }, Some((from, self.draw)));
+        Some(Replay { draw, stem, ..self.at(from)? })
+    }
+
+    /// Its counterpart of a typed value.
+    pub(crate) fn fresh(&self, typed: &str) -> String {
+        let is_earlier = |from| self.flow.first_use(typed).is_some_and(|it| it < from);
+        fresh(typed, self.stem.filter(|it| is_earlier(it.0)).map_or(self.draw, |it| it.1))
+    }
+
+    /// True for a text of [another item](Self::another) in a written flow, whose steps all use the same `{fresh}`.
+    pub(super) fn is_new_text(&self, slot: &Slot) -> bool {
+        self.stem.is_some_and(|(from, _)| {
+            let mut earlier = self.flow.steps()[..from].iter().flat_map(|it| it.slots());
+            self.flow.recording.is_none()
+                && matches!(slot.place, Place::Body | Place::Header)
+                && earlier.all(|it| it.pieces != slot.pieces)
         })
     }
 

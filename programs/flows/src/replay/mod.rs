@@ -29,7 +29,9 @@ const LONGEST_PAUSE: Duration = Duration::from_secs(10);
 #[derive(Clone, Debug)]
 pub struct Replay {
     flow: Arc<Flow>,
-    pub(crate) draw: Draw,
+    draw: Draw,
+    /// For [another item](Replay::another): its first step, and the draw of the values that the steps before have typed.
+    stem: Option<(usize, Draw)>,
     step: usize,
     /// The sum of the pauses in which the current step has polled.
     waited: Duration,
@@ -100,6 +102,7 @@ impl Replay {
         Self {
             flow,
             draw,
+            stem: None,
             step: 0,
             waited: Duration::ZERO,
             has_paused: false,
@@ -165,7 +168,7 @@ impl Replay {
             };
             let mut own = self.own_mail(mail, fresh).into_iter();
             match own
-                .find_map(|it| source.take(&Document::of_mail(it), self.draw, &[]))
+                .find_map(|it| source.take(&Document::of_mail(it), self, &[]))
                 .filter(|it| !is_used(it))
             {
                 Some(found) => _ = self.taken.insert(index, found),
@@ -228,7 +231,7 @@ impl Replay {
 
     /// The fresh values of all steps, in the same order for each replay of the flow.
     pub fn fresh_values(&self) -> Vec<String> {
-        self.flow.plan.typed.iter().map(|typed| fresh(typed, self.draw)).collect()
+        self.flow.plan.typed.iter().map(|typed| self.fresh(typed)).collect()
     }
 
     /// The current step's request to a host and port. It is the same until the replay advances.
@@ -280,7 +283,8 @@ impl Replay {
                 return Found { is_bare: true, ..Found::text(&self.time.to_string(), 0) };
             }
             Piece::Text(text) => Some(text.clone()),
-            Piece::Fresh(recorded) => Some(fresh(recorded, self.draw)),
+            Piece::Fresh(recorded) if self.is_new_text(slot) => Some(fresh(recorded, self.draw)),
+            Piece::Fresh(recorded) => Some(self.fresh(recorded)),
             Piece::Origin => Some(format!("http://{authority}")),
             Piece::Csrf | Piece::Taken(_) => {
                 self.browser().tokens.get(slot.name(), &self.browser().jar)
@@ -371,7 +375,7 @@ impl Replay {
             .filter(|(_, source)| (source.channel, source.step) == (Channel::Answer, self.step))
         {
             let old = self.old.get(&index).map_or(&[][..], Vec::as_slice);
-            let found = source.take(document, self.draw, old).ok_or_else(|| {
+            let found = source.take(document, self, old).ok_or_else(|| {
                 let (value, needed_by) =
                     (source.wanted(document), self.flow.number(source.needed_by));
                 Difference::Missing { value, needed_by }

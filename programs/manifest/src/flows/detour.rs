@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use stormglass_flows::{Replay, Sign, Step};
+use stormglass_flows::{Once, Replay, Sign, Step};
 use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
 
 use super::study::Studied;
@@ -50,6 +50,22 @@ pub(crate) enum Detour {
     Gathers(usize),
     /// The first of those users goes on.
     Resumes,
+    /// The user stops before a step, and then does so with another item. That takes the place of the second user.
+    Forks(Fork),
+    /// This step arrives twice in a row.
+    Resends(usize),
+    /// The user sends this step in a [burst](super::burst), and makes no later one.
+    Floods(usize),
+}
+
+/// The steps by which a user makes [another item](Replay::another).
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Fork {
+    pub(crate) from: usize,
+    /// The last of them, which races with that of the first item.
+    pub(crate) step: usize,
+    /// Number of the further items that the user completes before.
+    pub(crate) earlier: u8,
 }
 
 /// A state in which only one further request may succeed, or must renew a token.
@@ -89,6 +105,10 @@ pub(crate) struct Detours {
     pub(crate) is_reversible: bool,
     pub(crate) edges: Vec<(usize, Edge)>,
     pub(crate) limits: Vec<Limit>,
+    pub(crate) pairs: Vec<Pair>,
+    pub(crate) breakage: Option<Breakage>,
+    /// A step of which no request is answered in a burst.
+    pub(crate) jam: Option<usize>,
 }
 
 impl Detours {
@@ -127,6 +147,26 @@ pub(crate) struct Order {
     pub(crate) has_usual_values: bool,
 }
 
+/// Two items of one user, whose last steps have taken turns.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Pair {
+    pub(crate) fork: Fork,
+    /// The second one was refused, and has changed nothing.
+    pub(crate) is_limited: bool,
+    /// The changes beyond the footprints of the answered steps.
+    pub(crate) surplus: Vec<(Quantity, i128)>,
+    /// The reads that have shown both items.
+    pub(crate) reads: Vec<usize>,
+}
+
+/// A step that gets this status once an earlier write has succeeded twice.
+#[derive(Clone, Copy, Serialize, Deserialize)]
+pub(crate) struct Breakage {
+    pub(crate) write: usize,
+    pub(crate) step: usize,
+    pub(crate) status: u16,
+}
+
 /// A column of the seed data that limits the number of replays.
 #[derive(Clone, Serialize, Deserialize)]
 pub(crate) struct Limit {
@@ -152,6 +192,8 @@ pub(crate) struct Trip {
     pub(crate) answers: [Vec<Reply>; 2],
     /// The preparation of an edge has failed.
     pub(crate) is_unprepared: bool,
+    /// No request of its burst was answered.
+    pub(crate) is_jammed: bool,
 }
 
 #[derive(Clone, Debug)]
@@ -179,6 +221,12 @@ impl Trip {
     /// The replay after a step of its own, if that has succeeded.
     pub(crate) fn after(&self, step: usize) -> Option<&Replay> {
         self.answers[0].iter().filter(|it| it.step == step).find_map(|it| it.success.as_ref())
+    }
+
+    /// The replay of its second item, if the last step of that has succeeded.
+    pub(crate) fn second_item(&self) -> Option<&Replay> {
+        let reply = self.answers[1].first().filter(|_| matches!(self.detours[0], Detour::Forks(_)));
+        reply?.success.as_ref()
     }
 
     /// The write after which its user has left, to come back to the pages later.
@@ -239,7 +287,62 @@ fn around_pages(pages: &[Page], steps: &[Step]) -> Vec<Planned> {
     all
 }
 
+impl Detours {
+    /// The overlaps of neighbouring writes, and the other orders of events.
+    fn in_other_orders(&self, steps: &[Step]) -> Vec<Planned> {
+        let mut all = Vec::new();
+        for &Order { first, second, .. } in &self.orders {
+            let occasion = Occasion::Stall(stage(steps, first));
+            all.push((first, occasion, vec![Detour::Overtakes(second)]));
+            let are_events =
+                [first, second].iter().all(|it| steps[*it].once() == Some(Once::Event));
+            all.extend(
+                (are_events && steps[second].is_newer_than(&steps[first]))
+                    .then(|| (first, Occasion::Alone, vec![Detour::Swaps(first, second)])),
+            );
+        }
+        let again = |step| (step, Occasion::Alone, vec![Detour::Redelivers(step)]);
+        all.extend(self.events.iter().map(|it| again(it.0)));
+        all.extend(self.is_reversible.then(|| (0, Occasion::Locks, vec![Detour::Reversed])));
+        all
+    }
+
+    /// The races that need a preparation.
+    fn prepared(&self) -> impl Iterator<Item = Planned> {
+        let edges = self.edges.iter().map(|(step, edge)| {
+            let (rival, seconds) = match edge {
+                Edge::LastUnit(_) => (Detour::Second, 0),
+                Edge::Repeated(times) => (Detour::Repeats, u64::from(*times)),
+                Edge::Expired(seconds) => (Detour::Repeats, u64::from(*seconds)),
+            };
+            (*step, seconds, Detour::Approaches(*step, edge.clone()), rival)
+        });
+        let forks = self.pairs.iter().map(|&Pair { fork, .. }| {
+            (fork.step, fork.earlier.into(), Detour::Forks(fork), Detour::Second)
+        });
+        edges.chain(forks).map(|(step, seconds, first, rival)| {
+            let occasion = Occasion::Prepared(Duration::from_secs(seconds));
+            (step, occasion, vec![first, Detour::Resumes, rival])
+        })
+    }
+
+    /// The detours that have gone wrong even in the study.
+    fn harmful(&self) -> impl Iterator<Item = Planned> {
+        let resent = self.breakage.map(|it| (it.write, Detour::Resends(it.write)));
+        let all = resent.into_iter().chain(self.jam.map(|it| (it, Detour::Floods(it))));
+        all.map(|(step, detour)| (step, Occasion::Alone, vec![detour]))
+    }
+}
+
 impl Studied {
+    /// The outcome in turns of the two items that have raced in a run.
+    pub(crate) fn pair_of(&self, trip: &Trip) -> Option<&Pair> {
+        let [Detour::Forks(fork), Detour::Resumes, Detour::Second] = trip.detours[..] else {
+            return None;
+        };
+        self.detours[trip.flow].pairs.iter().find(|it| it.fork == fork && !trip.is_unprepared)
+    }
+
     pub(super) fn variations(&self, flows: &Flows) -> Vec<Variation> {
         (0..self.detours.len()).flat_map(|flow| self.variations_of(flows, flow)).collect()
     }
@@ -259,27 +362,15 @@ impl Studied {
     }
 
     fn variations_of(&self, flows: &Flows, flow: usize) -> Vec<Variation> {
-        let (Detours { pages, orders, events, is_reversible, edges, .. }, steps) =
-            (&self.detours[flow], flows.listed[flow].steps());
+        let (known, steps) = (&self.detours[flow], flows.listed[flow].steps());
         let stage = |step| stage(steps, step);
         let failures = (0..steps.len()).flat_map(|step| {
             let detours = self.after_failure(StepId { flow, step });
             detours.map(move |it| (step, Occasion::Failure(stage(step)), vec![it]))
         });
         let mut all = Vec::from_iter(failures);
-        all.extend(around_pages(pages, steps));
-        for &Order { first, second, .. } in orders {
-            all.push((first, Occasion::Stall(stage(first)), vec![Detour::Overtakes(second)]));
-            let are_events = [first, second]
-                .iter()
-                .all(|it| steps[*it].once() == Some(stormglass_flows::Once::Event));
-            all.extend(
-                (are_events && steps[second].is_newer_than(&steps[first]))
-                    .then(|| (first, Occasion::Alone, vec![Detour::Swaps(first, second)])),
-            );
-        }
-        all.extend(events.iter().map(|it| (it.0, Occasion::Alone, vec![Detour::Redelivers(it.0)])));
-        all.extend(is_reversible.then(|| (0, Occasion::Locks, vec![Detour::Reversed])));
+        all.extend(around_pages(&known.pages, steps));
+        all.extend(known.in_other_orders(steps));
         let private =
             self.values.private.iter().filter(|(it, own)| {
                 it.flow == flow && !own.is_empty() && steps[it.step].is_query()
@@ -289,18 +380,7 @@ impl Studied {
                 .take(1)
                 .map(|(it, _)| (it.step, Occasion::Wait(stage(it.step)), vec![Detour::Second])),
         );
-        for (step, edge) in edges {
-            let (rival, seconds) = match edge {
-                Edge::LastUnit(_) => (Detour::Second, 0),
-                Edge::Repeated(times) => (Detour::Repeats, u64::from(*times)),
-                Edge::Expired(seconds) => (Detour::Repeats, u64::from(*seconds)),
-            };
-            all.push((
-                *step,
-                Occasion::Prepared(Duration::from_secs(seconds)),
-                vec![Detour::Approaches(*step, edge.clone()), Detour::Resumes, rival],
-            ));
-        }
+        all.extend(known.prepared().chain(known.harmful()));
         all.extend(gatherings(steps).filter(|_| !self.stores.files.is_empty()));
         let variation = |(step, occasion, detours): Planned| {
             let notes = detours.iter().map(|it| serde_json::json!(it).to_string()).collect();

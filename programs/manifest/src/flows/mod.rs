@@ -1,5 +1,6 @@
 //! Flows as the requests of clients: each request replays one user's way through the application.
 
+pub(crate) mod burst;
 pub(crate) mod client;
 pub(crate) mod detour;
 mod double;

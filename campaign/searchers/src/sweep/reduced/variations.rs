@@ -92,7 +92,11 @@ impl Use<'_> {
             let is_write = !step.meaning.writes.is_empty();
             let counts = match occasion {
                 Occasion::Wait(_) => !step.meaning.reads.is_empty() || item.kind == Kind::Call,
-                Occasion::Failure(_) => is_effect && has_effect || item.kind == Kind::File,
+                // Applications often ignore an error of their cache, and go on.
+                Occasion::Failure(_) => {
+                    is_effect && (has_effect || step.meaning.protocol == Protocol::Redis)
+                        || item.kind == Kind::File
+                }
                 Occasion::Locks => {
                     is_write
                         && step

@@ -256,7 +256,7 @@ impl Checker {
         let flaw = compared.as_ref().ok().and_then(|((it, _), _)| Flaw::of(&it.as_ref()?.name));
         let end = began
             + match flaw {
-                Some(Flaw::Foreign | Flaw::Expiry) => Duration::ZERO,
+                Some(Flaw::Foreign | Flaw::Expiry | Flaw::Repetition | Flaw::Jam) => Duration::ZERO,
                 Some(Flaw::Stale | Flaw::Lost) => STALE,
                 _ => WITHIN + LATE * 2 * u32::from(self.studied.has_late_work),
             };

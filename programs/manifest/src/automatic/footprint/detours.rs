@@ -15,7 +15,8 @@ use super::outcomes::{Run, Totals};
 use super::round::Round;
 use super::snapshot::{Row, Snapshot};
 use super::values::flaw_of_page;
-use crate::flows::detour::{Detour, Edge, Order, Page, Trip};
+use crate::flows::burst::{SILENCE, SIZE};
+use crate::flows::detour::{Breakage, Detour, Edge, Fork, Order, Page, Pair, Trip};
 use crate::flows::study::Studied;
 use crate::flows::{Flows, Mishap, StepId};
 
@@ -45,9 +46,35 @@ pub(super) fn order_of<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Orde
     (has_passed(0) && has_passed(1)).then_some(order)
 }
 
+/// The two items that have raced, if as many have succeeded as in turns. A refusal may report their conflict.
+fn pair_as_in_turns<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Pair> {
+    let pair = studied.pair_of(trip)?;
+    let successes = trip.after(pair.fork.step).into_iter().chain(trip.second_item()).count();
+    (successes + usize::from(pair.is_limited) == 2).then_some(pair)
+}
+
+/// Allows the `surplus` of two items in turns. A row that only the first one makes must not be made twice.
+/// Any other surplus may depend on their order.
+fn allow_surplus(footprints: &mut Footprints, surplus: &[(Quantity, i128)], has_late_work: bool) {
+    footprints.measures.retain_mut(|measure| {
+        let Some((quantity, by)) = surplus.iter().find(|it| it.0 == measure.quantity) else {
+            return true;
+        };
+        measure.base += by;
+        // Late work may put both items into one batch.
+        matches!((quantity, measure.rule), (Quantity::Rows(_), Rule::Exact))
+            && *by < 0
+            && !has_late_work
+    });
+}
+
 /// The pages that the user of a detour reads after the faults.
 fn pages_of<'s>(studied: &'s Studied, trip: &Trip) -> Vec<&'s Page> {
     let (known, last) = (&studied.detours[trip.flow], trip.last_write());
+    if let Some(Pair { fork, reads, .. }) = pair_as_in_turns(studied, trip) {
+        let all = known.pages.iter();
+        return all.filter(|it| it.write == fork.step && reads.contains(&it.read)).collect();
+    }
     match order_of(studied, trip).is_some_and(|it| it.has_usual_values)
         && trip.replay.step().is_none()
     {
@@ -100,6 +127,9 @@ impl Outcome<'_> {
         };
         match (&trip.detours[..], order_of(self.studied, trip)) {
             _ if trip.has_usual_order() => {}
+            _ if let Some(pair) = pair_as_in_turns(self.studied, trip) => {
+                allow_surplus(own.to_mut(), &pair.surplus, self.studied.has_late_work)
+            }
             (_, Some(Order { is_possible: false, .. })) => {}
             (&[Detour::Redelivers(step)], _) => {
                 let events = self.studied.detours[flow].events.iter().filter(|it| it.0 == step);
@@ -165,12 +195,15 @@ impl Outcome<'_> {
 
     pub(super) fn of_detour(&self) -> Vec<Finding> {
         let Some(trip) = &self.round.ledger.trip else { return Vec::new() };
-        let pages =
-            pages_of(self.studied, trip).into_iter().filter_map(|it| self.of_page(trip, it));
+        let items = || [&trip.replay].into_iter().chain(trip.second_item());
+        let pages = pages_of(self.studied, trip).into_iter();
+        let pages = pages.filter_map(|page| items().find_map(|it| self.of_page(trip, it, page)));
         pages
             .chain(self.of_earlier_user(trip))
             .chain(self.of_dip(trip))
             .chain(self.of_edge(trip))
+            .chain(self.of_pair(trip))
+            .chain(self.of_repetition(trip))
             .collect()
     }
 
@@ -199,7 +232,13 @@ impl Outcome<'_> {
         )
     }
 
-    fn of_page(&self, trip @ Trip { flow, replay, .. }: &Trip, page: &Page) -> Option<Finding> {
+    /// Looks for the texts of a replay on a page.
+    fn of_page(
+        &self,
+        trip @ Trip { flow, .. }: &Trip,
+        replay: &Replay,
+        page: &Page,
+    ) -> Option<Finding> {
         let [write, read] = [page.write, page.read].map(|step| StepId { flow: *flow, step });
         // After an error, a redirect may lead to its message.
         let is_unseen = matches!(trip.detours[..], [Detour::GivesUp(_) | Detour::Retries(_)])
@@ -208,7 +247,7 @@ impl Outcome<'_> {
             trip.after(page.write).is_some() && !is_unseen && !self.has_open_work(|_| true);
         let (flaw, sign) = flaw_of_page(
             page,
-            &replay.signs(self.round.pages.get(&(replay.number(), page.read))?),
+            &replay.signs(self.round.pages.get(&(trip.replay.number(), page.read))?),
             is_written,
         )?;
         let (read, sign) = (
@@ -223,6 +262,13 @@ impl Outcome<'_> {
             Flaw::Broken => (
                 format!("leaves {read} broken"),
                 format!("{read} keeps getting {sign}, unless the user retries"),
+            ),
+            Flaw::Access => (
+                format!("does not end the access to {read}"),
+                format!(
+                    "{read} still gets {sign} after two minutes, and in turns it gets {}",
+                    page.statuses.1
+                ),
             ),
             Flaw::Stale => (
                 format!("leaves {read} out of date"),
@@ -312,6 +358,52 @@ impl Outcome<'_> {
                     .flatten()
                     .any(|it| it.status == UNAUTHORIZED && it.success.is_none());
                 is_refused.then(|| finding(Flaw::Expiry, "loses an expired login", fact))
+            }
+            _ => None,
+        }
+    }
+
+    fn of_pair(&self, trip: &Trip) -> Option<Finding> {
+        let Fork { step, earlier, .. } =
+            self.studied.pair_of(trip).filter(|it| it.is_limited)?.fork;
+        trip.after(step).and(trip.second_item()).filter(|_| !self.has_open_work(|_| true))?;
+        let (step, count) = (StepId { flow: trip.flow, step }, u32::from(earlier) + 2);
+        let fact = format!(
+            "it succeeds for {count} items of one user, and in turns item {count} is refused"
+        );
+        let harm = "succeeds once too often".to_owned();
+        let finding = Finding::of(Flaw::OverLimit, (self.flows, step), "", harm, vec![fact]);
+        let own = self.studied.footprints.measures.iter().filter(|it| it.effect(step).first != 0);
+        Some(own.map(|it| it.quantity.owner()).fold(finding, Finding::in_table))
+    }
+
+    fn of_repetition(&self, trip @ &Trip { flow, .. }: &Trip) -> Option<Finding> {
+        let (known, id) = (&self.studied.detours[flow], |step| StepId { flow, step });
+        match (&trip.detours[..], known.breakage) {
+            (&[Detour::Floods(write)], _) if trip.is_jammed && known.jam == Some(write) => {
+                let harm = format!("stalls if {SIZE} requests arrive at once");
+                let fact = format!(
+                    "none is answered within {SILENCE:?}, and a single one is answered at once"
+                );
+                Some(Finding::of(Flaw::Jam, (self.flows, id(write)), "", harm, vec![fact]))
+            }
+            (&[Detour::Resends(resent)], Some(Breakage { write, step, status }))
+                if resent == write =>
+            {
+                trip.answers[1].first()?.success.as_ref()?;
+                trip.answers[0]
+                    .last()
+                    .filter(|it| (it.step, it.status) == (step, status) && it.success.is_none())?;
+                let later = self.flows.operation(id(step));
+                let harm = format!("breaks {later} if it arrives twice");
+                let fact = format!("both requests succeed, and {later} then gets status {status}");
+                Some(Finding::of(
+                    Flaw::Repetition,
+                    (self.flows, id(write)),
+                    &later,
+                    harm,
+                    vec![fact],
+                ))
             }
             _ => None,
         }

@@ -157,7 +157,16 @@ impl Footprints {
         self.measures.iter().any(|it| it.is_atomic() && it.effect(step).first != 0)
     }
 
-    /// True if each repetition of a step does so, too.
+    /// True if a step adds or removes rows, or moves an amount.
+    pub(crate) fn is_counted(&self, step: StepId) -> bool {
+        self.measures.iter().any(|it| it.rule == Rule::Exact && it.effect(step).first != 0)
+    }
+
+    pub(crate) fn is_exact(&self, quantity: &Quantity) -> bool {
+        self.measures.iter().any(|it| it.rule == Rule::Exact && it.quantity == *quantity)
+    }
+
+    /// True if each repetition of a step is [counted](Self::is_counted), too.
     pub(crate) fn adds_up(&self, step: StepId) -> bool {
         self.measures.iter().any(|it| it.rule == Rule::Exact && it.effect(step).again != 0)
     }

@@ -18,6 +18,8 @@ use crate::flows::study::INTERNAL_ERROR;
 
 /// A shorter value or name of a file may occur by chance.
 const SHORTEST: usize = 6;
+/// The statuses for a user without a login, or without a right.
+const DENIED: [u16; 2] = [401, 403];
 
 /// The position of a replay's [text](Replay::texts), and a column that has it.
 type Place = (usize, Column);
@@ -192,6 +194,11 @@ pub(crate) fn flaw_of_page(
         || !has(*after) && !before.is_some_and(|it| has(it) && (it < 300 || it == 404))
     {
         return None;
+    }
+    if let Some(before @ ..300) = *before
+        && DENIED.contains(after)
+    {
+        return has(before).then_some((Flaw::Access, Sign::Status(before)));
     }
     let stale = old.intersection(signs).next().map(|it| (Flaw::Stale, it.clone()));
     stale.or(new

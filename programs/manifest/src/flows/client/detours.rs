@@ -10,6 +10,7 @@ use stormglass_process::internal::{Exchange, Failure};
 
 use super::{Client, Open, State};
 use crate::automatic::footprint::stores::Session;
+use crate::flows::burst::Burst;
 use crate::flows::detour::{Detour, Edge, Limit, Reply, Trip};
 use crate::flows::study::INTERNAL_ERROR;
 use crate::flows::{StepId, unix_time};
@@ -25,9 +26,9 @@ pub(super) struct Errands {
     /// The detour has added its requests at its step.
     is_begun: bool,
     /// The replay that has stopped at an edge.
-    parked: Option<Replay>,
+    pub(super) parked: Option<Replay>,
     /// The second replay that has stopped at that step.
-    rival: Option<Replay>,
+    pub(super) rival: Option<Replay>,
     /// The latest replay whose steps have all succeeded at once.
     pub(super) earlier: Option<Replay>,
     /// The limit that must get its seeded number back.
@@ -46,6 +47,7 @@ enum Errand {
 enum Current {
     Sends(Box<(Replay, Exchange)>),
     Sets(Box<Session>, Time),
+    Floods(Burst),
 }
 
 /// The next move of a replay.
@@ -66,12 +68,18 @@ impl Errands {
         Some(match self.current.as_ref()? {
             Current::Sends(it) => it.1.deadline(),
             Current::Sets(_, deadline) => *deadline,
+            Current::Floods(it) => it.deadline,
         })
     }
 }
 
 fn remark(text: &str) -> Answer {
     Answer::Answered(Text(text.to_owned()))
+}
+
+/// Ends a request with a remark.
+pub(super) fn stop(text: &str) -> Turn {
+    Turn::Stop(Some(Some(remark(text))))
 }
 
 impl Client {
@@ -87,7 +95,10 @@ impl Client {
             Detour::Redelivers(_)
             | Detour::Swaps(..)
             | Detour::Approaches(..)
-            | Detour::Gathers(_) => Some(new.replay.clone()),
+            | Detour::Gathers(_)
+            | Detour::Forks(_)
+            | Detour::Resends(_)
+            | Detour::Floods(_) => Some(new.replay.clone()),
             Detour::Resumes => self.errands.parked.take(),
             _ => open,
         };
@@ -122,9 +133,11 @@ impl Client {
             open,
             answers,
             is_unprepared,
+            is_jammed: false,
         });
         trip.open = step;
         trip.detours.push(detour.clone());
+        new.item = matches!(trip.detours[0], Detour::Forks(_)).then_some(0);
         match &detour {
             Detour::Looks(write) => self.errands.send(
                 known
@@ -143,7 +156,7 @@ impl Client {
                 self.errands.left.extend(self.errands.lowered.clone().map(|it| Errand::Set(it, 0)));
             }
             Detour::Resumes => new.replay = replay,
-            Detour::Second if matches!(trip.detours[0], Detour::Gathers(_)) => {
+            Detour::Second if matches!(trip.detours[0], Detour::Gathers(_) | Detour::Forks(_)) => {
                 let Some(rival) = self.errands.rival.take() else {
                     return self.errands.answers.push((new.id, remark("no second user waits")));
                 };
@@ -179,6 +192,7 @@ impl Client {
     /// True if a replay may rightly get answers that it never gets on its usual course.
     pub(super) fn has_changed_order(&self, open: &Open) -> bool {
         self.errands.lowered.is_some()
+            || open.item.is_some()
             || self
                 .trip_of(open)
                 .is_some_and(|it| !it.has_usual_order() && it.detours != [Detour::Reversed])
@@ -195,7 +209,9 @@ impl Client {
                 trip.open == it.first && trip.detours == [Detour::Overtakes(it.second)]
             })
         });
-        status == INTERNAL_ERROR && own.any(|it| [it.first, it.second].contains(&step))
+        let is_pair =
+            trip.and_then(|it| self.studied.pair_of(it)).is_some_and(|it| it.fork.step == step);
+        status == INTERNAL_ERROR && (is_pair || own.any(|it| [it.first, it.second].contains(&step)))
     }
 
     pub(super) fn note_reply(
@@ -205,21 +221,20 @@ impl Client {
         status: u16,
         has_succeeded: bool,
     ) {
-        if self.trip_of(open).is_some()
-            && let Some(trip) = &mut self.ledger.trip
-        {
+        let is_first = self.trip_of(open).is_some();
+        let Some(trip) = &mut self.ledger.trip else { return };
+        let reply = || Reply { step, status, success: has_succeeded.then(|| open.replay.clone()) };
+        if is_first {
             trip.replay = open.replay.clone();
-            trip.answers[0].push(Reply {
-                step,
-                status,
-                success: has_succeeded.then(|| open.replay.clone()),
-            });
+            trip.answers[0].push(reply());
+        } else if open.item.is_some() && trip.detours.len() > 1 {
+            trip.answers[1].push(reply());
         }
     }
 
     /// Decides the move of a replay before each of its requests, and at its end.
     pub(super) fn turn(&mut self, open: &mut Open, kernel: &mut Kernel, now: Time) -> Turn {
-        if let Some(turn) = self.gather(open) {
+        if let Some(turn) = self.gather(open).or_else(|| self.fork(open)) {
             return turn;
         }
         let Some((detour, last)) =
@@ -232,6 +247,13 @@ impl Client {
             _ if self.errands.is_begun => None,
             Detour::Redelivers(event) if step.is_none() => Some((event, 1)),
             Detour::Swaps(first, second) if step == Some(first) => Some((second, 1)),
+            Detour::Resends(write) if step == Some(write) => Some((write, 1)),
+            Detour::Floods(write) if step == Some(write) => {
+                open.replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1);
+                let burst = Burst::new(&self.flows.request(self.index, &open.replay), now);
+                self.errands.current = Some(Current::Floods(burst));
+                Some((write, 0))
+            }
             Detour::Approaches(edge, Edge::Repeated(times)) if step == Some(edge) => {
                 Some((edge, times))
             }
@@ -250,11 +272,13 @@ impl Client {
             return Turn::Stop((now >= open.deadline).then_some(None));
         }
         let Some(step) = step else { return Turn::Usual };
-        if last.is_some_and(|it| step > it || open.errors > 0 && detour != Detour::Retries(it)) {
-            return Turn::Stop(Some(Some(remark("the user leaves"))));
+        if last.is_some_and(|it| step > it || open.errors > 0 && detour != Detour::Retries(it))
+            || detour == Detour::Floods(step)
+        {
+            return stop("the user leaves");
         } else if matches!(detour, Detour::Approaches(edge, _) if edge == step) {
             self.errands.parked = Some(open.replay.clone());
-            return Turn::Stop(Some(Some(remark("the user pauses"))));
+            return stop("the user pauses");
         }
         let first = if let Detour::Swaps(first, _) = detour {
             first
@@ -262,23 +286,6 @@ impl Client {
             self.trip_of(open).map_or(0, |it| it.open)
         };
         self.catch_up(open, step > first).unwrap_or(Turn::Usual)
-    }
-
-    /// Stops a replay at the step at which two users [gather](Detour::Gathers). The second one then takes the place of the first.
-    fn gather(&mut self, open: &mut Open) -> Option<Turn> {
-        let trip = self.ledger.trip.as_ref().filter(|it| it.flow == open.flow)?;
-        let [first, second] = trip.numbers();
-        (trip.detours == [Detour::Gathers(open.replay.step()?)]).then_some(())?;
-        if open.number == second {
-            self.errands.rival = Some(open.replay.clone());
-            return Some(Turn::Stop(Some(Some(remark("two users pause")))));
-        }
-        let next =
-            (open.number == first).then(|| Replay::new(open.replay.flow().clone(), second))?;
-        self.fresh.1.extend(next.fresh_values());
-        self.errands.parked = Some(std::mem::replace(&mut open.replay, next));
-        (open.number, open.unseen) = (second, None);
-        Some(Turn::Moved)
     }
 
     /// Moves a replay past the step that was sent early, if that `is_due`. The reads before it would be out of date.
@@ -319,6 +326,12 @@ impl Client {
                             .for_each(|it| it.is_unprepared |= !matches!(result, Ok(Some(_))));
                         session.close(kernel);
                     }
+                },
+                Some(Current::Floods(mut burst)) => match burst.advance(kernel) {
+                    Some(is_jammed) => {
+                        self.ledger.trip.iter_mut().for_each(|it| it.is_jammed = is_jammed)
+                    }
+                    None => return self.errands.current = Some(Current::Floods(burst)),
                 },
                 None => self.ledger.trip.iter_mut().for_each(|it| it.is_unprepared = true),
             }

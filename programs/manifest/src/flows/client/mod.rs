@@ -3,6 +3,7 @@
 //! A flow that succeeds at once gets [`Answer::Done`], and one that has needed a retry gets [`Answer::Answered`].
 
 mod detours;
+mod rivals;
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -78,6 +79,8 @@ struct Open {
     has_news: bool,
     /// Its position among the clients, which decides its instance of the application.
     client: usize,
+    /// For a replay of a [fork](Detour::Forks), the number of the items that its user has begun before.
+    item: Option<u8>,
 }
 
 enum State {
@@ -161,8 +164,10 @@ impl Client {
             }
             open.state = State::WaitsUntil(now + pause);
         }
-        if let Turn::Stop(end) = self.turn(open, kernel, now) {
-            return end;
+        match self.turn(open, kernel, now) {
+            Turn::Usual => {}
+            Turn::Moved => return self.play(open, kernel),
+            Turn::Stop(end) => return end,
         }
         self.ledger.whole.extend((!open.has_news).then_some((open.flow, open.number)));
         self.errands.earlier =
@@ -223,6 +228,7 @@ impl Client {
             unseen,
             has_news: false,
             client: self.index,
+            item: None,
         }
     }
 

@@ -19,6 +19,7 @@ use crate::automatic::footprint::snapshot::{Change, Snapshot};
 use crate::automatic::footprint::stores::Session;
 use crate::automatic::footprint::values::{FileNames, file_names};
 use crate::error::excerpt;
+use crate::flows::burst::Burst;
 use crate::flows::detour::Limit;
 use crate::flows::{Flows, StepId, unix_time};
 use crate::manifest::Role;
@@ -129,6 +130,17 @@ impl<'s, 'l> Bench<'s, 'l> {
                 return Ok(ended.map_err(stuck));
             }
             self.wait(exchange.deadline())?;
+        }
+    }
+
+    /// True if no request of a burst is answered.
+    pub(super) fn is_jammed_by(&mut self, request: &HttpRequest) -> Result<bool, String> {
+        let mut burst = Burst::new(request, self.now());
+        loop {
+            match burst.advance(self.laboratory.kernel()) {
+                Some(is_jammed) => return Ok(is_jammed),
+                None => self.wait(burst.deadline)?,
+            }
         }
     }
 

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_flows::Marks;
+use stormglass_flows::{Marks, Replay};
 use stormglass_stores::{Cell, Table};
 
 use super::Studied;
@@ -16,7 +16,7 @@ use crate::flows::StepId;
 use crate::flows::detour::{Edge, Limit};
 
 /// Most repetitions of a step.
-const MOST_TIMES: u8 = 11;
+pub(super) const MOST_TIMES: u8 = 11;
 /// Most columns that are lowered, and most numbers for each.
 const MOST_COLUMNS: usize = 4;
 const MOST_NUMBERS: usize = 5;
@@ -24,6 +24,13 @@ const MOST_NUMBERS: usize = 5;
 const SMALLEST_STOCK: i128 = 10 * ONE;
 /// A limit of the rate is approximate by design.
 const TOO_MANY_REQUESTS: u16 = 429;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Attempted {
+    Success,
+    Refusal,
+    Error,
+}
 
 /// The columns of a table that are no keys, each with its largest number.
 fn amounts<'t>(name: &'t str, table: &'t Table) -> impl Iterator<Item = (Column, i128)> + 't {
@@ -71,22 +78,33 @@ impl Student<'_, '_> {
         let Some(mut replay) = self.after(step.flow, step.step)? else { return Ok(None) };
         self.bench.request(&mut replay)?;
         for times in 0..=if studied.footprints.adds_up(step) { MOST_TIMES } else { 1 } {
-            match self.bench.step(&mut replay.clone())? {
-                Ok(it) if studied.is_news(step, &Marks::of(&it.headers, &it.body)) => {
-                    return Ok(Some(times));
-                }
-                Ok(_) => {}
-                Err(it) => {
-                    return Ok(it
-                        .answer
-                        .filter(|it| {
-                            (300..500).contains(&it.status) && it.status != TOO_MANY_REQUESTS
-                        })
-                        .map(|_| times));
-                }
+            match self.step_at_limit(step, &mut replay.clone(), studied)? {
+                Attempted::Success => {}
+                Attempted::Refusal => return Ok(Some(times)),
+                Attempted::Error => break,
             }
         }
         Ok(None)
+    }
+
+    /// Makes a step that a limit may refuse.
+    pub(super) fn step_at_limit(
+        &mut self,
+        step: StepId,
+        replay: &mut Replay,
+        studied: &Studied,
+    ) -> Result<Attempted, String> {
+        let refuses = |status| (300..500).contains(&status) && status != TOO_MANY_REQUESTS;
+        Ok(match self.bench.step(replay)? {
+            Ok(it) if studied.is_news(step, &Marks::of(&it.headers, &it.body)) => {
+                Attempted::Refusal
+            }
+            Ok(_) => Attempted::Success,
+            Err(it) if it.answer.as_ref().is_some_and(|it| refuses(it.status)) => {
+                Attempted::Refusal
+            }
+            Err(_) => Attempted::Error,
+        })
     }
 
     pub(super) fn lower_limits(

@@ -10,7 +10,7 @@
 //! | none | the data that change by themselves |
 //! | replays that stop after a write | [work that follows minutes later](late) |
 //! | refused requests | the data that [count attempts](bookkeeping) |
-//! | [reads after each write](pages), [other orders](orders), [limits](edges) | the right outcomes of [detours](super::detour) |
+//! | [reads after each write](pages), [other orders](orders), [limits](edges), [two items](pairs), [repetitions] | the right outcomes of [detours](super::detour) |
 
 mod bench;
 mod bookkeeping;
@@ -21,7 +21,9 @@ mod late;
 mod lifetimes;
 mod orders;
 mod pages;
+mod pairs;
 mod reading;
+mod repetitions;
 mod student;
 mod survey;
 mod waiting;

@@ -29,6 +29,8 @@ pub(super) struct Student<'s, 'l> {
     pub(super) changes: BTreeSet<StepId>,
     /// The steps whose repetition gets a status of 4xx.
     pub(super) refused_repetitions: BTreeSet<StepId>,
+    /// The steps that have failed after the repetitions of all earlier ones, each with its status.
+    pub(super) broken: BTreeMap<StepId, u16>,
     pub(super) visits: Vec<Visit>,
     pub(super) references: References,
     /// `None` for a step whose answers differ, or are redirects, which may report an error.
@@ -57,6 +59,7 @@ impl<'s, 'l> Student<'s, 'l> {
             prompt_trials,
             changes,
             refused_repetitions,
+            broken: BTreeMap::new(),
             visits,
             references,
             forms,
@@ -157,7 +160,16 @@ impl<'s, 'l> Student<'s, 'l> {
         all.clone().try_for_each(|flow| self.repeat_steps(flow, studied))?;
         self.outlast_tokens(studied)?;
         let may_change_data = !self.bench.has_own_checks();
-        all.filter(|_| may_change_data).try_for_each(|flow| self.lower_limits(flow, studied))
+        let mut limited = all.clone().filter(|_| may_change_data);
+        limited.try_for_each(|flow| self.lower_limits(flow, studied))?;
+        // The rest of such a replay would disturb the next user.
+        let undisturbed = if self.in_turns.has_failure() { 0..0 } else { all };
+        self.bench.awaits_late_work = awaits_late_work;
+        undisturbed.clone().try_for_each(|flow| self.try_pairs(flow, studied))?;
+        undisturbed.clone().try_for_each(|flow| self.resend_writes(flow, studied))?;
+        // A server that a burst ends is no finding.
+        undisturbed.into_iter().try_for_each(|flow| self.flood_writes(flow, studied)).ok();
+        Ok(())
     }
 
     /// Begins a replay of the reading that works.
@@ -165,9 +177,14 @@ impl<'s, 'l> Student<'s, 'l> {
         self.begin(self.read[flow].clone())
     }
 
-    pub(super) fn begin(&mut self, flow: Arc<Flow>) -> Replay {
+    /// A number that no replay has had.
+    pub(super) fn next_number(&mut self) -> u64 {
         self.replays += 1;
-        let replay = Replay::new(flow, self.replays);
+        self.replays
+    }
+
+    pub(super) fn begin(&mut self, flow: Arc<Flow>) -> Replay {
+        let replay = Replay::new(flow, self.next_number());
         self.bench.seen.fresh.extend(replay.fresh_values());
         replay
     }
@@ -263,7 +280,8 @@ impl<'s, 'l> Student<'s, 'l> {
         let mut replay = self.replay(flow);
         for step in self.steps(flow) {
             let (request, mut retry) = (self.bench.request(&mut replay)?, replay.clone());
-            if self.bench.step(&mut replay)?.is_err() {
+            if let Err(stuck) = self.bench.step(&mut replay)? {
+                self.broken.extend(stuck.answer.map(|it| (step, it.status)));
                 return self.bench.settle(true).map(drop);
             }
             let change = self.bench.settle(!self.is_read(step))?;

@@ -1,0 +1,81 @@
+//! Finds the writes whose repetition does harm without any fault: in a row, or in a [burst](crate::flows::burst).
+//!
+//! A run then repeats the trial, so that the finding has a replay log.
+
+use std::time::Duration;
+
+use super::pages::MOST_WRITES;
+use super::student::Student;
+use super::waiting::Waiting as _;
+use super::{INTERNAL_ERROR, Studied};
+use crate::flows::StepId;
+use crate::flows::burst::{SILENCE, SIZE};
+use crate::flows::detour::Breakage;
+
+/// Most writes of one flow that get a burst. They are its last ones.
+const MOST_BURSTS: usize = 3;
+
+impl Student<'_, '_> {
+    /// Looks for the one repetition that has made a later step fail.
+    ///
+    /// A later write may rightly be refused, as for an old version or a changed total. So may a link from the first of two mails.
+    pub(super) fn resend_writes(
+        &mut self,
+        flow: usize,
+        studied: &mut Studied,
+    ) -> Result<(), String> {
+        let Some((&id @ StepId { step, .. }, &status)) =
+            self.broken.iter().find(|it| it.0.flow == flow)
+        else {
+            return Ok(());
+        };
+        let read = self.read[flow].clone();
+        let is_page = self.flows.step(id).is_query() && !read.reads_mail();
+        let is_suspect = |write: &usize| {
+            let own = &read.steps()[*write];
+            let is_idempotent = own.method() == "PUT" || own.once().is_some();
+            *write < step && (status == INTERNAL_ERROR || is_page && is_idempotent)
+        };
+        for write in self.writes(flow, studied).into_iter().filter(is_suspect).take(MOST_WRITES) {
+            let Some(mut replay) = self.after(flow, write)? else { break };
+            self.bench.request(&mut replay)?;
+            if self.bench.step(&mut replay.clone())?.is_ok()
+                && let Some(stuck) = self.bench.finish(&mut replay)?
+                && (replay.step(), stuck.answer.map(|it| it.status)) == (Some(step), Some(status))
+            {
+                studied.detours[flow].breakage = Some(Breakage { write, step, status });
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Looks for a write of which no request is answered in a burst, although all could be answered in turns in half that time.
+    pub(super) fn flood_writes(
+        &mut self,
+        flow: usize,
+        studied: &mut Studied,
+    ) -> Result<(), String> {
+        for write in self.writes(flow, studied).into_iter().rev().take(MOST_BURSTS) {
+            let Some(mut replay) = self.after(flow, write)? else { break };
+            let request = self.bench.request(&mut replay)?;
+            if self.bench.is_jammed_by(&request)? {
+                // The control needs a system that has recovered, and one that never does has shown enough.
+                self.bench.idle()?;
+                let is_slow =
+                    self.duration_of(flow, write)?.is_some_and(|it| it * SIZE * 2 > SILENCE);
+                studied.detours[flow].jam = (!is_slow).then_some(write);
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// The time in which a step succeeds alone.
+    fn duration_of(&mut self, flow: usize, step: usize) -> Result<Option<Duration>, String> {
+        let Some(mut replay) = self.after(flow, step)? else { return Ok(None) };
+        self.bench.request(&mut replay)?;
+        let began = self.bench.now();
+        Ok(self.bench.step(&mut replay)?.ok().map(|_| self.bench.now().since(began)))
+    }
+}
