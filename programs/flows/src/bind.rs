@@ -121,8 +121,8 @@ impl Binder<'_, '_> {
         if !mended.is_empty() {
             return self.inner_pieces(value, step, mended);
         }
-        let is_password = is_password_key(slot.name())
-            || self.recording.exchanges[step].passwords.contains(&slot.key);
+        let is_password =
+            is_password_key(slot.name()) || self.recording.exchanges[step].is_password_input(slot);
         if is_password && slot.place != Place::Path || slot.place == Place::Name {
             return Vec::new();
         }

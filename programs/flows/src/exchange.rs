@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use stormglass_http::body::text;
 use stormglass_http::har::{Entries, Entry, Pair};
 
-use crate::template::{Encoding, Place, Template};
+use crate::template::{Encoding, Place, Slot, Template};
 use crate::words::noun;
 use crate::{header, html, multipart, url};
 
@@ -43,7 +43,7 @@ pub(crate) struct Exchange {
     /// `None` if the request had a body that the recording lacks.
     pub body: Option<Template>,
     /// The fields of its body that an earlier page has as inputs for passwords.
-    pub passwords: Vec<String>,
+    passwords: Vec<String>,
     /// What the browser has fetched, such as `script`.
     pub resource: String,
     /// 0 if no answer has come.
@@ -87,6 +87,11 @@ impl Exchange {
     /// The noun of its path. `varies` tells the segments that differ between replays.
     pub(crate) fn subject(&self, varies: &dyn Fn(&str) -> bool) -> Option<String> {
         noun(url::segments(&self.target).iter().rfind(|it| !varies(it))?)
+    }
+
+    /// True if an earlier page has an input for a password with the name of this slot.
+    pub(crate) fn is_password_input(&self, slot: &Slot) -> bool {
+        self.passwords.contains(&slot.key)
     }
 
     /// True if the browser has only expected the user to need its answer.

@@ -79,12 +79,12 @@ fn is_fixed_id(slot: &Slot) -> bool {
 impl Flow {
     /// The slots of a step, apart from the inputs for passwords and a parameter that only evades caches.
     fn telling_slots(&self, step: usize) -> impl Iterator<Item = &Slot> {
-        let is_password = move |key: &String| {
-            self.recording.iter().any(|it| it.exchanges[step].passwords.contains(key))
+        let is_password = move |slot: &Slot| {
+            self.recording.iter().any(|it| it.exchanges[step].is_password_input(slot))
         };
         self.steps()[step]
             .slots()
-            .filter(move |it| !it.is_constant() || it.key != "_" && !is_password(&it.key))
+            .filter(move |it| !it.is_constant() || it.key != "_" && !is_password(it))
     }
 
     /// The origins of the values of a step.

@@ -101,7 +101,7 @@ fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     }
     let slots = exchange.body.iter().flat_map(|body| body.slots());
     for slot in slots {
-        if exchange.passwords.contains(&slot.key) && !slot.value.is_empty() {
+        if exchange.is_password_input(slot) && !slot.value.is_empty() {
             note("the field", slot.name(), &slot.value);
         }
         for (name, value) in secrets_in(slot.name(), &slot.value) {

@@ -70,10 +70,10 @@ pub(crate) fn typed_values(
     let (typed, decided, last_use) = (Vec::new(), BTreeSet::new(), uses.collect());
     let mut typist = Typist { recording, documents, wants_all, typed, decided, last_use };
     for (index, step) in recording.steps.iter().enumerate() {
-        let passwords = &recording.exchanges[index].passwords;
+        let exchange = &recording.exchanges[index];
         let slots = || {
             step.slots()
-                .filter(|it| it.encoding != Encoding::JsonValue && !passwords.contains(&it.key))
+                .filter(|it| it.encoding != Encoding::JsonValue && !exchange.is_password_input(it))
         };
         slots().for_each(|slot| typist.add_value(index, slot));
         slots().filter(|_| acts(step)).for_each(|slot| typist.add_prose(index, slot));
@@ -278,21 +278,18 @@ fn offers(document: &Document, value: &str) -> bool {
 }
 
 /// If the slot names an account, tells whether the request seems to create that account.
-fn account(
-    slot: &Slot,
-    step: &Step,
-    Exchange { target, status, passwords, .. }: &Exchange,
-) -> Option<bool> {
+fn account(slot: &Slot, step: &Step, exchange: &Exchange) -> Option<bool> {
     const NAMES: [&str; 8] =
         ["email", "mail", "username", "user", "login", "identity", "identifier", "account"];
     // A password in an object with a name and a value says nothing about the other names.
     let is_labelled = |slot: &Slot| {
         step.body.slots().any(|it| ["name", "key"].contains(&it.name()) && it.value == slot.key)
     };
-    let is_password =
-        |it: &&Slot| is_password_key(it.name()) && !is_labelled(it) || passwords.contains(&it.key);
+    let is_password = |it: &&Slot| {
+        is_password_key(it.name()) && !is_labelled(it) || exchange.is_password_input(it)
+    };
     let passwords = step.body.slots().filter(is_password).count();
-    let path = url::path(target);
+    let path = url::path(&exchange.target);
     let says = |parts| mentions(path, parts);
     let is_sign_up = says(&["signup", "regist", "join", "create", "install", "setup"]);
     let is_login = says(&["login", "signin", "logon", "session", "token", "auth"]);
@@ -301,7 +298,9 @@ fn account(
         || matches!(&words(slot.name())[..], [.., kind, last] if last == "name" && NAMES.contains(&&**kind))
         || ["name", "username"].contains(&letters(slot.name()).as_str()) && passwords > 0;
     (is_name && !is_password_key(slot.name()) && (passwords > 0 || is_sign_up || is_login))
-        .then_some(is_sign_up || passwords > 1 || !is_login && (*status == 201 || says(&["user"])))
+        .then_some(
+            is_sign_up || passwords > 1 || !is_login && (exchange.status == 201 || says(&["user"])),
+        )
 }
 
 fn needs(slot: &Slot) -> Option<Freshness> {

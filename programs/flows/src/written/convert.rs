@@ -180,11 +180,9 @@ impl Converter<'_> {
     /// Splits a text at its secrets, and at the words that would be read as placeholders. Each part that needs a name comes with true.
     fn split(&self, piece: &Piece, slot: &Slot) -> Vec<(Piece, bool)> {
         let Piece::Text(text) = piece else { return vec![(piece.clone(), true)] };
-        let mut inputs =
-            self.flow.recording.iter().flat_map(|it| &it.exchanges[self.step].passwords);
         let is_password = is_password_key(slot.name())
             || slot.encoding == Encoding::Base64
-            || inputs.any(|it| *it == slot.key);
+            || self.flow.recording.iter().any(|it| it.exchanges[self.step].is_password_input(slot));
         let secrets = self.secrets.iter().filter(|_| slot.place != Place::Name).filter(|it| {
             it.len() >= LONG
                 || !it.is_empty()
