@@ -4,7 +4,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
 use crate::template::{Encoding, Place, Template};
-use crate::words::is_random_name;
+use crate::words::is_variable_name;
 use crate::written::Part;
 
 /// Pictures of one pixel.
@@ -90,9 +90,7 @@ fn push_head(template: &mut Template, head: &[u8]) {
     const START: &str = " name=\"";
     let parts = str::from_utf8(head).ok().and_then(|it| it.split_once(START));
     match parts.and_then(|(before, rest)| Some((before, rest.split_once('"')?))) {
-        Some((before, (name, after)))
-            if is_random_name(name) || name.contains(|it: char| it.is_ascii_digit()) =>
-        {
+        Some((before, (name, after))) if is_variable_name(name) => {
             template.push(format!("{before}{START}"));
             template.push_slot(Place::Name, "", name, Encoding::Plain);
             template.push(format!("\"{after}"));

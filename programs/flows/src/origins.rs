@@ -15,7 +15,9 @@ use crate::replay::Request;
 use crate::scripts::is_built;
 use crate::source::{Channel, Source};
 use crate::template::{Piece, Place, Slot};
-use crate::words::{is_distinctive, is_email, is_number, is_password_key, may_be_id_key, mentions};
+use crate::words::{
+    evades_caches, is_distinctive, is_email, is_number, is_password_key, may_be_id_key, mentions,
+};
 use crate::{header, url};
 
 /// A value of a request that differs between replays, or that looks as if it should.
@@ -82,9 +84,13 @@ impl Flow {
         let is_password = move |slot: &Slot| {
             self.recording.iter().any(|it| it.exchanges[step].is_password_input(slot))
         };
+        // A segment or a whole body may lack a name, too.
+        let is_noise = |it: &Slot| {
+            (it.place == Place::Query || !it.key.is_empty()) && evades_caches(&it.key, &it.value)
+        };
         self.steps()[step]
             .slots()
-            .filter(move |it| !it.is_constant() || it.key != "_" && !is_password(it))
+            .filter(move |it| !it.is_constant() || !is_noise(it) && !is_password(it))
     }
 
     /// The origins of the values of a step.

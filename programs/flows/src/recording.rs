@@ -12,7 +12,7 @@ use crate::expected::Expected;
 use crate::flow::Step;
 use crate::operation::Protocol;
 use crate::template::{Encoding, Piece, Place, Slot, Template};
-use crate::words::{is_password_key, is_time, mentions};
+use crate::words::{evades_caches, is_password_key, mentions};
 use crate::{Error, cookies, header, scripts, suite, url, users};
 
 pub(crate) const MAX_STEPS: usize = 1000;
@@ -217,10 +217,12 @@ fn tell_apart(steps: &mut [Step]) {
 }
 
 fn repeats(exchange: &Exchange, next: &Exchange) -> bool {
-    // A parameter such as `_=1700000000` or `0.73219405` only evades caches.
     let parameters = |target| {
         let pairs = url::pairs(url::split_query(target).1, true).map(|it| url::decode_form(it.0));
-        pairs.filter(|it| !it.starts_with("_=") && !is_time(&it.replace('.', "")))
+        pairs.filter(|it| {
+            let (name, value) = it.split_once('=').unwrap_or(("", it));
+            !evades_caches(name, value)
+        })
     };
     exchange.is_read()
         && next.method == exchange.method

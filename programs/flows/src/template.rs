@@ -5,7 +5,7 @@ use base64::prelude::BASE64_STANDARD;
 
 use crate::locator::Found;
 use crate::secrets::is_secret;
-use crate::words::{is_id, is_random_name};
+use crate::words::{is_id, is_random_name, is_variable_name};
 use crate::{json, url};
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -152,10 +152,9 @@ impl Template {
 
     /// Adds the encoded name of a field. It is a slot if it is random, or if it may have an id or a placeholder in a form.
     fn push_name(&mut self, place: Place, name: &str) {
-        let may_vary = |it: char| it.is_ascii_digit() || it == '{';
         match place {
-            Place::Body | Place::Query if is_random_name(name) => {}
-            Place::Body if url::decode_form(name).contains(may_vary) => {}
+            Place::Query if is_random_name(name) => {}
+            Place::Body if is_variable_name(&url::decode_form(name)) => {}
             _ => return self.push(name),
         }
         self.push_slot(Place::Name, "", name, Encoding::Percent);

@@ -16,6 +16,16 @@ pub(crate) fn is_time(text: &str) -> bool {
     is_number(text) && text.len() >= 8 || has_date && text.contains(':') && text.len() <= 35
 }
 
+/// True for a parameter such as `_=1700000000`, or `0.73219405` without a name.
+pub(crate) fn evades_caches(name: &str, value: &str) -> bool {
+    name == "_" || name.is_empty() && is_time(&value.replace('.', ""))
+}
+
+/// True if the name of a form's field is random, or may have an id or a placeholder.
+pub(crate) fn is_variable_name(name: &str) -> bool {
+    is_random_name(name) || name.contains(|it: char| it.is_ascii_digit() || it == '{')
+}
+
 /// True for the name of a field that an application makes anew against forgery or spam.
 pub(crate) fn is_random_name(name: &str) -> bool {
     name.len() >= 7 && name.bytes().all(|it| it.is_ascii_hexdigit())

@@ -461,3 +461,9 @@ fn the_replay_s_own_option_beats_the_selected_one() {
         .sends(&[], &page("<option value=7 selected>Office<option value=8> <0>"))
         .sends(&["address_id=8"], "200");
 }
+
+#[test]
+fn a_parameter_that_evades_caches_has_no_origin() {
+    let flow = recorded(&[("GET /a?0.73219405", "200"), ("GET /1700000001", "200")]);
+    assert_eq!([0, 1].map(|it| flow.origins(it).len()), [0, 1]);
+}
