@@ -139,11 +139,11 @@ impl Binder<'_, '_> {
         if slot.encoding != Encoding::JsonValue && is_typed {
             return vec![Piece::Fresh(value.to_owned())];
         }
-        if let Some((stem, end)) = value.rsplit_once('.').filter(|_| is_segment)
+        if let Some((stem, extension)) = url::split_extension(value).filter(|_| is_segment)
             && stem.len() >= SHORTEST_INNER
             && self.typed_at.get(&letters(stem)).is_some_and(|at| *at <= step)
         {
-            return vec![Piece::Fresh(stem.to_owned()), Piece::Text(format!(".{end}"))];
+            return vec![Piece::Fresh(stem.to_owned()), Piece::Text(extension.to_owned())];
         }
         // A time also occurs in other places by chance.
         if (is_time(value) || is_constant && is_id_key(slot.name()) && is_id(value))

@@ -123,7 +123,7 @@ impl Template {
         let mut key = segments.next().unwrap_or_default();
         self.push(key);
         for segment in segments {
-            let (stem, extension) = url::split_extension(segment);
+            let (stem, extension) = url::split_id(segment);
             self.push("/");
             self.push_slot(place, key, stem, Encoding::Percent);
             self.push(extension);

@@ -7,16 +7,16 @@ use crate::words::is_id;
 /// Stands for any id in a route.
 pub(crate) const ID: &str = "{id}";
 
+/// Splits a segment such as `notes.json` before its last dot.
+pub(crate) fn split_extension(segment: &str) -> Option<(&str, &str)> {
+    Some(segment.split_at(segment.rfind('.')?))
+}
+
 /// Splits a segment such as `7.json` into the id and the rest. Other segments stay whole.
-pub(crate) fn split_extension(segment: &str) -> (&str, &str) {
-    match segment.rsplit_once('.') {
-        Some((stem, end))
-            if is_id(stem) && end.len() <= 4 && end.bytes().all(|b| b.is_ascii_lowercase()) =>
-        {
-            segment.split_at(stem.len())
-        }
-        _ => (segment, ""),
-    }
+pub(crate) fn split_id(segment: &str) -> (&str, &str) {
+    let is_usual = |end: &str| end.len() <= 4 && end.bytes().all(|b| b.is_ascii_lowercase());
+    let parts = split_extension(segment).filter(|(stem, end)| is_id(stem) && is_usual(&end[1..]));
+    parts.unwrap_or((segment, ""))
 }
 
 /// The pairs of a query or a form, each with the separator after it. Some applications separate a query by semicolons.
@@ -44,12 +44,12 @@ pub(crate) fn segments(url: &str) -> Vec<String> {
     let (path, query) = split_query(split_origin(url).1);
     let segments = path.split('/').chain(path_in_query(query).split('/'));
     let segments = segments.filter(|segment| !segment.is_empty());
-    segments.map(|segment| decode(split_extension(segment).0)).collect()
+    segments.map(|segment| decode(split_id(segment).0)).collect()
 }
 
 /// The path of a URL with `{id}` in place of its ids.
 pub(crate) fn route(url: &str) -> String {
-    let masked = |segment| match split_extension(segment) {
+    let masked = |segment| match split_id(segment) {
         (stem, extension) if is_id(stem) => format!("{ID}{extension}"),
         _ => segment.to_owned(),
     };
