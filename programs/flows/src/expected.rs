@@ -125,18 +125,14 @@ impl Expected {
         }
         if let Some(expected) = &self.redirect {
             let given = document.location().unwrap_or_default();
-            let (old, new) = (url::segments(url::path(expected)), url::segments(url::path(given)));
-            let fits = |(old, new): (&String, &String)| {
+            let fits = |old: &str, new: &str| {
                 // A random id may lack digits.
                 old == new
                     || is_id(old) && (is_id(new) || old.len() == new.len())
                     || old.starts_with(url::ID)
                     || varies(old)
             };
-            if old.len() != new.len() || !old.iter().zip(&new).all(fits) {
-                let (given, expected) = (url::route(given), url::route(expected));
-                return Err(Difference::Redirect { given, expected });
-            }
+            compare_redirects(expected, given, fits)?;
         }
         for (path, expected) in &self.states {
             let given = document.leaves.iter().find(|leaf| leaf.path == *path).map(|l| &l.value);
@@ -149,6 +145,19 @@ impl Expected {
         }
         Ok(())
     }
+}
+
+/// Compares the paths of two redirects. `fits` gets each expected segment with the given one.
+pub(crate) fn compare_redirects(
+    expected: &str,
+    given: &str,
+    fits: impl Fn(&str, &str) -> bool,
+) -> Result<(), Difference> {
+    let [old, new] = [expected, given].map(|it| url::segments(url::path(it)));
+    if old.len() == new.len() && old.iter().zip(&new).all(|(old, new)| fits(old, new)) {
+        return Ok(());
+    }
+    Err(Difference::Redirect { given: url::route(given), expected: url::route(expected) })
 }
 
 fn is_in_progress(state: &str) -> bool {

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::expected::compare_redirects;
 use crate::json::is_id_as_key;
 use crate::words::is_id;
 use crate::{Headers, header, url};
@@ -51,13 +52,9 @@ impl Form {
         }
         if let Some(expected) = &fault_free.redirect {
             let given = self.redirect.as_deref().unwrap_or("nowhere");
-            let (new, old) = (url::segments(url::path(given)), url::segments(url::path(expected)));
             // Fresh values keep their length, and a random id may lack digits.
-            let fits =
-                |(new, old): (&String, &String)| new.len() == old.len() || is_id(new) && is_id(old);
-            let is_same = new.len() == old.len() && new.iter().zip(&old).all(fits);
-            let (given, expected) = (url::route(given), url::route(expected));
-            return (!is_same).then(|| format!("a redirect to {given} instead of {expected}"));
+            let fits = |old: &str, new: &str| old.len() == new.len() || is_id(old) && is_id(new);
+            return compare_redirects(expected, given, fits).err().map(|it| it.to_string());
         }
         let expected = fault_free.content.as_ref()?;
         match (&self.content, &self.json, &fault_free.json) {
