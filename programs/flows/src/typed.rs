@@ -33,6 +33,8 @@ enum Freshness {
     Name,
     /// It is any other text, or the last word of a URL. Only a replay can show that it must be unique.
     Possible,
+    /// It is a segment that may be a route, even if later steps use it, too.
+    Route,
 }
 
 /// A recorded value that is fresh in each replay.
@@ -102,12 +104,7 @@ impl Typist<'_, '_> {
         }
         let Some(mut needs) = self.freshness(index, slot, value) else { return };
         // Replays that share the name of an item would disturb each other.
-        let may_be_route = slot.place == Place::Path && self.recording.steps[index].method != "PUT";
-        if needs == Freshness::Possible
-            && is_reused
-            && !may_be_route
-            && self.is_echoed(index, value)
-        {
+        if needs == Freshness::Possible && is_reused && self.is_echoed(index, value) {
             needs = Freshness::Name;
         }
         // A user may search for a value or check it before it is saved, and get it back.
@@ -116,9 +113,10 @@ impl Typist<'_, '_> {
         // A sign-up page may show an example, but any other offered value is a choice or an id.
         let is_offered = needs != Freshness::Account
             && self.documents[..first_use].iter().any(|document| offers(document, value));
+        let is_probable = matches!(needs, Freshness::Account | Freshness::Name);
         if needs == Freshness::Login {
             self.decided.insert(letters(value));
-        } else if (self.wants_all || needs != Freshness::Possible) && !is_offered {
+        } else if (self.wants_all || is_probable) && !is_offered {
             self.add(first_use, value);
         }
     }
@@ -172,7 +170,12 @@ impl Typist<'_, '_> {
     }
 
     /// The user may have typed a name into the address, as that of a wiki's new page. Most segments are routes, though.
-    fn freshness_of_segment(&self, index: usize, value: &str) -> Option<Freshness> {
+    fn freshness_of_segment(
+        &self,
+        index: usize,
+        value: &str,
+        otherwise: Freshness,
+    ) -> Option<Freshness> {
         let is_written = self.last_use.get(&letters(value)).is_some_and(|last| *last >= index);
         (is_written && !is_id(value) && self.is_echoed(index, value)).then_some(())?;
         // Links and the keys of JSON repeat a route, too.
@@ -193,7 +196,7 @@ impl Typist<'_, '_> {
             && self.documents[index].leaves.is_empty()
             || self.documents[index..].iter().any(names_item);
         let is_name = value.contains(' ') || is_new && self.is_last_segment(index, value);
-        Some(if is_name { Freshness::Name } else { Freshness::Possible })
+        Some(if is_name { Freshness::Name } else { otherwise })
     }
 
     fn is_last_segment(&self, index: usize, value: &str) -> bool {
@@ -218,7 +221,8 @@ impl Typist<'_, '_> {
                 match (exchange.status, exchange.method.as_str()) {
                     (201, _) if is_item => Some(Freshness::Name),
                     (_, "PUT") if is_item => Some(Freshness::Possible),
-                    _ => self.freshness_of_segment(index, value),
+                    (_, "PUT") => self.freshness_of_segment(index, value, Freshness::Possible),
+                    _ => self.freshness_of_segment(index, value, Freshness::Route),
                 }
             }
             Place::Body | Place::Query
