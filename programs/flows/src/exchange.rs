@@ -2,9 +2,12 @@
 
 use std::collections::BTreeSet;
 
+use base64::Engine;
+use base64::prelude::BASE64_STANDARD;
 use stormglass_http::body::text;
 use stormglass_http::har::{Entries, Entry, Pair};
 
+use crate::secrets::looks_random;
 use crate::template::{Encoding, Place, Slot, Template};
 use crate::words::noun;
 use crate::{header, html, multipart, url};
@@ -126,6 +129,11 @@ fn joined_fields(fields: &[Pair], boundary: Option<&str>) -> String {
     format!("{}--{boundary}--\r\n", fields.iter().map(part).collect::<String>())
 }
 
+/// True for a text without fields. Scripts and `curl` send it as a form by default, and Base64 may end in `=`.
+fn is_one_value(text: &str) -> bool {
+    !text.contains(['=', '&']) || looks_random(text) && BASE64_STANDARD.decode(text).is_ok()
+}
+
 fn body(Entry { headers, body, fields, is_exact, .. }: &Entry) -> Option<Template> {
     let kind = header(headers, "content-type").unwrap_or_default();
     let boundary = multipart::boundary(kind);
@@ -141,7 +149,7 @@ fn body(Entry { headers, body, fields, is_exact, .. }: &Entry) -> Option<Templat
         Ok("") => {}
         Ok(text) => match Template::json(text) {
             Some(json) => template = json,
-            None if kind.contains("x-www-form-urlencoded") => {
+            None if kind.contains("x-www-form-urlencoded") && !is_one_value(text) => {
                 template.push_pairs(Place::Body, text)
             }
             None => template.push_slot(Place::Body, "", text, Encoding::Plain),

@@ -9,7 +9,9 @@ use base64::prelude::BASE64_STANDARD;
 use crate::cookies::{self, Jar};
 use crate::exchange::{Exchange, Exchanges};
 use crate::recording::is_incidental;
-use crate::words::{ends_with_any, is_distinctive, is_email, is_password_key, letters, mentions};
+use crate::words::{
+    ends_with_any, is_distinctive, is_email, is_password_key, letters, mentions, words,
+};
 use crate::{csrf, json, url};
 
 /// A shorter part of a path or value of a cookie is an id or a setting.
@@ -29,7 +31,7 @@ impl fmt::Display for Secret {
     }
 }
 
-fn looks_random(value: &str) -> bool {
+pub(crate) fn looks_random(value: &str) -> bool {
     value.len() >= SHORTEST_TOKEN && is_distinctive(value)
 }
 
@@ -88,6 +90,23 @@ fn secrets_in<'t>(name: &'t str, value: &'t str) -> impl Iterator<Item = (String
     all.filter(|(name, value)| is_secret(name, value))
 }
 
+/// The secret that is a whole body, with the segment of the path that shows this.
+fn secret_body(exchange: &Exchange) -> Option<(String, &str)> {
+    const LOGINS: [&str; 5] = ["auth", "authenticate", "login", "logon", "signin"];
+    let text = exchange.body.as_ref()?.whole()?.value.trim();
+    // JSON may be a single string.
+    let value = text.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or(text);
+    // The fields of a document have their own names.
+    if inner_fields(value).chain(inner_elements(value)).chain(inner_attributes(value)).count() > 0 {
+        return None;
+    }
+    let segments = url::segments(&exchange.target);
+    let is_token = looks_random(value) && !value.contains('&') && !is_email(value);
+    let is_login = |it: &&String| is_token && LOGINS.contains(&&*words(it).concat());
+    let name = segments.last().filter(|it| is_secret(it, value));
+    Some((name.or(segments.iter().find(is_login))?.clone(), value))
+}
+
 /// Calls `note` with the kind of place, the name and the value of each secret.
 fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     for (name, value) in url::parameters(&exchange.target) {
@@ -107,6 +126,9 @@ fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
         for (name, value) in secrets_in(slot.name(), &slot.value) {
             note("the field", &name, value);
         }
+    }
+    if let Some((name, value)) = secret_body(exchange) {
+        note("the body sent to", &name, value);
     }
     let mut jar = Jar::default();
     jar.update(&exchange.target, &exchange.answer_headers);

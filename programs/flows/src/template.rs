@@ -175,6 +175,11 @@ impl Template {
         Some(template)
     }
 
+    /// Its only slot, if it has no other bytes, as a body without fields has.
+    pub(crate) fn whole(&self) -> Option<&Slot> {
+        self.slots().next().filter(|_| self.0.len() == 1)
+    }
+
     pub(crate) fn slots(&self) -> impl Iterator<Item = &Slot> {
         self.0.iter().filter_map(|part| match part {
             Part::Slot(slot) => Some(slot),

@@ -144,6 +144,7 @@ impl Converter<'_> {
         Some(match str::from_utf8(&recorded) {
             Err(_) => WrittenBody::Base64(BASE64_STANDARD.encode(&recorded)),
             Ok(text) if json::leaves(text).is_some() => WrittenBody::JsonText(self.text(template)),
+            Ok(_) if template.whole().is_some() => WrittenBody::Text(self.text(template)),
             Ok(text) if kind.contains(FORM) && text.split('&').all(|it| it.contains('=')) => {
                 WrittenBody::Form(url::fields(&self.text(template)).collect())
             }
@@ -183,10 +184,12 @@ impl Converter<'_> {
         let is_password = is_password_key(slot.name())
             || slot.encoding == Encoding::Base64
             || self.flow.recording.iter().any(|it| it.exchanges[self.step].is_password_input(slot));
+        let is_body = self.flow.steps()[self.step].body.whole() == Some(slot);
         let secrets = self.secrets.iter().filter(|_| slot.place != Place::Name).filter(|it| {
             it.len() >= LONG
                 || !it.is_empty()
                     && (is_password && text.ends_with(*it)
+                        || is_body && text.trim() == *it
                         || [format!("\"{it}\""), format!(">{it}<")]
                             .iter()
                             .any(|it| text.contains(it)))

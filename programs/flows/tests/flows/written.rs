@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use serde_json::json;
-use stormglass_flows::{Definition, Flow, Progress, WrittenBody, WrittenStep};
+use stormglass_flows::{Converted, Definition, Flow, Progress, WrittenBody, WrittenStep};
 
 use crate::{User, recorded};
 
@@ -120,14 +120,18 @@ fn a_converted_recording_sends_the_same_requests() {
     }
 }
 
-/// The written form of a recording, without the secrets that were found in it.
 fn without_secrets(exchanges: &[(&str, &str)]) -> String {
+    converted(exchanges).to_string()
+}
+
+/// The written form of a recording, without the secrets that were found in it.
+fn converted(exchanges: &[(&str, &str)]) -> Converted {
     let file = crate::har(&Vec::from_iter(exchanges.iter().map(|it| crate::entry(it.0, it.1))));
     let secrets = stormglass_flows::secret_values(&stormglass_flows::Exchanges::of(
         stormglass_http::har::read(&file).unwrap(),
     ));
     let converted = recorded(exchanges).converted(&Vec::from_iter(secrets));
-    converted.expect("it is recorded").to_string()
+    converted.expect("it is recorded")
 }
 
 #[test]
@@ -284,4 +288,43 @@ fn a_route_that_answers_repeat_stays_in_the_path() {
     let answer = r#"200 || {"queries": [], "next": "/api/queries"}"#;
     let text = without_secrets(&[("POST /api/queries", answer), ("GET /api/queries", answer)]);
     assert!(text.contains("GET /api/queries"), "{text}");
+}
+
+#[test]
+fn a_whole_body_may_be_a_secret() {
+    for kind in ["text/plain", "application/x-www-form-urlencoded"] {
+        for (path, body, secret) in [
+            ("/users/7/password", "open sesame\n", "open sesame"),
+            ("/password", "zq7", "zq7"),
+            ("/password", "\"hunt3r22\"", "hunt3r22"),
+            ("/api-token/", "q7w8e9r0t1y2u3i4o5p6aQ==", "q7w8e9r0t1y2u3i4o5p6aQ=="),
+            ("/auth/reclaim/", "9065c1577eb27c88ad00", "9065c1577eb27c88ad00"),
+            ("/unlock", "4711", "4711"),
+            ("/unlock", "s3same77", "s3same77"),
+        ] {
+            let request = format!("POST {path} | Content-Type: {kind} || {body}");
+            let exchanges = [(&*request, "200"), ("POST /a || pass=4711&pwd=s3same77", "200")];
+            let mut converted = converted(&exchanges);
+            assert!(!converted.to_string().contains(secret), "{converted}");
+            assert_eq!(converted.secrets[0].1, secret);
+            converted.steps.truncate(1);
+            converted.steps[0].values[0].1 = Definition::constant(secret.into());
+            let written = Flow::written("test", converted.steps).expect("it is valid");
+            assert_eq!(User::of(&written).request(), User::of(&recorded(&exchanges)).request());
+        }
+    }
+    let flow = recorded(&[("PUT /password || hunt3r22", "200")]);
+    assert!(flow.secrets()[0].to_string().ends_with("the body sent to `password`"));
+}
+
+#[test]
+fn other_whole_bodies_stay_in_a_converted_recording() {
+    for (path, body) in [
+        ("/authors", "9065c1577eb27c88ad00"),
+        ("/login", "annie1984@example.org"),
+        ("/token", "<scope>orders</scope>"),
+    ] {
+        let request = format!("POST {path} | Content-Type: text/plain || {body}");
+        assert_eq!(converted(&[(&request, "200")]).secrets, []);
+    }
 }
