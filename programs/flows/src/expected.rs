@@ -5,6 +5,7 @@ use std::fmt;
 
 use crate::document::Document;
 use crate::exchange::Exchange;
+use crate::locator::at_path;
 use crate::operation::Protocol;
 use crate::words::{ends_with_any, is_id, letters};
 use crate::{header, json, url};
@@ -135,12 +136,15 @@ impl Expected {
             compare_redirects(expected, given, fits)?;
         }
         for (path, expected) in &self.states {
-            let given = document.leaves.iter().find(|leaf| leaf.path == *path).map(|l| &l.value);
+            let leaf = document.leaves.iter().find(|leaf| leaf.path == *path);
+            // The path of a leaf has no indexes and no ids, but a written path may have them.
+            let exact = || Some(at_path(document.text, path.iter().map(String::as_str))?.value);
+            let given = leaf.map(|it| it.value.clone()).or_else(exact);
             // Without a recorded poll, another state is no sign that the recorded one will come.
-            let is_awaited = self.is_polled || given.is_some_and(|given| is_in_progress(given));
-            if is_awaited && given != Some(expected) {
+            let is_awaited = self.is_polled || given.as_deref().is_some_and(is_in_progress);
+            if is_awaited && given.as_ref() != Some(expected) {
                 let (path, expected) = (path.join("."), expected.clone());
-                return Err(Difference::Pending { path, given: given.cloned(), expected });
+                return Err(Difference::Pending { path, given, expected });
             }
         }
         Ok(())

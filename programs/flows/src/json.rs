@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use crate::url;
 use crate::words::is_id;
 
 /// Stands for any index of a list, and for any key that is an id.
@@ -32,6 +33,16 @@ impl Leaf {
         let keys = Vec::from_iter(self.path.iter().filter(|key| *key != ANY).map(String::as_str));
         keys[keys.len().saturating_sub(2)..].join(".")
     }
+}
+
+/// A path as a user writes it. The dots inside a key are encoded.
+pub(crate) fn join_path(keys: &[String]) -> String {
+    Vec::from_iter(keys.iter().map(|it| it.replace('%', "%25").replace('.', "%2E"))).join(".")
+}
+
+/// The keys of a [written path](join_path).
+pub(crate) fn split_path(path: &str) -> Vec<String> {
+    path.split('.').map(url::decode).collect()
 }
 
 /// Returns `None` unless the text is a JSON object or list.

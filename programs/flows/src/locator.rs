@@ -144,7 +144,7 @@ impl Locator {
                     element: leaf.element.clone(),
                 })
                 .collect(),
-            Self::Written(path) => at_path(document.text, path).map_or_else(
+            Self::Written(path) => at_path(document.text, path.split('.')).map_or_else(
                 || {
                     let fields = document.fields.iter().filter(|it| it.name == *path);
                     let headers = Self::Header(path.clone()).find_any(document);
@@ -232,9 +232,10 @@ fn tokens_after(text: &str, before: &str, end: Option<char>) -> Vec<Found> {
     starts.into_iter().map(token).collect()
 }
 
-fn at_path(text: &str, path: &str) -> Option<Found> {
+/// The value at a path of JSON, in which lists have an index.
+pub(crate) fn at_path<'k>(text: &str, mut keys: impl Iterator<Item = &'k str>) -> Option<Found> {
     let root: serde_json::Value = serde_json::from_str(text).ok()?;
-    let value = path.split('.').try_fold(&root, |value, key| match value.as_array() {
+    let value = keys.try_fold(&root, |value, key| match value.as_array() {
         Some(list) => list.get(key.parse::<usize>().ok()?),
         None => value.get(key),
     })?;

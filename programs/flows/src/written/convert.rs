@@ -118,7 +118,11 @@ impl Converter<'_> {
             method: step.method.clone(),
             status: expected.status,
             redirect: expected.redirect.as_ref().map(redirect),
-            until: expected.states.iter().map(|(path, it)| (path.join("."), it.clone())).collect(),
+            until: expected
+                .states
+                .iter()
+                .map(|(path, it)| (json::join_path(path), it.clone()))
+                .collect(),
             poll: (expected.is_polled == expected.states.is_empty()).then_some(expected.is_polled),
             wait: step.wait,
             may_fail: protocol.is_some() && expected.protocol.is_none(),

@@ -4,7 +4,7 @@ use std::num::NonZeroU16;
 
 use serde::{Deserialize, Serialize};
 
-use crate::json::ANY;
+use crate::json::{ANY, join_path, split_path};
 use crate::locator::Locator;
 use crate::source::{Anchor, Channel, Choice, Source};
 use crate::url;
@@ -76,7 +76,7 @@ impl Definition {
         let in_location = self.part == Some(Carrier::Redirect);
         let json = |path: &String| match path.split('.').any(is_number) {
             true => Locator::Written(path.clone()),
-            false => Locator::Json(path.split('.').map(url::decode).collect()),
+            false => Locator::Json(split_path(path)),
         };
         let link = |route: &String| {
             let segments = Vec::from_iter(route.split('/').filter(|it| !it.is_empty()));
@@ -152,14 +152,7 @@ impl Definition {
     ) -> Self {
         let mut it = Self { like, ..Self::default() };
         match source.locator.clone() {
-            Locator::Json(path) => {
-                it.json = Some(
-                    Vec::from_iter(
-                        path.iter().map(|it| it.replace('%', "%25").replace('.', "%2E")),
-                    )
-                    .join("."),
-                )
-            }
+            Locator::Json(path) => it.json = Some(join_path(&path)),
             Locator::Written(path) => it.json = Some(path),
             Locator::Header(name) => it.header = Some(name),
             Locator::Field(name) => it.field = Some(name),

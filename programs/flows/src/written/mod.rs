@@ -23,7 +23,7 @@ use crate::flow::Step;
 use crate::operation::Protocol;
 use crate::sign::Signature;
 use crate::template::{Encoding, Place, Template};
-use crate::{Error, header, url};
+use crate::{Error, header, json, url};
 
 /// One request. Its path, headers and body may hold placeholders such as `{fresh}` and `{1.id}`.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -155,10 +155,7 @@ fn step(written: WrittenStep, scope: &mut Scope) -> Result<Step, String> {
     };
     let (method, is_polled) =
         (method.to_ascii_uppercase(), written.poll.unwrap_or(!until.is_empty()));
-    let states = until
-        .into_iter()
-        .map(|(path, it)| (path.split('.').map(str::to_owned).collect(), it))
-        .collect();
+    let states = until.into_iter().map(|(path, it)| (json::split_path(&path), it)).collect();
     let mut step = Step {
         label: format!("{method} {}", scope.route(url::split_query(&path).0)),
         method,

@@ -328,3 +328,28 @@ fn other_whole_bodies_stay_in_a_converted_recording() {
         assert_eq!(converted(&[(&request, "200")]).secrets, []);
     }
 }
+
+#[test]
+fn a_step_may_wait_for_a_path_with_an_index_or_an_id() {
+    for (path, answer) in [
+        ("jobs.1.state", r#"200 || {"jobs": [{"state": "done"}, {"state": "$"}]}"#),
+        ("jobs.*.state", r#"200 || {"jobs": [{"state": "$"}]}"#),
+        ("jobs.4711.state", r#"200 || {"jobs": {"4711": {"state": "$"}}}"#),
+    ] {
+        let until = vec![(path.into(), "done".into())];
+        let flow = Flow::written("test", vec![WrittenStep { until, ..step("GET /", None) }]);
+        let (mut user, open) = (User::of(&flow.unwrap()), answer.replace('$', "open"));
+        while let Progress::Again(_) = user.gets(&open) {}
+        assert_eq!(user.difference(&open), format!("`{path}` is open instead of done"));
+        user.sends(&[], &answer.replace('$', "done"));
+    }
+}
+
+#[test]
+fn a_converted_poll_waits_for_a_key_with_a_dot() {
+    let [open, done] = ["open", "done"].map(|it| format!(r#"200 || {{"job.state": "{it}"}}"#));
+    let steps = converted(&[("GET /job", &open), ("GET /job", &done)]).steps;
+    let mut user = User::of(&Flow::written("test", steps).expect("it is valid"));
+    assert!(matches!(user.gets(&open), Progress::Again(_)));
+    user.sends(&[], &done);
+}
