@@ -28,6 +28,8 @@ pub(crate) struct Plan {
     pub typed: Vec<String>,
     /// For each skipped step, the position of the next one that is sent.
     pub skipped: Vec<usize>,
+    /// The mends that a written flow spells out. All its readings have them.
+    pub mends: Vec<Mend>,
 }
 
 impl Plan {

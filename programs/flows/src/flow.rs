@@ -82,10 +82,10 @@ impl Flow {
         let plan = written::plan(steps)?;
         Ok(Self {
             name: name.to_owned(),
+            reading: Reading(plan.mends.clone()),
             plan,
             recording: None,
             secrets: Vec::new(),
-            reading: Reading::default(),
         })
     }
 
@@ -127,9 +127,10 @@ impl Flow {
     /// The same flow in another reading.
     pub fn read_as(&self, reading: &Reading) -> Self {
         let plan = self.recording.as_ref().map(|it| bind::plan(it, &it.documents(), reading));
+        let own = self.plan.mends.iter().filter(|it| !reading.0.contains(it));
         Self {
             plan: plan.unwrap_or_else(|| self.plan.clone()),
-            reading: reading.clone(),
+            reading: Reading(own.chain(&reading.0).cloned().collect()),
             ..self.clone()
         }
     }

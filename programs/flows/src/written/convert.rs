@@ -12,7 +12,7 @@ use super::{Definition, WrittenBody, WrittenStep};
 use crate::document::Document;
 use crate::flow::{Flow, Step};
 use crate::locator::Locator;
-use crate::mend::{LONG, Word};
+use crate::mend::{LONG, Mend, Word};
 use crate::operation::Protocol;
 use crate::recording::Recording;
 use crate::source::{Channel, Choice};
@@ -238,7 +238,7 @@ impl Converter<'_> {
         self.named.push((key, name.clone()));
         let definition = match piece {
             Piece::Taken(index) => self.taken(*index, slot),
-            Piece::Fresh(it) => Definition::with(|own| own.fresh = Some(self.example(it))),
+            Piece::Fresh(it) => self.fresh(it),
             Piece::Cookie { name, is_decoded } => Definition::with(|it| {
                 (it.cookie, it.encoded) = (Some(name.clone()), (!is_decoded).then_some(true))
             }),
@@ -257,6 +257,20 @@ impl Converter<'_> {
             if let Piece::Taken(it) = piece { self.flow.plan.sources[*it].step } else { self.step };
         self.converted.steps[step].values.push((name.clone(), definition));
         name
+    }
+
+    fn fresh(&self, recorded: &str) -> Definition {
+        let lacks_digits = self.flow.reading.0.contains(&Mend::NoDigits)
+            && !recorded.contains(|it: char| it.is_ascii_digit());
+        // The example for a secret has digits in place of its letters.
+        let letter = |it: char| match it {
+            '0'..='9' if lacks_digits => char::from(it as u8 - b'0' + b'a'),
+            _ => it,
+        };
+        let example = self.example(recorded).chars().map(letter).collect();
+        Definition::with(|it| {
+            (it.fresh, it.add_digit) = (Some(example), lacks_digits.then_some(false))
+        })
     }
 
     fn taken(&mut self, index: usize, slot: &Slot) -> Definition {

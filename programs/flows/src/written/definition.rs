@@ -22,6 +22,8 @@ pub struct Definition {
     /// The variable that has the value. The caller replaces it with a [constant](Self::constant).
     pub secret: Option<String>,
     pub(super) fresh: Option<String>,
+    /// False stands for [`Mend::NoDigits`](crate::mend::Mend::NoDigits), which applies to the whole flow.
+    pub(super) add_digit: Option<bool>,
     pub(super) cookie: Option<String>,
     pub(super) encoded: Option<bool>,
     #[serde(rename = "in")]
@@ -65,6 +67,9 @@ impl Definition {
     }
 
     pub(super) fn check(&self) -> Result<(), &'static str> {
+        if self.add_digit.is_some() && self.fresh.is_none() {
+            return Err("is not fresh. Remove `add_digit`");
+        }
         let others = [&self.text, &self.fresh, &self.cookie].into_iter().flatten().count();
         (others + self.locators().len() == 1).then_some(()).ok_or(
             "needs one origin. Write a text, or one of the keys fresh, secret, cookie, json, header, field, link, \

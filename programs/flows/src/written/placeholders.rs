@@ -6,6 +6,7 @@ use super::{Definition, WrittenStep};
 use crate::bind::Plan;
 use crate::fresh::can_vary;
 use crate::locator::Locator;
+use crate::mend::Mend;
 use crate::source::{Anchor, Channel, Source};
 use crate::template::{Piece, Place};
 use crate::url;
@@ -64,6 +65,9 @@ impl Scope {
                 && name.chars().all(|it| it.is_alphanumeric() || "_-".contains(it));
             if !is_word || is_built_in(name) || self.definitions.contains_key(name) {
                 return Err(format!("`{name}` cannot name a further value. Choose a new word"));
+            }
+            if definition.add_digit == Some(false) {
+                self.plan.mends = vec![Mend::NoDigits];
             }
             self.definitions.insert(name.clone(), (self.positions.len(), definition.clone()));
         }

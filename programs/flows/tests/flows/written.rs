@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use serde_json::json;
-use stormglass_flows::{Converted, Definition, Flow, Progress, WrittenBody, WrittenStep};
+use stormglass_flows::{Converted, Definition, Flow, Progress, Reading, WrittenBody, WrittenStep};
 
+use crate::mends::evidence;
 use crate::{User, recorded};
 
 fn step(request: &str, body: Option<WrittenBody>) -> WrittenStep {
@@ -352,4 +353,20 @@ fn a_converted_poll_waits_for_a_key_with_a_dot() {
     let mut user = User::of(&Flow::written("test", steps).expect("it is valid"));
     assert!(matches!(user.gets(&open), Progress::Again(_)));
     user.sends(&[], &done);
+}
+
+#[test]
+fn a_converted_recording_adds_no_digit_that_the_application_has_refused() {
+    let flow = recorded(&[("POST /tags || name=gardening", "201")]);
+    let flow = flow.read_as(&flow.mended(&evidence(&flow, &[&["422"]]))[0]);
+    let fresh = |flow: &Flow| User::of(flow).filled("<0>");
+    for secrets in [vec![], vec!["gardening".to_owned()]] {
+        let converted = flow.converted(&secrets).expect("it is recorded");
+        assert!(converted.to_string().contains("add_digit = false"), "{converted}");
+        let written = Flow::written("test", converted.steps).expect("it is valid");
+        for it in [fresh(&written), fresh(&written.read_as(&Reading::default()))] {
+            assert!(it.chars().all(char::is_alphabetic), "{it}");
+            assert_eq!(it == fresh(&flow), secrets.is_empty());
+        }
+    }
 }
