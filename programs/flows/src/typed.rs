@@ -134,7 +134,9 @@ impl Typist<'_, '_> {
         if ends_with_any(name, &["q", "query", "search", "term"]) && !slot.value.contains('{') {
             return;
         }
-        let runs = slot.value.rsplit(|it: char| !it.is_alphanumeric() && !" ,-".contains(it));
+        let texts = if is_code(name) { quoted(&slot.value) } else { vec![&*slot.value] };
+        let is_sign = |it: char| !it.is_alphanumeric() && !" ,-".contains(it);
+        let runs = texts.into_iter().rev().flat_map(|it| it.rsplit(is_sign));
         // A quoted name may be the only text by which a replay finds its own item in a list.
         let is_alone =
             slot.value.contains(['"', '\'']) && self.typed.iter().all(|it| it.step != index);
@@ -250,6 +252,21 @@ impl Typist<'_, '_> {
 fn is_prose(text: &str, fewest_words: usize) -> bool {
     let words = text.split(' ').filter(|it| it.contains(char::is_alphabetic));
     words.count() >= fewest_words && text.ends_with(char::is_alphabetic) && can_vary(text)
+}
+
+/// True for a field whose words outside of quotes are keywords and identifiers.
+fn is_code(name: &str) -> bool {
+    const NAMES: [&str; 7] = ["sql", "query", "script", "code", "command", "expression", "formula"];
+    // `queryText` has code, but `queryDescription` has none.
+    let mut words = words(name);
+    words.pop_if(|it| ["text", "string", "source", "body"].contains(&it.as_str()));
+    words.last().is_some_and(|it| NAMES.contains(&it.as_str()))
+}
+
+/// The strings of some code. Its first quote decides between single and double quotes.
+fn quoted(code: &str) -> Vec<&str> {
+    let quote = code.matches(['"', '\'']).next();
+    quote.into_iter().flat_map(|it| code.split(it).skip(1).step_by(2)).collect()
 }
 
 fn is_choice(name: &str) -> bool {

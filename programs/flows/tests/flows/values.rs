@@ -467,3 +467,17 @@ fn a_parameter_that_evades_caches_has_no_origin() {
     let flow = recorded(&[("GET /a?0.73219405", "200"), ("GET /1700000001", "200")]);
     assert_eq!([0, 1].map(|it| flow.origins(it).len()), [0, 1]);
 }
+
+#[test]
+fn only_the_quoted_sentences_of_code_are_fresh() {
+    let sent = |name: &str, text: &str| {
+        let body = serde_json::json!({ name: text });
+        let flow = recorded(&[(&format!("POST /a || {body}"), &format!("200 || {body}"))]);
+        User::of(&flow).request()
+    };
+    let query = "select count(*) from orders where paid = true";
+    assert!(sent("queryText", query).contains(query));
+    assert!(!sent("queryDescription", "Counts the paid orders").contains("orders"));
+    let update = sent("sql", "update notes set text = 'Water the roses' where id is null");
+    assert!(!update.contains("roses") && update.contains("' where id is null"), "{update}");
+}
