@@ -267,7 +267,7 @@ where
             program.watch_lookups(cluster.common());
             // An aimed partition may end sooner than its search knows.
             if self.servers.waits_out_outages && !self.is_on(AIMED_FAULTS) {
-                program.restarts.rest_of_outage.set(cluster.rest_of_outage());
+                program.restarts.rest_of_outage.set(Some(cluster.rest_of_outage()));
             }
             program.startup().release(|other| cluster.get(other).map(Program::startup));
             if let Some(duty) = &program.duty {

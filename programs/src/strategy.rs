@@ -65,7 +65,8 @@ where
     }
 
     /// If true, a [restart](crate::Executable::restart) that fails within 500 ms is not repeated until the next crashed node
-    /// starts or the next fault of a link ends. A crash loop then costs few starts of a large program.
+    /// starts or the next fault of a link ends. From its tenth restart on, a crash loop also slows down. It then costs
+    /// few starts of a large program.
     #[must_use]
     pub fn wait_out_outages(mut self, on: bool) -> Self {
         self.servers.waits_out_outages = on;

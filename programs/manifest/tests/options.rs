@@ -136,3 +136,18 @@ fn a_crash_loop_waits_for_the_end_of_an_outage() {
         assert!(detail.contains(expected), "{detail}");
     }
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_long_crash_loop_slows_down() {
+    let script = "[ $(uname -n) = db-1 ] && exec sleep 1000; [ -e /starts ] || sleep 2\n\
+        echo >> /starts; [ $(wc -l < /starts) = 20 ] && echo starts at $(date +%S); exit 1";
+    for (waits, expected) in [(false, "starts at 11"), (true, "starts at 15")] {
+        let keys = format!(
+            "nodes.db.restart = true\nnodes.db.fail_on_output = 'starts at'\nfaults.wait_out_outages = {waits}"
+        );
+        let run = scenario(&project(&keys, script)).world(false).replay(0, &[], u64::MAX);
+        let detail = run.outcome.failure.expect("it prints the line").violation.detail;
+        assert!(detail.contains(expected), "{detail}");
+    }
+}

@@ -18,6 +18,9 @@ pub(crate) const LONGEST_DELAY: Duration = Duration::from_secs(16);
 /// A process that fails within this time has not managed to start.
 const START: Duration = Duration::from_millis(500);
 
+/// A delay in a crash loop is this fraction of the earlier ones. A server that can start again is then only that much late.
+const SLOWDOWN: u32 = 8;
+
 /// Number of lines of output in the description of an end.
 const LAST_LINES: usize = 3;
 
@@ -25,8 +28,10 @@ const LAST_LINES: usize = 3;
 pub(crate) struct Restarts {
     /// The delay grows. That saves most starts of a program that never gets ready.
     pub(crate) backs_off: bool,
-    /// The least delay after a restart that fails at once. See [`Programs::wait_out_outages`](crate::Programs::wait_out_outages).
-    pub(crate) rest_of_outage: Cell<Duration>,
+    /// The least delay after a restart that fails at once, with [`Programs::wait_out_outages`](crate::Programs::wait_out_outages).
+    pub(crate) rest_of_outage: Cell<Option<Duration>>,
+    /// The sum of the delays since a restart has last lived, without the waits for outages.
+    looped: Duration,
     pub(crate) count: u32,
     pub(crate) last_end: Option<End>,
     /// That end with its output, if it was an error.
@@ -48,8 +53,11 @@ impl Restarts {
         (self.count, self.last_end) = (self.count + 1, Some(end));
         let doublings = if self.has_backed_off() { self.count - PROMPT } else { 0 };
         let mut delay = LONGEST_DELAY.min(DELAY * 2_u32.saturating_pow(doublings));
-        if self.count > 1 && self.last_error.is_some() && now < self.start + START {
-            delay = delay.max(self.rest_of_outage.get());
+        let fails_at_once = self.count > 1 && self.last_error.is_some() && now < self.start + START;
+        let looped = std::mem::take(&mut self.looped);
+        if let Some(rest) = self.rest_of_outage.get().filter(|_| fails_at_once) {
+            delay = delay.max(LONGEST_DELAY.min(looped / SLOWDOWN));
+            (self.looped, delay) = (looped + delay, delay.max(rest));
         }
         self.start = now + delay;
         delay
