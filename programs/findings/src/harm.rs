@@ -120,7 +120,7 @@ impl Flaw {
             }
             Flaw::Jam => "Do not wait for a second connection of a pool while you hold one.",
             Flaw::Access => {
-                "Fail the request if the cached right cannot be removed, or let it expire within seconds."
+                "Check the right in the database, or let its cached copy expire within seconds."
             }
         })
     }

@@ -34,7 +34,7 @@ def save(key, **fields):
 
 @contextlib.contextmanager
 def slowly(key):
-    with contextlib.nullcontext() if MODE == "unlocked" else turn:
+    with contextlib.nullcontext() if MODE in ("unlocked", "cools") else turn:
         row = load(key)
         time.sleep(0.1)
         yield row
@@ -163,13 +163,15 @@ def leave(key, _):
 
 
 def tag(key, given):
-    """Adds a tag once, and counts the tags of its note."""
+    """Adds a tag once, and counts the tags of its note. Their limit may hold only for 30 s."""
     with slowly(key) as row:
         if not sql("select 1 from deliveries where event = ?", given["name"]):
-            if row["stamp"] >= given["most"]:
+            is_cool = MODE == "cools" and cache.get(key, 0) < time.time()
+            if row["stamp"] >= given["most"] and not is_cool:
                 return 409, {}
             sql("insert into deliveries values (?)", given["name"])
-            save(key, stamp=row["stamp"] + 1)
+            sql("update notes set stamp = ? + 1 where id = ?", load(key)["stamp"] if MODE == "cools" else row["stamp"], key)
+            cache[key] = time.time() + 30
     return 200, {}
 
 
@@ -206,7 +208,7 @@ def part(key, _):
 
 
 def whole(key, _):
-    return 200 if load(key)["stamp"] == 1 or MODE == "revises" else 409, {}
+    return 200 if load(key)["stamp"] == 1 or MODE == "revises" else 409, {"parts": load(key)["stamp"]}
 
 
 def pooled(key, _):

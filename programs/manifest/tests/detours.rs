@@ -205,6 +205,7 @@ fn a_detour_that_fits_no_step_does_no_harm() {
     ] {
         notes.assert_run_passes(&[USE, beside(detour)]);
     }
+    notes.assert_run_passes(&[alone(r#"{"forks":{"from":2,"step":0,"earlier":255}}"#)]);
 }
 
 #[test]
@@ -270,7 +271,7 @@ fn two_items_of_one_user_both_count_and_keep_their_limit() {
         ["[values: notes.stamp, namely too low", ""],
     );
     assert_only_first_fails(
-        &["unlocked", "none"],
+        &["unlocked", "cools", "none"],
         &[&tag(3)],
         &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":2}}"#),
         ["[limit: POST /tag/{1.id}]", "for 4 items"],
@@ -313,11 +314,14 @@ fn a_page_shows_both_items_unless_it_keeps_only_the_latest() {
 #[ignore = "slow"]
 fn a_repeated_put_may_count_a_revision_but_not_break_a_page() {
     assert_only_first_fails(
-        &["counts", "revises", "none"],
+        &["counts", "none"],
         &["'PUT /part/{1.id}'", "'GET /whole/{1.id}'"],
         &[alone(r#"{"resends":1}"#)],
         ["[retry: PUT /part/{1.id}, namely GET /whole/{1.id}]", "status 409"],
     );
+    let awaits = "{ request = 'GET /whole/{1.id}', until.parts = '1' }";
+    service("revises", "", &[CREATE, "'PUT /part/{1.id}'", awaits])
+        .assert_run_passes(&[alone(r#"{"resends":1}"#)]);
     let posts = service("counts", "", &[CREATE, "'POST /part/{1.id}'", "'GET /whole/{1.id}'"]);
     posts.assert_run_passes(&[alone(r#"{"resends":1}"#)]);
 }

@@ -252,7 +252,9 @@ impl<'a> Race<'a> {
         all.sort_by_key(|(at, _)| *at);
         let [first, second] = [0, 1].map(|it| self.sides[it].request);
         let rival = match first.user == second.user {
-            true if first.step == second.step => "its double click".to_owned(),
+            true if first.is_double_click || second.is_double_click => {
+                "its double click".to_owned()
+            }
             true => format!("meanwhile: {}", second.label),
             false => format!("another user: {}", second.label),
         };

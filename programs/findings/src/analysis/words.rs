@@ -34,7 +34,8 @@ impl<'a> Analysis<'a> {
         let beside = match course {
             Course::Race(it) if it.sides[1].request.is_double_click => " after a double click",
             Course::Race(it) if it.sides[0].request.user == it.sides[1].request.user => {
-                " beside another step"
+                let is_same = it.sides[0].request.step == it.sides[1].request.step;
+                if is_same { " beside a second item" } else { " beside another step" }
             }
             Course::Race(_) => " beside another user",
             Course::Interruption(_) => "",

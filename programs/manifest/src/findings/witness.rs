@@ -16,6 +16,7 @@ use super::sources::Sources;
 use crate::Manifest;
 use crate::checkers::Node;
 use crate::error::excerpt;
+use crate::flows::detour::Trip;
 use crate::flows::{Flows, Ledger};
 use crate::manifest::Role;
 
@@ -267,11 +268,18 @@ impl<'m> Witness<'m> {
         let Segment::Data { connection, nth: 0, .. } = step.message.as_ref()?.1.segment else {
             return None;
         };
-        let mut latest = None;
+        let (mut latest, mut forked) = (None, None);
         cluster.read_notes(node, &mut |it| {
-            latest = it.downcast_ref().and_then(|it: &Ledger| it.latest)
+            let ledger = it.downcast_ref::<Ledger>();
+            latest = ledger.and_then(|it| it.latest);
+            forked = ledger
+                .and_then(|it| it.trip.as_ref())
+                .filter(|it| it.fork().is_some())
+                .map(Trip::numbers);
         });
-        let ((id, user), position) = (latest?, self.account.requests.len());
+        let ((id, number), position) = (latest?, self.account.requests.len());
+        // The replay of a second item has a number of its own.
+        let user = forked.filter(|it| it[1] == number).map_or(number, |it| it[0]);
         self.requests.insert(step.request?, position);
         self.lines.entry(connection).or_default().request = Some(position);
         let is_open = |it: &Request| (it.user, it.step) == (user, id.step) && it.answer.is_none();
@@ -281,7 +289,7 @@ impl<'m> Witness<'m> {
             number: self.flows.number(id),
             label: self.flows.operation(id),
             user,
-            is_double_click: self.account.requests.iter().any(is_open),
+            is_double_click: user == number && self.account.requests.iter().any(is_open),
             is_final: cluster.time_in_recovery().is_some(),
             sent: self.now,
             answer: None,

@@ -223,10 +223,13 @@ impl Trip {
         self.answers[0].iter().filter(|it| it.step == step).find_map(|it| it.success.as_ref())
     }
 
+    pub(crate) fn fork(&self) -> Option<Fork> {
+        if let Detour::Forks(it) = *self.detours.first()? { Some(it) } else { None }
+    }
+
     /// The replay of its second item, if the last step of that has succeeded.
     pub(crate) fn second_item(&self) -> Option<&Replay> {
-        let reply = self.answers[1].first().filter(|_| matches!(self.detours[0], Detour::Forks(_)));
-        reply?.success.as_ref()
+        self.fork().and(self.answers[1].first())?.success.as_ref()
     }
 
     /// The write after which its user has left, to come back to the pages later.

@@ -55,16 +55,17 @@ fn pair_as_in_turns<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Pair> {
 
 /// Allows the `surplus` of two items in turns. A row that only the first one makes must not be made twice.
 /// Any other surplus may depend on their order.
-fn allow_surplus(footprints: &mut Footprints, surplus: &[(Quantity, i128)], has_late_work: bool) {
+fn allow_surplus(footprints: &mut Footprints, surplus: &[(Quantity, i128)]) {
+    // A worker may put both items into one batch.
+    let has_worker = footprints.works.iter().any(|it| it.1.has_background);
     footprints.measures.retain_mut(|measure| {
         let Some((quantity, by)) = surplus.iter().find(|it| it.0 == measure.quantity) else {
             return true;
         };
         measure.base += by;
-        // Late work may put both items into one batch.
         matches!((quantity, measure.rule), (Quantity::Rows(_), Rule::Exact))
             && *by < 0
-            && !has_late_work
+            && !has_worker
     });
 }
 
@@ -128,7 +129,7 @@ impl Outcome<'_> {
         match (&trip.detours[..], order_of(self.studied, trip)) {
             _ if trip.has_usual_order() => {}
             _ if let Some(pair) = pair_as_in_turns(self.studied, trip) => {
-                allow_surplus(own.to_mut(), &pair.surplus, self.studied.has_late_work)
+                allow_surplus(own.to_mut(), &pair.surplus)
             }
             (_, Some(Order { is_possible: false, .. })) => {}
             (&[Detour::Redelivers(step)], _) => {

@@ -19,10 +19,10 @@ use crate::flows::study::INTERNAL_ERROR;
 /// A shorter value or name of a file may occur by chance.
 const SHORTEST: usize = 6;
 /// The statuses for a user without a login, or without a right.
-const DENIED: [u16; 2] = [401, 403];
+pub(crate) const DENIED: [u16; 2] = [401, 403];
 
 /// The position of a replay's [text](Replay::texts), and a column that has it.
-type Place = (usize, Column);
+pub(crate) type Place = (usize, Column);
 
 /// The places of values without faults.
 #[derive(Default, Serialize, Deserialize)]

@@ -137,7 +137,7 @@ impl Client {
         });
         trip.open = step;
         trip.detours.push(detour.clone());
-        new.item = matches!(trip.detours[0], Detour::Forks(_)).then_some(0);
+        new.item = trip.fork().map(|_| 0);
         match &detour {
             Detour::Looks(write) => self.errands.send(
                 known
@@ -247,9 +247,11 @@ impl Client {
             _ if self.errands.is_begun => None,
             Detour::Redelivers(event) if step.is_none() => Some((event, 1)),
             Detour::Swaps(first, second) if step == Some(first) => Some((second, 1)),
-            Detour::Resends(write) if step == Some(write) => Some((write, 1)),
-            Detour::Floods(write) if step == Some(write) => {
-                open.replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1);
+            Detour::Resends(write) if step == Some(write) => {
+                self.has_values(open, kernel).then_some((write, 1))
+            }
+            Detour::Floods(write) if step == Some(write) && self.has_values(open, kernel) => {
+                self.ledger.latest = Some((StepId { flow: open.flow, step: write }, open.number));
                 let burst = Burst::new(&self.flows.request(self.index, &open.replay), now);
                 self.errands.current = Some(Current::Floods(burst));
                 Some((write, 0))
@@ -273,7 +275,7 @@ impl Client {
         }
         let Some(step) = step else { return Turn::Usual };
         if last.is_some_and(|it| step > it || open.errors > 0 && detour != Detour::Retries(it))
-            || detour == Detour::Floods(step)
+            || detour == Detour::Floods(step) && self.errands.is_begun
         {
             return stop("the user leaves");
         } else if matches!(detour, Detour::Approaches(edge, _) if edge == step) {
@@ -286,6 +288,13 @@ impl Client {
             self.trip_of(open).map_or(0, |it| it.open)
         };
         self.catch_up(open, step > first).unwrap_or(Turn::Usual)
+    }
+
+    /// True if a replay can send its step now. Its mail may be late.
+    fn has_values(&self, open: &mut Open, kernel: &mut Kernel) -> bool {
+        let mut replay = open.replay.clone();
+        replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1);
+        replay.step().and_then(|it| replay.at(it)).map(|it| open.replay = it).is_some()
     }
 
     /// Moves a replay past the step that was sent early, if that `is_due`. The reads before it would be out of date.

@@ -30,7 +30,7 @@ impl Client {
     /// Lets the user of a [fork](Detour::Forks) begin one item after the other, and leave after the race.
     pub(super) fn fork(&mut self, open: &mut Open) -> Option<Turn> {
         let (trip, item) = self.ledger.trip.as_mut().zip(open.item)?;
-        let Detour::Forks(Fork { from, step, earlier }) = trip.detours[0] else { return None };
+        let Fork { from, step, earlier } = trip.fork()?;
         let position = open.replay.step().unwrap_or(usize::MAX);
         if trip.detours.len() > 1 {
             return (position > step || open.errors > 0).then(|| stop("the user leaves"));

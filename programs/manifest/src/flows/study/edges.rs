@@ -23,7 +23,7 @@ const MOST_NUMBERS: usize = 5;
 /// The earlier trials would have used up a smaller stock.
 const SMALLEST_STOCK: i128 = 10 * ONE;
 /// A limit of the rate is approximate by design.
-const TOO_MANY_REQUESTS: u16 = 429;
+pub(super) const TOO_MANY_REQUESTS: u16 = 429;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Attempted {

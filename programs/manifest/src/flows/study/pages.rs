@@ -10,7 +10,7 @@ use super::student::Student;
 use super::waiting::Waiting as _;
 use super::{INTERNAL_ERROR, Studied};
 use crate::automatic::footprint::serials;
-use crate::automatic::footprint::values::{Values, foreign_in, places_of_texts};
+use crate::automatic::footprint::values::{DENIED, Values, foreign_in, places_of_texts};
 use crate::flows::StepId;
 use crate::flows::detour::Page;
 
@@ -162,7 +162,11 @@ impl Student<'_, '_> {
             for signs in
                 [&mut new, &mut old].into_iter().filter(|_| studied.has_late_work || is_shared)
             {
-                signs.retain(|it| matches!(it, Sign::Text(_)));
+                signs.retain(|it| match it {
+                    Sign::Text(_) => true,
+                    Sign::Status(_) => DENIED.contains(&after),
+                    Sign::Field(..) => false,
+                });
             }
             if !new.is_empty() {
                 new.extend(always.into_iter().filter(|it| matches!(it, Sign::Text(_))));

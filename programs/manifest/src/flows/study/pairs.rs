@@ -2,18 +2,19 @@
 //!
 //! A second user shares no parent row and no balance with the first, and a double click is often refused as a duplicate.
 
+use std::collections::BTreeSet;
+
 use stormglass_flows::{Replay, Sign};
 
 use super::Studied;
 use super::edges::{Attempted, MOST_TIMES};
-use super::pages::MOST_WRITES;
 use super::student::Student;
-use crate::automatic::footprint::values::flaw_of_page;
+use crate::automatic::footprint::values::{Place, flaw_of_page};
 use crate::flows::detour::{Fork, Page, Pair};
 use crate::flows::{Ledger, StepId};
 
-/// Most pairs of one flow. Those of its later steps come first.
-const MOST_PAIRS: usize = 4;
+/// Most steps of one flow that get a second item. They are its last ones.
+const MOST_STEPS: usize = 3;
 
 /// The pages that show a text of a write.
 fn pages_of(StepId { flow, step }: StepId, studied: &Studied) -> impl Iterator<Item = &Page> {
@@ -21,29 +22,51 @@ fn pages_of(StepId { flow, step }: StepId, studied: &Studied) -> impl Iterator<I
     all.filter(move |it| it.write == step && it.new.iter().any(|it| matches!(it, Sign::Text(_))))
 }
 
+/// True if the last request of a fork differs even without a new answer.
+fn has_new_text(whole: &Replay, fork: Fork) -> bool {
+    let request = |it: &Replay| Some(it.at(fork.step)?.request(""));
+    whole.another(fork.from, whole.number() + 1).is_some_and(|it| request(&it) != request(whole))
+}
+
+/// True if an item has an idempotency key, or a text that a row keeps. A new password is no item, and may be set twice.
+fn is_named(whole: &Replay, fork: Fork, kept: &BTreeSet<Place>) -> bool {
+    let texts = whole.texts();
+    whole.flow().steps()[fork.step].once().is_some()
+        || kept.iter().any(|(nth, _)| (fork.from..=fork.step).contains(&texts[*nth].0))
+}
+
 impl Student<'_, '_> {
     pub(super) fn try_pairs(&mut self, flow: usize, studied: &mut Studied) -> Result<(), String> {
-        let (writes, mut all) = (self.writes(flow, studied), Vec::new());
+        let (writes, footprints) = (self.writes(flow, studied), &studied.footprints);
         let id = |nth: usize| StepId { flow, step: writes[nth] };
         let Some(whole) = self.bench.seen.whole_replay(&self.read[flow]) else { return Ok(()) };
-        for nth in (1..writes.len()).rev().take(MOST_WRITES) {
-            let (footprints, step) = (&studied.footprints, writes[nth]);
-            let has_item = footprints.is_counted(id(nth)) || pages_of(id(nth), studied).count() > 0;
-            if !has_item || footprints.adds_up(id(nth)) || all.len() >= MOST_PAIRS {
-                continue;
-            }
+        let makes_item = |nth: &usize| {
+            (footprints.is_counted(id(*nth)) || pages_of(id(*nth), studied).count() > 0)
+                && !footprints.adds_up(id(*nth))
+        };
+        let mut all = Vec::new();
+        for nth in (1..writes.len()).rev().filter(makes_item).take(MOST_STEPS) {
             // An item begins with the reads before its write, which may fetch a form.
-            let after = |nth: usize| Fork { from: writes[nth] + 1, step, earlier: 0 };
-            let request = |it: Option<Replay>| Some(it?.at(step)?.request(""));
-            let another = whole.another(after(nth - 1).from, self.next_number());
+            let [alone, with_earlier] = [1, 2].map(|back| {
+                Some(Fork {
+                    from: writes[nth.checked_sub(back)?] + 1,
+                    step: writes[nth],
+                    earlier: 0,
+                })
+            });
             let mut pair = None;
-            if request(another) != request(Some(whole.clone())) {
-                pair = self.pair_at_limit(flow, after(nth - 1), studied)?;
+            if let Some(fork) = alone.filter(|it| has_new_text(&whole, *it)) {
+                pair = self.pair_at_limit(flow, fork, studied)?;
+                pair.take_if(|it| {
+                    it.is_limited && !is_named(&whole, fork, &studied.values.kept[flow])
+                });
             }
-            let needs_item = pair.as_ref().is_none_or(|it| it.is_limited);
+            let needs_earlier = pair.as_ref().is_none_or(|it| it.is_limited);
             all.extend(pair);
-            if needs_item && nth > 1 && footprints.is_counted(id(nth - 1)) {
-                all.extend(self.pair_at_limit(flow, after(nth - 2), studied)?);
+            if let Some(fork) =
+                with_earlier.filter(|_| needs_earlier && footprints.is_counted(id(nth - 1)))
+            {
+                all.extend(self.pair_at_limit(flow, fork, studied)?);
             }
         }
         studied.detours[flow].pairs = all;
@@ -106,6 +129,7 @@ impl Student<'_, '_> {
         let is_different = |it: &Replay| it.request("") != ready.request("");
         let (mut first, second) = (ready.clone(), self.another(&ready, fork)?);
         let Some(mut second) = second.filter(is_different) else { return Ok(None) };
+        let unsent = second.clone();
         let is_limited =
             match [&mut first, &mut second].map(|it| self.step_at_limit(step, it, studied)) {
                 [Err(problem), _] | [_, Err(problem)] => return Err(problem),
@@ -125,10 +149,22 @@ impl Student<'_, '_> {
             reads.extend(self.shows_both(page, [&first, &second])?.then_some(page.read));
         }
         let is_telling = match footprints.is_counted(step) {
-            true => !is_limited || is_unchanged,
+            true => !is_limited || is_unchanged && self.is_lasting_limit(step, unsent, studied)?,
             false => !reads.is_empty(),
         };
         Ok(is_telling.then_some((Pair { fork, is_limited, surplus, reads }, ready)))
+    }
+
+    /// True if a refused item stays refused, while another user succeeds. A cool-down or an empty stock is no such limit.
+    fn is_lasting_limit(
+        &mut self,
+        step: StepId,
+        mut refused: Replay,
+        studied: &Studied,
+    ) -> Result<bool, String> {
+        self.bench.idle()?;
+        Ok(self.step_at_limit(step, &mut refused, studied)? == Attempted::Refusal
+            && self.after(step.flow, step.step + 1)?.is_some())
     }
 
     /// True if a page of the first item has the texts of both.

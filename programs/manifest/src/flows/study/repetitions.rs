@@ -2,8 +2,7 @@
 //!
 //! A run then repeats the trial, so that the finding has a replay log.
 
-use std::time::Duration;
-
+use super::edges::TOO_MANY_REQUESTS;
 use super::pages::MOST_WRITES;
 use super::student::Student;
 use super::waiting::Waiting as _;
@@ -30,7 +29,8 @@ impl Student<'_, '_> {
             return Ok(());
         };
         let read = self.read[flow].clone();
-        let is_page = self.flows.step(id).is_query() && !read.reads_mail();
+        let is_refused = status >= 400 && status != TOO_MANY_REQUESTS;
+        let is_page = is_refused && self.flows.step(id).is_query() && !read.reads_mail();
         let is_suspect = |write: &usize| {
             let own = &read.steps()[*write];
             let is_idempotent = own.method() == "PUT" || own.once().is_some();
@@ -50,32 +50,36 @@ impl Student<'_, '_> {
         Ok(())
     }
 
-    /// Looks for a write of which no request is answered in a burst, although all could be answered in turns in half that time.
+    /// Looks for a write of which no request is answered in a burst.
     pub(super) fn flood_writes(
         &mut self,
         flow: usize,
         studied: &mut Studied,
     ) -> Result<(), String> {
-        for write in self.writes(flow, studied).into_iter().rev().take(MOST_BURSTS) {
+        let (quick, writes) = (self.quick_steps(flow)?, self.writes(flow, studied).into_iter());
+        for write in writes.rev().filter(|it| quick.contains(it)).take(MOST_BURSTS) {
             let Some(mut replay) = self.after(flow, write)? else { break };
             let request = self.bench.request(&mut replay)?;
             if self.bench.is_jammed_by(&request)? {
-                // The control needs a system that has recovered, and one that never does has shown enough.
-                self.bench.idle()?;
-                let is_slow =
-                    self.duration_of(flow, write)?.is_some_and(|it| it * SIZE * 2 > SILENCE);
-                studied.detours[flow].jam = (!is_slow).then_some(write);
-                break;
+                studied.detours[flow].jam = Some(write);
+                // The next flow needs a system that has recovered.
+                return self.bench.idle().map(drop);
             }
         }
         Ok(())
     }
 
-    /// The time in which a step succeeds alone.
-    fn duration_of(&mut self, flow: usize, step: usize) -> Result<Option<Duration>, String> {
-        let Some(mut replay) = self.after(flow, step)? else { return Ok(None) };
-        self.bench.request(&mut replay)?;
-        let began = self.bench.now();
-        Ok(self.bench.step(&mut replay)?.ok().map(|_| self.bench.now().since(began)))
+    /// The steps whose burst could be answered in turns in half its time.
+    fn quick_steps(&mut self, flow: usize) -> Result<Vec<usize>, String> {
+        let (mut replay, mut all) = (self.replay(flow), Vec::new());
+        while let Some(step) = replay.step() {
+            self.bench.request(&mut replay)?;
+            let began = self.bench.now();
+            if self.bench.step(&mut replay)?.is_err() {
+                break;
+            }
+            all.extend((self.bench.now().since(began) * SIZE * 2 <= SILENCE).then_some(step));
+        }
+        Ok(all)
     }
 }
