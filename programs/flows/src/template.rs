@@ -16,7 +16,7 @@ pub(crate) enum Place {
     Referer,
     Cookie,
     Body,
-    /// The name of a field of a form, such as `amount[7]`.
+    /// The name of a field of a form, such as `amount[7]`, or a key of JSON.
     Name,
 }
 
@@ -167,12 +167,28 @@ impl Template {
             let encoding = if leaf.is_string { Encoding::JsonString } else { Encoding::JsonValue };
             let label = json::label(&leaves, nth).filter(|it| is_secret(it, &leaf.value));
             let key = label.map_or_else(|| leaf.long_key(), str::to_owned);
-            template.push(&text[done..leaf.span.start]);
+            template.push_keys(&text[done..leaf.span.start]);
             template.push_slot(Place::Body, &key, &text[leaf.span.clone()], encoding);
             done = leaf.span.end;
         }
-        template.push(&text[done..]);
+        template.push_keys(&text[done..]);
         Some(template)
+    }
+
+    /// Adds the JSON between two values. A key that may have a placeholder gets a slot.
+    fn push_keys(&mut self, text: &str) {
+        let (mut done, mut at) = (0, 0);
+        while let Some(start) = text[at..].find('"').map(|it| at + it) {
+            let mut keys = serde_json::Deserializer::from_str(&text[start..]).into_iter::<String>();
+            let Some(Ok(key)) = keys.next() else { break };
+            at = start + keys.byte_offset();
+            if key.contains('{') {
+                self.push(&text[done..start]);
+                self.push_slot(Place::Name, "", &text[start..at], Encoding::JsonString);
+                done = at;
+            }
+        }
+        self.push(&text[done..]);
     }
 
     /// Its only slot, if it has no other bytes, as a body without fields has.

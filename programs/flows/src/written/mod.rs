@@ -174,7 +174,8 @@ fn step(written: WrittenStep, scope: &mut Scope) -> Result<Step, String> {
     };
     for slot in step.slots_mut() {
         slot.pieces = scope.pieces(&slot.value, slot.place)?;
-        if takes_types && slot.encoding == Encoding::JsonString && slot.pieces.len() == 1 {
+        let is_value = slot.encoding == Encoding::JsonString && slot.place != Place::Name;
+        if takes_types && is_value && slot.pieces.len() == 1 {
             slot.encoding = Encoding::JsonValue;
         }
     }

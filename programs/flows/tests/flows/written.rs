@@ -370,3 +370,12 @@ fn a_converted_recording_adds_no_digit_that_the_application_has_refused() {
         }
     }
 }
+
+#[test]
+fn a_key_of_json_may_have_a_placeholder() {
+    let body = json!({ "a\"": { "{1.id}": true, "{other}": 1 }, "z-{1.id}": {} });
+    let steps = vec![step("POST /users", None), step("POST /notes", Some(WrittenBody::Json(body)))];
+    User::of(&Flow::written("test", steps).expect("it is valid"))
+        .sends(&["POST /users "], r#"201 || {"id": 7}"#)
+        .sends(&[r#"{"a\"":{"7":true,"{other}":1},"z-7":{}}"#], "201");
+}
