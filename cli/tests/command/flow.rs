@@ -134,3 +134,21 @@ fn refusals_with_status_200_are_mended_or_get_a_warning() {
         ran.out
     );
 }
+
+#[test]
+#[ignore = "slow"]
+fn an_outdated_id_is_replaced_although_that_first_breaks_a_later_step() {
+    let folder = tempfile::tempdir().unwrap();
+    let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
+    let entries = [
+        entry("GET", "/new", (None, ""), "<input name=post_ID value=7>"),
+        entry("POST", "/?route=/posts/7", (None, ""), r#"{"link": "/?p=7"}"#),
+        entry("GET", "/?p=7", (None, ""), "a post"),
+    ];
+    write("join.har", &json!({ "log": { "entries": entries } }).to_string());
+    write("club.py", include_str!("blog.py"));
+    write("stormglass.toml", MANIFEST);
+    let listed = stormglass(folder.path(), "flow");
+    let is_followed = ["`post_ID` in answer 1", "p ← "].iter().all(|it| listed.out.contains(it));
+    assert!(listed.code == 0 && is_followed, "{}{}", listed.out, listed.errors);
+}

@@ -326,7 +326,9 @@ pub(crate) fn header_template(name: &str, value: &str) -> Template {
             template = origin_template();
             template.push_target(url::split_origin(value).1, [Place::Referer; 2]);
         }
-        ("user-agent" | "content-type" | "accept" | "accept-language", _) => template.push(value),
+        ("user-agent" | "content-type" | "accept" | "accept-language" | "x-requested-with", _) => {
+            template.push(value)
+        }
         (_, Some((scheme, token))) if name.to_ascii_lowercase().ends_with("authorization") => {
             let is_basic = scheme.eq_ignore_ascii_case("basic");
             template.push(&value[..=scheme.len()]);

@@ -177,6 +177,9 @@ impl Student<'_, '_> {
                 let turns = (0..left.len().max(further.len()))
                     .flat_map(|nth| [left.get(nth), further.get(nth)]);
                 left = turns.flatten().cloned().collect();
+            } else if tried.is_empty() {
+                // Once a write reaches its own item, its answer may show that further ids are outdated.
+                left.splice(..0, next.flow.mended(&next.evidence).into_iter().take(1));
             }
             tried.push(reading);
         }
