@@ -1,0 +1,1 @@
+create unique index one_invitation on post_office_email ("to", subject);
