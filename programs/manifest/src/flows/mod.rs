@@ -6,6 +6,7 @@ pub(crate) mod detour;
 mod double;
 mod ledger;
 pub(crate) mod study;
+mod variations;
 pub(crate) mod view;
 
 use std::collections::BTreeSet;

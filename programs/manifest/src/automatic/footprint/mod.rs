@@ -25,6 +25,7 @@ pub(crate) mod checker;
 pub(crate) mod conduct;
 mod detours;
 mod difference;
+mod excess;
 pub(crate) mod finding;
 pub(crate) mod learning;
 mod leeway;
