@@ -135,6 +135,24 @@ impl Contents {
         if schema.is_empty() { quoted(table) } else { quoted(schema) + "." + &quoted(table) }
     }
 
+    /// Gives its tables the names that they have in a reading of another server. Only some addresses put a database into them.
+    pub fn adopt_names(&mut self, names: &BTreeSet<String>) {
+        fn adopt<T>(all: &mut BTreeMap<String, T>, name: &str, databases: &BTreeSet<String>) {
+            let bare = name.split_once('.').map(|it| it.1.to_owned());
+            let mut others =
+                bare.into_iter().chain(databases.iter().map(|it| format!("{it}.{name}")));
+            if !all.contains_key(name)
+                && let Some(own) = others.find_map(|it| all.remove(&it))
+            {
+                all.insert(name.to_owned(), own);
+            }
+        }
+        for name in names {
+            adopt(&mut self.tables, name, &self.databases);
+            adopt(&mut self.counts, name, &self.databases);
+        }
+    }
+
     /// Adds the result of a query: all rows of a table, or their number.
     pub(crate) fn add(&mut self, name: String, table: Table, counted: &Counted) {
         match table.rows.first().and_then(|row| row.first()) {

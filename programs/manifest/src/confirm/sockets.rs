@@ -1,5 +1,6 @@
 //! Requests and readings over real connections.
 
+use std::collections::BTreeSet;
 use std::io::{self, ErrorKind, Read as _, Write as _};
 use std::net::{TcpStream, ToSocketAddrs as _};
 use std::time::{Duration, Instant};
@@ -82,8 +83,12 @@ fn with_masked_states(mut contents: Contents) -> Contents {
     contents
 }
 
-/// Reads all data of a database, past the proxy.
-pub(super) fn read_data(address: &Address, counted: &Counted) -> Result<Snapshot, String> {
+/// Reads all data of a database, past the proxy. The tables of a finding get its `names`.
+pub(super) fn read_data(
+    address: &Address,
+    counted: &Counted,
+    names: &BTreeSet<String>,
+) -> Result<Snapshot, String> {
     let read = || -> Result<_, Box<dyn std::error::Error>> {
         let (mut stream, mut reader, mut block) =
             (connect(&address.host, address.port)?, Reader::new(address, counted), [0; 1 << 14]);
@@ -95,7 +100,10 @@ pub(super) fn read_data(address: &Address, counted: &Counted) -> Result<Snapshot
                 .filter(|it| *it > 0)
                 .ok_or("the server has closed the connection")?;
             match reader.receive(&block[..count]).map_err(|it| it.to_string())? {
-                Some(Read::Contents(contents)) => return Ok(with_masked_states(contents)),
+                Some(Read::Contents(mut contents)) => {
+                    contents.adopt_names(names);
+                    return Ok(with_masked_states(contents));
+                }
                 Some(_) => return Err("the URL names no database".into()),
                 None => {}
             }

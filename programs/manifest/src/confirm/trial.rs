@@ -92,10 +92,14 @@ impl Bench<'_> {
         Visit { is_complete, ledger, answers }
     }
 
+    fn read_data(&self) -> Result<Snapshot, String> {
+        read_data(&self.database, &self.studied.stores.counted, &self.explained.tables)
+    }
+
     /// The present data. `None` if the finding is not about data.
     fn data(&self) -> Result<Option<Snapshot>, String> {
         let matter = matches!(self.explained.finding.harm, Harm::HalfDone | Harm::WrongAmount);
-        matter.then(|| read_data(&self.database, &self.studied.stores.counted)).transpose()
+        matter.then(|| self.read_data()).transpose()
     }
 
     /// The time in which background work may still change the data.
@@ -107,7 +111,7 @@ impl Bench<'_> {
     fn visible_tables(&self) -> Result<Vec<&String>, String> {
         let start = Instant::now();
         loop {
-            let now = read_data(&self.database, &self.studied.stores.counted)?;
+            let now = self.read_data()?;
             let (seen, hidden): (Vec<_>, Vec<_>) = (self.explained.tables.iter())
                 .partition(|name| now.stores.values().any(|it| it.sizes().contains_key(&***name)));
             // One wrong amount is evidence enough, but a half needs its other half.
@@ -140,11 +144,7 @@ impl Bench<'_> {
     ) -> Result<Option<Residue>, String> {
         let (Some(footprints), start) = (footprints, Instant::now()) else { return Ok(None) };
         loop {
-            let residue = footprints.residue(
-                ledger,
-                &read_data(&self.database, &self.studied.stores.counted)?,
-                &self.flows,
-            );
+            let residue = footprints.residue(ledger, &self.read_data()?, &self.flows);
             if residue.is_none() || start.elapsed() >= self.wait {
                 return Ok(residue);
             }

@@ -68,3 +68,19 @@ fn errors_of_mysql_are_told_apart() {
     assert_eq!(answer(b"\x0b\0\0\0\xff\x15\x04#28000no"), Err(Error::Refused("no".into())));
     assert!(matches!(answer(b"HTTP/1.1 400"), Err(Error::Broken(_))));
 }
+
+#[test]
+fn a_table_takes_its_name_with_or_without_a_database() {
+    let adopted = |own: &[&str], databases: &[&str], name: &str| {
+        let mut contents = stormglass_stores::Contents {
+            tables: own.iter().map(|it| (it.to_string(), Default::default())).collect(),
+            databases: databases.iter().map(|it| it.to_string()).collect(),
+            ..Default::default()
+        };
+        contents.adopt_names(&[name.to_owned()].into());
+        Vec::from_iter(contents.tables.into_keys())
+    };
+    assert_eq!(adopted(&["orders", "users"], &[], "shop.orders"), ["shop.orders", "users"]);
+    assert_eq!(adopted(&["shop.orders"], &["shop"], "orders"), ["orders"]);
+    assert_eq!(adopted(&["old.orders", "orders"], &[], "old.orders"), ["old.orders", "orders"]);
+}
