@@ -1,6 +1,7 @@
 """A blog whose form makes a draft. Any post can be saved, and only the last saved one is shown."""
 
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from urllib.parse import unquote
 
 state = {"drafts": 7, "saved": None}
 
@@ -19,7 +20,7 @@ class Blog(BaseHTTPRequestHandler):
             self.send(200 if self.path == f"/?p={state['saved']}" else 404, "a post")
 
     def do_POST(self):
-        state["saved"] = self.path.split("/")[-1]
+        state["saved"] = unquote(self.path).split("/")[-1]
         self.send(200, f'{{"link": "/?p={state["saved"]}"}}')
 
 
