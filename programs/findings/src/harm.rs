@@ -60,11 +60,13 @@ pub enum Flaw {
     Jam,
     /// A page stays open to a user who has lost the access to it.
     Access,
+    /// A step that has met an error keeps failing for its user, while it works for others.
+    Blocked,
 }
 
 impl Flaw {
     /// Each with the beginning of the names of its findings. Logs contain these, so they are final.
-    const NAMES: [(Flaw, &'static str); 12] = [
+    const NAMES: [(Flaw, &'static str); 13] = [
         (Flaw::Lost, "lost"),
         (Flaw::Stale, "stale"),
         (Flaw::Foreign, "foreign"),
@@ -77,6 +79,7 @@ impl Flaw {
         (Flaw::Repetition, "retry"),
         (Flaw::Jam, "burst"),
         (Flaw::Access, "access"),
+        (Flaw::Blocked, "blocked"),
     ];
 
     /// The word before the colon in the names of its findings.
@@ -122,6 +125,9 @@ impl Flaw {
             Flaw::Access => {
                 "Check the right in the database, or let its cached copy expire within seconds."
             }
+            Flaw::Blocked => {
+                "Let a retry finish or redo the work, and let locks and claims expire soon."
+            }
         })
     }
 }
@@ -134,7 +140,9 @@ impl Harm {
             Harm::Hang | Harm::Stuck | Harm::Leak(_) => Damage::Stuck,
             Harm::FalseSuccess | Harm::Race(_) | Harm::MissingTimeout(..) => Damage::Error,
             Harm::Lag(_) | Harm::Flaw(Flaw::Expiry) => Damage::Error,
-            Harm::Flaw(Flaw::Broken | Flaw::Repetition | Flaw::Jam) => Damage::Stuck,
+            Harm::Flaw(Flaw::Broken | Flaw::Repetition | Flaw::Jam | Flaw::Blocked) => {
+                Damage::Stuck
+            }
             Harm::Flaw(_) => Damage::WrongData,
             Harm::Other(damage) => *damage,
         }

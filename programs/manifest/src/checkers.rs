@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId, Time};
+use stormglass_outside::Repetition;
 use stormglass_process::Program;
 use stormglass_process::internal::Peers as _;
 use stormglass_simulator::internal::{CounterKind, NO_SUCCESS, ScopePart, UNJUDGED};
@@ -11,7 +12,6 @@ use stormglass_simulator::{
     Checker, ClientEvent, Cluster, Counters, Event, Holds, Property, Scenario, Verdict, Violation,
 };
 
-use crate::Manifest;
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
 use crate::automatic::Warnings;
@@ -26,6 +26,7 @@ use crate::manifest::Role;
 use crate::operators::Progress;
 use crate::requests::{Answer, Request, Text};
 use crate::work::Work;
+use crate::{Manifest, outside};
 
 /// The machine of each node.
 pub(crate) type Node = Program<Request, Answer>;
@@ -84,6 +85,8 @@ pub(crate) struct Checkers {
     have_lost: BTreeSet<NodeId>,
     /// The checkers of work and of data that run. They end by themselves.
     working: BTreeSet<NodeId>,
+    /// The checker of data, while it lets a user come back.
+    comeback: Option<NodeId>,
     /// The time at which the system has had its `recovery` after the faults and the last change.
     quiet: Time,
     /// The nodes of checks whose command has ended.
@@ -168,6 +171,9 @@ impl Checkers {
         if let Some(problem) = program.wrong_answer() {
             self.report(PROTOCOL, format!("{}: {problem}", manifest.host(node)).into());
         }
+        if self.comeback == Some(node) {
+            self.data_compared(manifest, cluster, node);
+        }
         for effect in effects {
             let Effect::Respond { response, .. } = effect else { continue };
             match (self.working.remove(&node), manifest.work_of(node)) {
@@ -190,11 +196,21 @@ impl Checkers {
 
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
         cluster.read_notes(node, &mut |notes| {
-            let Some(Notes { finding, excused, unread, with_sqlite, .. }) = notes.downcast_ref()
+            let Some(Notes {
+                finding, excused, awaits_comeback, copy, unread, with_sqlite, ..
+            }) = notes.downcast_ref()
             else {
                 return;
             };
+            if let Some(call) = copy
+                && manifest.checks.automatic.fails()
+                && (call.repetition == Repetition::Harmful || self.watch.is_calm())
+            {
+                let cause = "the same requests make it less often in turns";
+                self.report(outside::ONCE, outside::repetition(call, cause));
+            }
             self.ended.extend(unread.is_none().then_some(node));
+            self.comeback = awaits_comeback.then_some(node);
             let finding =
                 finding.as_ref().or(excused.as_ref().filter(|_| self.watch.has_only_stalled()));
             let may_be_undone = finding.is_some_and(|it| it.property == ONCE)
@@ -253,6 +269,7 @@ impl Checkers {
     pub(crate) fn delay(&self, now: Time, next: Option<&Request>) -> bool {
         !self.running.is_empty() && now <= self.deadline
             || !self.working.is_empty()
+            || next.is_none() && self.comeback.is_some()
             || next == Some(&Request::Check) && now < self.quiet
     }
 
@@ -359,6 +376,7 @@ impl Checkers {
         self.has_recovered
             && self.running.is_empty()
             && self.working.is_empty()
+            && self.comeback.is_none()
             && !self.timeline.is_busy()
     }
 

@@ -70,6 +70,15 @@ def route(method, path, token):
     if name == "price":
         ask("POST /charges", order)
         commit(f"update orders set closed = 7 where id = {order}")
+    if name == "pay" and commit(f"select 1 from orders where id = {order} and state = 'new'"):
+        ask("POST /charges", order if FLAW == "none" else "")
+        try:
+            ask()
+        except OSError:
+            if FLAW == "voids":
+                ask("POST /voids")
+            raise
+        commit(move(order, "paid"))
     if name == "pair":
         commit(add("a"))
         with contextlib.suppress(sqlite3.Error):

@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import smtplib
 import socket
 import sqlite3
 import sys
@@ -14,7 +15,10 @@ sqlite3.connect("/tmp/notes.db").executescript("""
     create table if not exists notes (id integer primary key autoincrement, title, body, state default 'new',
                                       stamp default 0, credit default 30, token, expires, file);
     create table if not exists deliveries (event);
+    create table if not exists entries (id integer primary key, note, amount, balance);
 """)
+if MODE == "fails":
+    sqlite3.connect("/tmp/notes.db").executescript("update notes set state = 'failed' where state = 'building'")
 turn, pool, cache, current = threading.Lock(), threading.Semaphore(10), {}, {}
 
 
@@ -227,6 +231,94 @@ def private(key, _):
     if cache.get(key, (0,))[0] < time.time():
         cache[key] = time.time() + (60 if MODE == "expiring" else 290), load(key)
     return 200 if cache[key][1]["body"] is None else 403, {}
+
+
+def line(key, _):
+    """Adds a line to an open note, which then needs its body again."""
+    with contextlib.nullcontext() if MODE == "unlocked" else turn:
+        text = "update notes set stamp = stamp + 1, body = null where id = ? and state = 'new' returning 1"
+        return 200 if sql(text, key) else 409, {}
+
+
+def close(key, given):
+    with slowly(key) as row:
+        if given and not row["body"]:
+            return 409, {}
+        if row["state"] == "new":
+            save(key, state="closed", credit=row["credit"] - 10 * row["stamp"])
+    return 200, {}
+
+
+def claim(key, _):
+    """Saves a note under a lock that is a row. It expires after an hour, or after two minutes."""
+    sql("delete from entries where amount < ?", time.time())
+    if sql("select 1 from entries where note = ?", key):
+        return 423, {}
+    sql("insert into entries (note, amount) values (?, ?)", key, time.time() + (120 if MODE == "expiring" else 3600))
+    time.sleep(0.1)
+    save(key, state="saved")
+    sql("delete from entries where note = ?", key)
+    return 200, {}
+
+
+def build(key, _):
+    """Works once for each note, in two commits."""
+    if load(key)["state"] not in ("new", "building" if MODE == "resumes" else ""):
+        return 400, {}
+    save(key, state="building")
+    time.sleep(0.1)
+    save(key, state="built")
+    return 200, {}
+
+
+def reward(key, given):
+    """Confirms a note, and books a bonus or a deposit."""
+    with turn:
+        if load(key)["state"] == "new" or MODE == "forgets":
+            sql("insert into deliveries values (?)", key)
+            sql("update notes set state = 'paid', credit = credit + ? where id = ?", given.get("amount", 10), key)
+    time.sleep(0.1)
+    return 200, {}
+
+
+def attach(key, _):
+    """Adds a row once. Its cleanup after a refusal may remove the row of the first request."""
+    with slowly(key) as row:
+        if row["state"] != "new":
+            sql("delete from deliveries where event = ? and ?", key, MODE == "cleans")
+            return 409, {}
+        sql("insert into deliveries values (?)", key)
+        save(key, state="saved")
+    return 200, {}
+
+
+def book(key, given):
+    """Continues the balance that all notes share, once for each note and amount."""
+    with contextlib.nullcontext() if MODE == "unlocked" else turn:
+        balance = sql("select coalesce((select balance from entries order by id desc), 0) as it")[0]["it"]
+        time.sleep(0.1)
+        if not sql("select 1 from entries where note = ? and amount = ?", key, given["amount"]):
+            sql("insert into entries values (null, ?, ?, ?)", key, given["amount"], balance + given["amount"])
+    return 200, {}
+
+
+def announce(key, _):
+    """Queues a mail, and starts a worker for the whole queue."""
+
+    def send(row):
+        with smtplib.SMTP("smtp.test", local_hostname="web") as server:
+            server.sendmail("notes@web", "all@web", f"Subject: {row['title']}\r\n\r\n")
+
+    def work():
+        with contextlib.nullcontext() if MODE == "unlocked" else turn:
+            for row in sql("select * from notes where state = 'queued'"):
+                time.sleep(0.1)
+                send(row)
+                save(row["id"], state="sent")
+
+    sql("update notes set state = 'queued' where id = ? and state = 'new'", key)
+    threading.Thread(target=work).start()
+    return 202, {}
 
 
 def serve(client):

@@ -199,6 +199,7 @@ fn a_detour_that_fits_no_step_does_no_harm() {
         r#"{"redelivers":9}"#,
         r#""resumes""#,
         r#"{"forks":{"from":9,"step":1,"earlier":255}}"#,
+        r#"{"crosses":[{"first":9,"second":2,"is_repeated":true},7]}"#,
         r#"{"resends":9}"#,
         r#"{"floods":9}"#,
         r#"{"approaches":[9,{"repeated":255}]}"#,
@@ -247,10 +248,10 @@ fn a_double_click_takes_effect_only_if_a_later_step_has_undone_its_step() {
     notes.assert_run_fails(&click(180), "[values: notes.stamp, namely too low", "");
 }
 
-/// The race of two items of one user.
-fn with_two_items(fork: &'static str) -> [Event; 3] {
+/// The race of two requests of one user, after a detour that leads to both.
+fn prepared_race(detour: &'static str) -> [Event; 3] {
     [
-        alone(fork),
+        alone(detour),
         Event::Detour { client: 0, detour: r#""resumes""#, at: 1_000 },
         Event::Detour { client: 1, detour: r#""second""#, at: 1_050 },
     ]
@@ -267,13 +268,13 @@ fn two_items_of_one_user_both_count_and_keep_their_limit() {
     assert_only_first_fails(
         &["unlocked", "none"],
         &[&tag(99)],
-        &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
+        &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
         ["[values: notes.stamp, namely too low", ""],
     );
     assert_only_first_fails(
         &["unlocked", "cools", "none"],
         &[&tag(3)],
-        &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":2}}"#),
+        &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":2}}"#),
         ["[limit: POST /tag/{1.id}]", "for 4 items"],
     );
 }
@@ -305,7 +306,7 @@ fn a_page_shows_both_items_unless_it_keeps_only_the_latest() {
             "{ request = 'POST /remark/{1.id}', json.text = 'Remark {fresh}' }",
             "'GET /remarks/{1.id}'",
         ],
-        &with_two_items(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
+        &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
         ["[lost: POST /remark/{1.id}, namely GET /remarks/{1.id}]", "still lacks \"Remark sg"],
     );
 }
@@ -346,4 +347,99 @@ fn a_cache_may_keep_a_right_only_briefly() {
         &[USE, beside(r#"{"looks":2}"#)],
         ["[access: POST /change/{1.id}, namely GET /private/{1.id}]", "in turns it gets 403"],
     );
+}
+
+const LINE: &str = "'POST /line/{1.id}'";
+
+#[test]
+#[ignore = "slow"]
+fn a_further_line_is_charged_or_refused() {
+    let steps = [CREATE, LINE, "'POST /close/{1.id}'"];
+    let events = prepared_race(r#"{"crosses":[{"first":1,"second":2,"is_repeated":true},2]}"#);
+    let finding = ["[values: notes.credit, namely too high", ""];
+    assert_only_first_fails(&["unlocked", "none"], &steps[1..], &events, finding);
+    let report = service("none", HOLDS, &steps).swept();
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_writes_that_refuse_each_other_do_not_both_succeed() {
+    let steps = [
+        LINE,
+        "{ request = 'POST /change/{1.id}', json.body = 'Home' }",
+        "{ request = 'POST /close/{1.id}', json.needs = 'body' }",
+    ];
+    let events = prepared_race(r#"{"crosses":[{"first":1,"second":3,"is_repeated":true},3]}"#);
+    let finding = ["[limit: POST /close/{1.id}, namely POST /line/{1.id}]", "is refused"];
+    assert_only_first_fails(&["unlocked", "none"], &steps, &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_write_keeps_the_value_of_an_earlier_one_that_arrives_late() {
+    let steps = [RENAME, "{ request = 'POST /change/{1.id}', json.body = 'Text {fresh}' }"];
+    let events = prepared_race(r#"{"crosses":[{"first":1,"second":2,"is_repeated":false},2]}"#);
+    let finding = ["[lost: POST /change/{1.id}, namely notes.body]", "no row has \"Text sg"];
+    assert_only_first_fails(&["unlocked", "none"], &steps, &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_lock_of_a_killed_request_must_expire_soon() {
+    service("none", "'kill'", &[CREATE, "'POST /claim/{1.id}'"])
+        .assert_swept(&["[blocked: POST /claim/{1.id}]", "status 423"]);
+    let report = service("expiring", "'kill'", &[CREATE, "'POST /claim/{1.id}'"]).swept();
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_retry_is_not_refused_as_done_while_its_work_stays_open() {
+    let (steps, finding) = ([CREATE, "'POST /build/{1.id}'"], "[blocked: POST /build/{1.id}]");
+    service("none", "'kill'", &steps).assert_swept(&[finding, "status 400"]);
+    for mode in ["resumes", "fails"] {
+        let report = service(mode, "'kill'", &steps).swept();
+        assert!(report.passed, "{report}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_repeated_confirmation_books_no_second_bonus_but_a_deposit_may_repeat() {
+    let (events, step) =
+        ([USE, Event::DoubleClick { name: "use", at: 70 }], "'POST /reward/{1.id}'");
+    let finding = ["[values: notes.credit, namely too high", ""];
+    assert_only_first_fails(&["forgets", "none"], &[step], &events, finding);
+    let deposit = format!("{{ request = {step}, json.amount = 10 }}");
+    service("forgets", "", &[CREATE, &deposit]).assert_run_passes(&events);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_refused_repetition_keeps_the_rows_of_the_first_request() {
+    let events = [USE, Event::DoubleClick { name: "use", at: 70 }];
+    let finding = ["[rows: deliveries, namely too few", "double click"];
+    assert_only_first_fails(&["cleans", "none"], &["'POST /attach/{1.id}'"], &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_running_balance_skips_no_row() {
+    let steps =
+        [10, -4].map(|it| format!("{{ request = 'POST /book/{{1.id}}', json.amount = {it} }}"));
+    let events = [USE, Event::Request { client: 1, name: "use", at: 30 }];
+    let finding = ["namely entries.balance]", "adds its amount"];
+    assert_only_first_fails(&["unlocked", "none"], &[&steps[0], &steps[1]], &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn two_workers_do_not_send_one_mail_unless_a_fault_has_hit() {
+    let (steps, second) =
+        ([CREATE, "'POST /announce/{1.id}'"], Event::Request { client: 1, name: "use", at: 30 });
+    let finding = ["outside calls take effect once [mail]", "in turns"];
+    assert_only_first_fails(&["unlocked", "none"], &steps[1..], &[USE, second], finding);
+    let fault = Event::Pause { node: "web-0", at: 5_000 };
+    service("unlocked", "'pause'", &steps).assert_run_passes(&[USE, second, fault]);
 }

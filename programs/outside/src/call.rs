@@ -7,7 +7,8 @@ use crate::aws;
 use crate::tls::hash;
 
 /// The pattern of each mail.
-pub(crate) const MAIL: &str = "mail";
+/// The pattern of all mail.
+pub const MAIL: &str = "mail";
 
 /// Most characters of a body in a story.
 const SHOWN: usize = 200;

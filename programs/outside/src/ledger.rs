@@ -13,6 +13,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::call::{Call, Repetition};
+use crate::keys::Key;
 use crate::session::Caller;
 
 /// A call that has changed the outside world.
@@ -33,12 +34,15 @@ pub struct Effect {
     pub open_request: Option<u32>,
     /// The hash of the parts that a retry keeps.
     pub content: [u8; 32],
-    at: Duration,
+    /// The time of the provider's clock.
+    pub at: Duration,
+    /// It has an idempotency key, so its caller could safely repeat it.
+    pub has_key: bool,
+    /// The answer to the previous equal call was overdue at its time.
+    pub is_retry: bool,
     delivery: Delivery,
     /// The number of requests of the most frequent type, up to its time.
     requests: usize,
-    /// The answer to the previous equal call was overdue at its time.
-    is_retry: bool,
 }
 
 /// The progress of an answer.
@@ -135,6 +139,7 @@ impl Ledger {
             caller,
             content,
             at,
+            has_key: Key::of(call).is_some(),
             delivery: Delivery::Withheld,
             open_request: self.open_request,
             requests: self.most_requests(),

@@ -32,7 +32,7 @@ mod tls;
 
 pub use answers::{Answer, Config, Target};
 pub use authority::{authority_pem, java_store};
-pub use call::Repetition;
+pub use call::{MAIL, Repetition};
 pub use ledger::{Effect, Ledger, Repeat};
 pub use providers::{Fault, Providers, Served};
 pub use session::{Caller, Session};

@@ -6,6 +6,8 @@ use super::{Analysis, Course};
 use crate::account::{Act, Fault, FaultKind, Request};
 use crate::{Flaw, Harm};
 
+/// The pattern of the calls that send mail.
+const MAIL: &str = "mail";
 /// Most lines of each fact.
 const MOST_LINES: usize = 3;
 const SYNC_SQLITE: &str = "Set `PRAGMA synchronous` to EXTRA, or to FULL with a WAL, or switch power failures off in [faults].";
@@ -215,6 +217,9 @@ impl<'a> Analysis<'a> {
             (Harm::Lag(_), _) => return "Read a user's own recent writes from the primary.",
             (Harm::MissingTimeout(..), _) => {
                 return "Give this connection a timeout for reading, or TCP keepalive.";
+            }
+            (Harm::RepeatedCall(it), _) if it == MAIL => {
+                return "Let one worker claim a mail before it sends it, with a lock or a lease.";
             }
             (Harm::RepeatedCall(_), _) => {
                 return "Store an idempotency key before the call, and send it with each attempt.";

@@ -132,6 +132,16 @@ impl Replay {
         self.flow.steps().get(self.step).is_some_and(|it| it.slots().any(is_token))
     }
 
+    /// True if the current step types neither a fresh text nor a number, as with `POST /orders/7/pay`.
+    pub fn only_names_item(&self) -> bool {
+        let is_typed = |slot: &Slot| {
+            let is_number = || self.text_of(slot).contains(|it: char| it.is_ascii_digit());
+            let is_input = matches!(slot.place, Place::Body | Place::Query);
+            is_input && (slot.is_fresh() || slot.is_constant() && is_number())
+        };
+        self.flow.steps().get(self.step).is_some_and(|it| !it.slots().any(is_typed))
+    }
+
     /// Its cookies and the values that it has taken, as far as they are long enough for tokens.
     ///
     /// A cookie that it has had `earlier` does not count, since some frameworks encrypt a session anew for each answer.

@@ -15,6 +15,7 @@ use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned};
 use super::errors::{Errors, Finding};
 use super::faults::Faults;
 use super::levels::{Levels, Resource};
+use super::races::Stall;
 use super::traffic::{Change, Connection, State, Traffic};
 use super::{Mode, REQUESTS, Warnings, unit_of};
 use crate::Manifest;
@@ -222,6 +223,11 @@ impl Watch {
     /// conflict with another user would be.
     pub(crate) fn has_only_stalled(&self) -> bool {
         self.faults.stall.is_brief() && self.errors.crowded.is_none()
+    }
+
+    /// True if the run has had no fault but one stall, during which no server has given up a connection.
+    pub(crate) fn is_calm(&self) -> bool {
+        self.faults.stall != Stall::Worse
     }
 
     /// The facts of the fault-free run that the checkers of seeds need. Checkers that only warn add nothing to logs.

@@ -274,7 +274,7 @@ impl<'m> Witness<'m> {
             latest = ledger.and_then(|it| it.latest);
             forked = ledger
                 .and_then(|it| it.trip.as_ref())
-                .filter(|it| it.fork().is_some())
+                .filter(|it| it.has_one_user())
                 .map(Trip::numbers);
         });
         let ((id, number), position) = (latest?, self.account.requests.len());

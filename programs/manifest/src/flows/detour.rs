@@ -8,10 +8,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
-use stormglass_flows::{Replay, Sign};
+use stormglass_flows::{Flow, Replay, Sign, Step};
 
-use super::study::Studied;
+use super::study::{INTERNAL_ERROR, Studied};
 use crate::automatic::footprint::census::{Column, Quantity};
+use crate::automatic::footprint::values::Place;
 use crate::protocol::body;
 use crate::requests::{Request, Text};
 
@@ -53,6 +54,34 @@ pub(crate) enum Detour {
     Resends(usize),
     /// The user sends this step in a [burst](super::burst), and makes no later one.
     Floods(usize),
+    /// The user stops before two writes, and resumes with the one at this position. The other takes the place of the second user.
+    Crosses(Crossing, usize),
+}
+
+/// Two writes of one user that are both due after the steps between them, such as a further item and the checkout.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub(crate) struct Crossing {
+    pub(crate) first: usize,
+    pub(crate) second: usize,
+    /// The user has made the first one in its turn, and makes it again. Otherwise the user has postponed it.
+    pub(crate) is_repeated: bool,
+}
+
+impl Crossing {
+    /// The steps that the user makes before both. The reads after a postponed write would miss its result.
+    pub(super) fn course(self, flow: &Flow) -> impl Iterator<Item = usize> {
+        let is_made = move |(nth, step): &(usize, &Step)| {
+            self.is_repeated || *nth < self.first || *nth > self.first && !step.is_query()
+        };
+        flow.steps().iter().enumerate().take(self.second).filter(is_made).map(|it| it.0)
+    }
+
+    /// The replays that send both writes after that course. The number decides the texts of a repetition.
+    pub(super) fn rivals(self, ready: &Replay, number: u64) -> Option<[Replay; 2]> {
+        let first =
+            if self.is_repeated { ready.another(self.first, number) } else { ready.at(self.first) };
+        Some([first?, ready.at(self.second)?])
+    }
 }
 
 /// The steps by which a user makes [another item](Replay::another).
@@ -103,6 +132,7 @@ pub(crate) struct Detours {
     pub(crate) edges: Vec<(usize, Edge)>,
     pub(crate) limits: Vec<Limit>,
     pub(crate) pairs: Vec<Pair>,
+    pub(crate) conflicts: Vec<Conflict>,
     pub(crate) breakage: Option<Breakage>,
     /// A step of which no request is answered in a burst.
     pub(crate) jam: Option<usize>,
@@ -134,6 +164,8 @@ pub(crate) struct Page {
 pub(crate) struct Order {
     pub(crate) first: usize,
     pub(crate) second: usize,
+    /// The second has succeeded.
+    pub(crate) can_overtake: bool,
     /// Both have succeeded.
     pub(crate) is_possible: bool,
     /// The step that has failed.
@@ -154,6 +186,24 @@ pub(crate) struct Pair {
     pub(crate) surplus: Vec<(Quantity, i128)>,
     /// The reads that have shown both items.
     pub(crate) reads: Vec<usize>,
+}
+
+/// The writes of a crossing, which have taken turns in both orders.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Conflict {
+    pub(crate) crossing: Crossing,
+    pub(crate) turns: [Turns; 2],
+}
+
+/// The outcome of one of those orders.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Turns {
+    /// True for each of the two writes that has succeeded.
+    pub(crate) successes: [bool; 2],
+    /// The changes beyond the footprints of the answered steps.
+    pub(crate) surplus: Vec<(Quantity, i128)>,
+    /// The places that have the texts of the replay.
+    pub(crate) kept: BTreeSet<Place>,
 }
 
 /// A step that gets this status once an earlier write has succeeded twice.
@@ -178,6 +228,7 @@ pub(crate) struct Limit {
 #[derive(Clone, Debug)]
 pub(crate) struct Trip {
     pub(crate) flow: usize,
+    pub(crate) number: u64,
     pub(crate) detours: Vec<Detour>,
     /// The replay after its latest answer.
     pub(crate) replay: Replay,
@@ -185,7 +236,7 @@ pub(crate) struct Trip {
     pub(crate) earlier: Option<Replay>,
     /// The step that was open when the latest detour began.
     pub(crate) open: usize,
-    /// The answers to its steps since the first detour, and those to the further requests of its user.
+    /// The answers to its steps since the first detour, and those to the further requests and the second item of its user.
     pub(crate) answers: [Vec<Reply>; 2],
     /// The preparation of an edge has failed.
     pub(crate) is_unprepared: bool,
@@ -204,7 +255,7 @@ pub(crate) struct Reply {
 impl Trip {
     /// The numbers of its replay, and of that of a second user.
     pub(crate) fn numbers(&self) -> [u64; 2] {
-        [0, SECOND].map(|it| self.replay.number().wrapping_add(it))
+        [0, SECOND].map(|it| self.number.wrapping_add(it))
     }
 
     /// True if it only adds a second user, who makes the steps in their usual order.
@@ -222,6 +273,11 @@ impl Trip {
 
     pub(crate) fn fork(&self) -> Option<Fork> {
         if let Detour::Forks(it) = *self.detours.first()? { Some(it) } else { None }
+    }
+
+    /// True if the second of its [numbers](Self::numbers) is no other user.
+    pub(crate) fn has_one_user(&self) -> bool {
+        matches!(self.detours.first(), Some(Detour::Forks(_) | Detour::Crosses(..)))
     }
 
     /// The replay of its second item, if the last step of that has succeeded.
@@ -248,5 +304,21 @@ impl Studied {
             return None;
         };
         self.detours[trip.flow].pairs.iter().find(|it| it.fork == fork && !trip.is_unprepared)
+    }
+
+    /// The outcomes in turns of the two writes that have raced in a run, with the [successes](Turns::successes) of that race.
+    pub(crate) fn conflict_of(&self, trip: &Trip) -> Option<(&Conflict, [bool; 2])> {
+        let [Detour::Crosses(crossing, stalled), Detour::Resumes, Detour::Second] =
+            trip.detours[..]
+        else {
+            return None;
+        };
+        let all = &self.detours[trip.flow].conflicts;
+        let conflict = all.iter().find(|it| it.crossing == crossing && !trip.is_unprepared)?;
+        let has_succeeded = |step| match &trip.answers[usize::from(step != stalled)][..] {
+            [Reply { status: 1..INTERNAL_ERROR, success, .. }] => Some(success.is_some()),
+            _ => None,
+        };
+        Some((conflict, [has_succeeded(crossing.first)?, has_succeeded(crossing.second)?]))
     }
 }

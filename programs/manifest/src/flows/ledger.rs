@@ -45,6 +45,7 @@ pub(crate) struct Ledger {
     /// The flow and the number of each replay whose steps have all succeeded.
     pub(crate) whole: Vec<(usize, u64)>,
     pub(crate) trip: Option<Trip>,
+    pub(crate) stranded: Option<Stranded>,
     /// The refusals of one client, in their order.
     pub(crate) refusals: Vec<Refusal>,
     /// The replays of one client that wait for an answer, by their numbers.
@@ -69,6 +70,15 @@ pub(crate) struct Refusal {
     pub(crate) status: u16,
     /// A repetition of the request does not get that status either.
     pub(crate) is_unusual_if_repeated: bool,
+}
+
+/// A replay whose user has left after the errors of a step.
+#[derive(Clone, Debug)]
+pub(crate) struct Stranded {
+    pub(crate) step: StepId,
+    pub(crate) replay: Replay,
+    /// The status of the answer to the last attempt.
+    pub(crate) status: Option<u16>,
 }
 
 /// A bad answer, and the number of the replay that has got it.
@@ -105,9 +115,12 @@ impl Ledger {
 
     /// True if a request has failed and may have been sent again, or if a double click has sent one twice.
     pub(crate) fn has_repetitions(&self) -> bool {
-        !self.errors.is_empty()
-            || !self.doubled.is_empty()
-            || self.tallies.values().any(|it| it.unanswered > 0)
+        !self.errors.is_empty() || !self.doubled.is_empty() || self.unanswered() > 0
+    }
+
+    /// Number of the steps that were sent, and have not succeeded.
+    pub(crate) fn unanswered(&self) -> u32 {
+        self.tallies.values().map(|it| it.unanswered).sum()
     }
 
     pub(super) fn tally(&mut self, step: StepId) -> &mut Tally {
@@ -127,6 +140,7 @@ impl Ledger {
         self.foreign.extend(other.foreign.clone());
         self.whole.extend(&other.whole);
         self.trip = self.trip.take().or(other.trip.clone());
+        self.stranded = self.stranded.take().or(other.stranded.clone());
         self.doubled.extend(&other.doubled);
         self.reached.extend(&other.reached);
         self.errors.extend(other.errors.clone());

@@ -23,9 +23,10 @@ use stormglass_simulator::Counters;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
 
 pub(crate) use self::double::double_click;
-pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId};
+pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId, Stranded};
 use crate::Manifest;
 use crate::http::Endpoint;
+use crate::manifest::Role;
 
 /// The group of the node that [compares the data](crate::automatic::footprint::checker).
 pub(crate) const CHECKER: &str = "stormglass-data";
@@ -146,6 +147,13 @@ impl Manifest {
         let has_old_side =
             self.operators.platform.deploy.as_ref().is_some_and(|it| it.has_old_side);
         self.data_checker().is_some() && !has_old_side
+    }
+
+    /// True if a command of the user judges runs. It would notice a change of the data that no client has made.
+    pub(crate) fn has_own_checks(&self) -> bool {
+        let checks =
+            self.groups.iter().filter(|it| matches!(it.role, Role::Anytime | Role::Finally));
+        checks.flat_map(|it| &it.nodes).any(|it| !it.run.words.is_empty())
     }
 
     /// The node that compares the data with the footprints of the flows.

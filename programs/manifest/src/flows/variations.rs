@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_flows::{Once, Step};
 use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
 
-use super::detour::{Detour, Detours, Edge, Order, Page, Pair};
+use super::detour::{Conflict, Crossing, Detour, Detours, Edge, Order, Page, Pair};
 use super::study::Studied;
 use super::{Flows, StepId};
 
@@ -89,7 +89,15 @@ impl Detours {
         let forks = self.pairs.iter().map(|&Pair { fork, .. }| {
             (fork.step, fork.earlier.into(), Detour::Forks(fork), Detour::Second)
         });
-        edges.chain(forks).map(|(step, seconds, first, rival)| {
+        let crossings = self.conflicts.iter().flat_map(|&Conflict { crossing, .. }| {
+            let Crossing { first, second, is_repeated } = crossing;
+            // A write is stalled anyway while the next one overtakes it.
+            let is_covered = !is_repeated
+                && self.orders.iter().any(|it| (it.first, it.second) == (first, second));
+            let stalled = [second].into_iter().chain((!is_covered).then_some(first));
+            stalled.map(move |step| (step, 0, Detour::Crosses(crossing, step), Detour::Second))
+        });
+        edges.chain(forks).chain(crossings).map(|(step, seconds, first, rival)| {
             let occasion = Occasion::Prepared(Duration::from_secs(seconds));
             (step, occasion, vec![first, Detour::Resumes, rival])
         })

@@ -19,7 +19,7 @@ use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Viola
 
 use self::node::Server;
 use crate::change::Change;
-use crate::checkers::Node;
+use crate::checkers::{Checkers, Node};
 use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
 use crate::protocol::body;
 use crate::scenario::Simulated;
@@ -102,7 +102,8 @@ impl Manifest {
 
     pub(crate) fn with_outside(&self, programs: Simulated) -> Simulated {
         match self.outside {
-            Some(_) => programs.finally(ONCE, |world| verdict(world)),
+            Some(_) => programs
+                .finally(ONCE, |world| verdict(world).and(Checkers::verdict(world.ghost(), ONCE))),
             None => programs,
         }
     }
@@ -190,12 +191,17 @@ fn verdict(cluster: &Cluster<Node>) -> Verdict {
     let mut harmful =
         ledger.repeats().into_iter().filter(|it| it.repetition == Repetition::Harmful);
     let found = harmful.find_map(|it| Some((it.effect, server.host_of(it.effect.caller)?)));
-    let Some((Effect { pattern, open_request, .. }, host)) = found else { return Ok(()) };
+    let Some((call, host)) = found else { return Ok(()) };
+    let cause = "after a lost or late answer, without the same idempotency key";
+    Err(repetition(call, &format!("{host} has repeated it {cause}")))
+}
+
+/// The violation for a call that has taken effect twice.
+pub(crate) fn repetition(Effect { pattern, open_request, .. }: &Effect, cause: &str) -> Violation {
     let detail = format!(
-        "`{pattern}` has taken effect twice: {host} has repeated it after a lost or late answer, without the same \
-         idempotency key. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
+        "`{pattern}` has taken effect twice: {cause}. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
     );
-    Err(Violation::new(detail).because(pattern).shown_by(open_request.map(CallId)))
+    Violation::new(detail).because(pattern).shown_by(open_request.map(CallId))
 }
 
 /// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.

@@ -49,6 +49,17 @@ fn pair_as_in_turns<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Pair> {
     (successes + usize::from(pair.is_limited) == 2).then_some(pair)
 }
 
+/// The footprints of an order of steps that makes these further changes.
+fn with_surplus<'f>(
+    mut footprints: Cow<'f, Footprints>,
+    surplus: &[(Quantity, i128)],
+) -> Cow<'f, Footprints> {
+    for measure in &mut footprints.to_mut().measures {
+        measure.base += surplus.iter().find(|it| it.0 == measure.quantity).map_or(0, |it| it.1);
+    }
+    footprints
+}
+
 /// Allows the `surplus` of two items in turns. A row that only the first one makes must not be made twice.
 /// Any other surplus may depend on their order.
 fn allow_surplus(footprints: &mut Footprints, surplus: &[(Quantity, i128)]) {
@@ -114,7 +125,17 @@ fn forbid_repetition(footprints: &mut Footprints, step: StepId, logs: &BTreeSet<
     }
 }
 
-impl Outcome<'_> {
+impl<'o> Outcome<'o> {
+    pub(super) fn new(
+        (flows, read): (&'o Flows, &'o [Arc<Flow>]),
+        studied: &'o Studied,
+        base: &'o Snapshot,
+        round: &'o Round,
+        totals: &'o Totals,
+    ) -> Self {
+        Outcome { flows, read, studied, round, totals, base, written: OnceCell::new() }
+    }
+
     /// The footprints of which any one may explain the data. There are none if the right data are unknown.
     pub(super) fn footprints(&self) -> Vec<Cow<'_, Footprints>> {
         let usual = self.studied.footprints.valid_for(&self.round.ledger);
@@ -122,6 +143,12 @@ impl Outcome<'_> {
         let Some(trip @ &Trip { flow, .. }) = self.round.ledger.trip.as_ref() else {
             return vec![own];
         };
+        if let Some((conflict, successes)) = self.studied.conflict_of(trip) {
+            // A job may run before, between or after both writes.
+            own.to_mut().measures.retain(|it| !usual.is_late(it));
+            let alike = conflict.turns.iter().filter(|it| it.successes == successes);
+            return alike.map(|it| with_surplus(own.clone(), &it.surplus)).collect();
+        }
         match (&trip.detours[..], order_of(self.studied, trip)) {
             _ if trip.has_usual_order() => {}
             _ if let Some(pair) = pair_as_in_turns(self.studied, trip) => {
@@ -145,11 +172,7 @@ impl Outcome<'_> {
             (_, Some(Order { surplus, end, .. }))
                 if *end == trip.replay.step() || surplus.is_empty() =>
             {
-                for measure in &mut own.to_mut().measures {
-                    measure.base +=
-                        surplus.iter().find(|it| it.0 == measure.quantity).map_or(0, |it| it.1);
-                }
-                return vec![usual, own];
+                return vec![usual, with_surplus(own, surplus)];
             }
             _ => return Vec::new(),
         }
@@ -200,6 +223,7 @@ impl Outcome<'_> {
             .chain(self.of_dip(trip))
             .chain(self.of_edge(trip))
             .chain(self.of_pair(trip))
+            .chain(self.of_conflict(trip))
             .chain(self.of_repetition(trip))
             .collect()
     }

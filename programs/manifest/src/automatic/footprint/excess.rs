@@ -7,7 +7,7 @@ use super::detours::Outcome;
 use super::finding::Finding;
 use crate::flows::StepId;
 use crate::flows::burst::{SILENCE, SIZE};
-use crate::flows::detour::{Breakage, Detour, Edge, Fork, Trip};
+use crate::flows::detour::{Breakage, Conflict, Detour, Edge, Fork, Trip};
 
 /// The status for a login that is gone.
 const UNAUTHORIZED: u16 = 401;
@@ -81,6 +81,23 @@ impl Outcome<'_> {
         let finding = Finding::of(Flaw::OverLimit, (self.flows, step), "", harm, vec![fact]);
         let own = self.studied.footprints.measures.iter().filter(|it| it.effect(step).first != 0);
         Some(own.map(|it| it.quantity.owner()).fold(finding, Finding::in_table))
+    }
+
+    /// Two writes have both succeeded, although each refuses the other in turns.
+    pub(super) fn of_conflict(&self, trip @ &Trip { flow, .. }: &Trip) -> Option<Finding> {
+        let (Conflict { crossing, turns }, both @ [true, true]) = self.studied.conflict_of(trip)?
+        else {
+            return None;
+        };
+        (turns.iter().all(|it| it.successes != both) && !self.has_open_work(|_| true))
+            .then_some(())?;
+        let [first, second] = [crossing.first, crossing.second].map(|step| StepId { flow, step });
+        let other = self.flows.operation(first);
+        let harm = format!("succeeds together with {other}");
+        let fact = "in turns, the later of the two is refused".to_owned();
+        let finding = Finding::of(Flaw::OverLimit, (self.flows, second), &other, harm, vec![fact]);
+        let own = self.studied.footprints.works.iter().filter(|it| [first, second].contains(&it.0));
+        Some(own.flat_map(|it| &it.1.tables).fold(finding, |it, table| it.in_table(table)))
     }
 
     pub(super) fn of_repetition(&self, trip @ &Trip { flow, .. }: &Trip) -> Option<Finding> {

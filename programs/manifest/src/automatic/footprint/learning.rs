@@ -5,6 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_flows::Replay;
+use stormglass_outside::{MAIL, Repetition};
+
 use super::census::{Census, Column, ONE, Quantity};
 use super::conduct::Conduct;
 use super::model::{Effect, Footprints, Measure, Rule};
@@ -37,6 +40,9 @@ pub(crate) struct Trials {
     /// The further trials only repeat the steps of the earlier ones.
     pub(crate) is_repeating: bool,
     doubled: BTreeMap<Quantity, StepId>,
+    /// The tables from which the refused repetition of a step removes the rows of its first request.
+    undone: BTreeSet<(StepId, String)>,
+    irrevocable: BTreeSet<StepId>,
 }
 
 impl Trials {
@@ -49,6 +55,9 @@ impl Trials {
         }
         for call in made_by_two_nodes(&change.calls) {
             self.doubled.entry(Quantity::of_call(call)).or_insert(step);
+        }
+        if change.calls.iter().any(|it| it.repetition == Repetition::Harmful && !it.has_key) {
+            self.irrevocable.insert(step);
         }
         self.at_rest.add(&change, self.is_repeating);
         self.firsts.insert(step, change.amounts);
@@ -68,15 +77,55 @@ impl Trials {
         self.numbers.extend(change.numbers.iter().filter(&counts).cloned());
     }
 
-    pub(crate) fn add_repetition(&mut self, step: StepId, method: &str, change: Change) {
+    /// Adds the change that the repetition of a replay's current step has made, with the status of its answer.
+    pub(crate) fn add_repetition(
+        &mut self,
+        step: StepId,
+        (replay, status): (&Replay, Option<u16>),
+        change: Change,
+    ) {
         self.at_rest.add(&change, self.is_repeating);
-        let mut amounts = change.amounts.clone();
-        for (sum, amount) in change.amounts.iter().filter(|it| it.0.is_sum()) {
-            if self.must_not_repeat((step, method), sum, &change.amounts) {
-                amounts.add(sum.clone(), amount.wrapping_neg());
-            }
+        let (method, again) = (replay.flow().steps()[step.step].method(), &change.amounts);
+        let first = self.firsts.get(&step).cloned().unwrap_or_default();
+        // The second use of a token may rightly revoke the result of the first.
+        let is_refused = matches!(status, Some(400..500)) && !replay.spends_token();
+        let is_complete = replay.only_names_item() && self.has_moved_once(&first, again);
+        let mut amounts = again.clone();
+        for (quantity, amount) in again.iter() {
+            let repeats = amount.signum() == first.amount(quantity).signum();
+            let is_forbidden = match quantity {
+                Quantity::Rows(table) if is_refused && amount < 0 && first.amount(quantity) > 0 => {
+                    self.undone.insert((step, table.clone()));
+                    false
+                }
+                Quantity::Calls { may_repeat, .. } => is_complete && repeats && !may_repeat,
+                Quantity::Sum(_) => {
+                    is_complete && repeats && amount.abs() != ONE
+                        || self.must_not_repeat((step, method), quantity, again)
+                }
+                _ => false,
+            };
+            amounts.add(quantity.clone(), amount.wrapping_neg() * i128::from(is_forbidden));
         }
         self.repetitions.insert(step, amounts);
+    }
+
+    /// True if the `first` request takes an existing row out of a state or raises its flag, and its repetition does not.
+    fn has_moved_once(&self, first: &Census, again: &Census) -> bool {
+        first.iter().any(|(quantity, amount)| {
+            let has_moved = match quantity {
+                Quantity::Word(..) => amount < 0,
+                Quantity::Sum(column) => amount == ONE && self.numbers.contains(column),
+                _ => false,
+            };
+            let has_same_rows = quantity.rows().is_some_and(|it| first.amount(&it) == 0);
+            has_moved && has_same_rows && again.amount(quantity) == 0
+        })
+    }
+
+    /// True if the refused repetition of a step removes rows of a quantity's table that its first request has added.
+    pub(crate) fn is_undone_by_repetition(&self, step: StepId, quantity: &Quantity) -> bool {
+        self.undone.contains(&(step, quantity.owner().to_owned()))
     }
 
     /// True if a repetition finds its work done, and so must not change a sum `again`.
@@ -194,8 +243,16 @@ impl Trials {
         let calls =
             self.quantities().into_iter().chain(conduct.restless.clone()).filter(Quantity::is_call);
         let (calls, doubled) = (calls.map(|it| it.place()).collect(), doubled.collect());
-        let mut footprints =
-            Footprints { measures, works, states, calls, doubled, ..Footprints::default() };
+        let irrevocable = self.irrevocable.clone();
+        let mut footprints = Footprints {
+            measures,
+            works,
+            states,
+            calls,
+            doubled,
+            irrevocable,
+            ..Footprints::default()
+        };
         footprints.begin_with(base);
         footprints
     }
@@ -203,6 +260,10 @@ impl Trials {
     fn measure(&self, quantity: Quantity, conduct: &Conduct) -> Measure {
         let effects = self.firsts.iter().map(|(&step, change)| {
             let again = self.repetitions.get(&step).unwrap_or(change).amount(&quantity);
+            // A refusal may end a session, but must not destroy the work of the first request.
+            let is_harm = self.is_undone_by_repetition(step, &quantity)
+                && !conduct.tokens.contains(quantity.owner());
+            let again = if is_harm { 0 } else { again };
             let stage = conduct.stages.get(&(step, quantity.clone())).copied().unwrap_or(u32::MAX);
             Effect { step, first: change.amount(&quantity), again, stage }
         });
@@ -230,9 +291,12 @@ impl Trials {
 impl Measure {
     fn fits(&self, tests: &[(Ledger, Census)]) -> bool {
         let mut changes = self.effects.iter().flat_map(|it| [it.first, it.again]);
-        changes.all(|change| change.unsigned_abs() < LARGEST_CHANGE)
-            && tests
-                .iter()
-                .all(|(steps, it)| self.allowed(steps).contains(it.amount(&self.quantity)))
+        // Two workers may send one mail even in the study. A run then shows that.
+        let is_mail = self.quantity.is_call() && self.quantity.owner() == MAIL;
+        let fits = |(steps, change): &(Ledger, Census)| {
+            let (allowed, amount) = (self.allowed(steps), change.amount(&self.quantity));
+            allowed.contains(amount) || is_mail && amount > allowed.high
+        };
+        changes.all(|change| change.unsigned_abs() < LARGEST_CHANGE) && tests.iter().all(fits)
     }
 }

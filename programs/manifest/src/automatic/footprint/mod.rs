@@ -15,14 +15,18 @@
 //! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
 //! | `residue` | describes that defect in the application's terms |
 //! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
-//! | `serials` | finds the columns that number their rows, and a number that two rows have |
+//! | `serials` | finds the columns that number their rows or carry a balance on, and the rows that break their sequence |
 //! | `rows` | the findings about those texts, files and numbers |
-//! | `detours` | the right outcomes if a user has left the course of a flow |
+//! | `detours`, `excess` | the right outcomes if a user has left the course of a flow |
+//! | `copies` | the outside calls that recur |
+//! | `blocked` | the step that keeps failing for a user who comes back |
 //! | `checker`, `round`, `finding` | the agent that does so after the faults, until the system has caught up |
 
+mod blocked;
 pub(crate) mod census;
 pub(crate) mod checker;
 pub(crate) mod conduct;
+mod copies;
 mod detours;
 mod difference;
 mod excess;

@@ -27,6 +27,8 @@ pub(crate) struct Footprints {
     pub(crate) doubled: Vec<(StepId, Quantity)>,
     /// The steps that are events of a provider.
     pub(crate) events: BTreeSet<StepId>,
+    /// The steps that make a harmful call without an idempotency key. After an error, only a person can tell its outcome.
+    pub(super) irrevocable: BTreeSet<StepId>,
 }
 
 /// A quantity, and the changes that steps make to it.
@@ -138,17 +140,35 @@ impl Footprints {
         self.works.iter().map(|it| it.0)
     }
 
+    fn work(&self, step: StepId) -> Option<&Work> {
+        self.works.iter().find(|it| it.0 == step).map(|it| &it.1)
+    }
+
+    /// True if two steps write to the same table.
+    pub(crate) fn share_table(&self, one: StepId, other: StepId) -> bool {
+        let both = self.work(one).zip(self.work(other));
+        both.is_some_and(|(one, other)| !one.tables.is_disjoint(&other.tables))
+    }
+
+    /// True if the background work of any step changes a quantity.
+    pub(super) fn is_late(&self, measure: &Measure) -> bool {
+        measure.effects.iter().any(|effect| {
+            let work = self.work(effect.step);
+            work.is_some_and(|it| it.has_background && effect.stage >= it.prompt_commits)
+        })
+    }
+
     /// True if a step has a later commit that changes no compared quantity, as when it gives a row another parent.
     pub(crate) fn has_unseen_commit(&self, step: StepId) -> bool {
-        let commits = self.works.iter().find(|it| it.0 == step).map_or(0, |it| it.1.prompt_commits);
+        let commits = self.work(step).map_or(0, |it| it.prompt_commits);
         (1..commits).any(|stage| self.measures.iter().all(|it| it.effect(step).stage != stage))
     }
 
     /// The compared rows and sums that a step lowers in passing.
     pub(crate) fn dips_of(&self, step: StepId) -> impl Iterator<Item = &Measure> {
-        let work = self.works.iter().find(|it| it.0 == step);
+        let work = self.work(step);
         self.measures.iter().filter(move |it| {
-            it.rule == Rule::Exact && work.is_some_and(|(_, own)| own.dips.contains(&it.quantity))
+            it.rule == Rule::Exact && work.is_some_and(|own| own.dips.contains(&it.quantity))
         })
     }
 

@@ -159,7 +159,7 @@ impl<'r> Run<'r> {
     }
 
     /// Number of the double clicks that may have come after a later step had undone their step, as a logout undoes a login.
-    fn late_clicks(&self, step: StepId) -> u32 {
+    pub(super) fn late_clicks(&self, step: StepId) -> u32 {
         let is_undone_by = |reached: usize| {
             self.footprints.measures.iter().any(|measure| {
                 let mut later = measure
@@ -273,16 +273,17 @@ impl<'r> Run<'r> {
         let taken = sums.filter(|it| it.effect(step).first.signum() == sign);
         // An application that has tried again, or has cancelled at the provider, has dealt with a lost answer.
         let has_retried = self.signs.values().any(|it| it.renumbered > 0);
-        let host = |call: &Quantity| call.owner().split([' ', '/']).nth(1).map(str::to_owned);
-        let new = self
-            .census
-            .quantities()
-            .filter(|it| it.is_call() && !self.footprints.calls.contains(it.owner()));
-        let cancelled = Vec::from_iter(new.map(host));
-        let open = calls.into_iter().filter(|it| {
-            it.is_atomic() && !has_retried && !cancelled.contains(&host(&it.quantity))
-        });
+        let open = calls
+            .into_iter()
+            .filter(|it| it.is_atomic() && !has_retried && !self.may_be_cancelled(&it.quantity));
         taken.chain(open).map(|it| &it.quantity).collect()
+    }
+
+    /// True if the host of a call has got another one that it never gets without faults.
+    pub(super) fn may_be_cancelled(&self, call: &Quantity) -> bool {
+        let host = |call: &Quantity| call.owner().split([' ', '/']).nth(1).map(str::to_owned);
+        let mut calls = self.census.quantities().filter(|it| it.is_call());
+        calls.any(|it| !self.footprints.calls.contains(it.owner()) && host(it) == host(call))
     }
 
     /// The states that the background work of a step sets. A row in a log of errors does not excuse a false success.

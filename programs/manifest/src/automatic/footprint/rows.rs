@@ -1,5 +1,8 @@
 //! Finds the rows whose texts, numbers, states or files are not those of requests in turns.
 
+use std::borrow::Cow;
+use std::collections::BTreeSet;
+
 use stormglass_findings::Flaw;
 use stormglass_flows::Replay;
 use stormglass_stores::Cell;
@@ -8,9 +11,9 @@ use super::census::{Column, Quantity};
 use super::detours::{Outcome, order_of};
 use super::finding::Finding;
 use super::round::Round;
-use super::serials::duplicate;
+use super::serials::{Balance, duplicate};
 use super::snapshot::Row;
-use super::values::names_in;
+use super::values::{Place, lost, names_in};
 use crate::automatic::Automatic;
 use crate::flows::StepId;
 use crate::flows::detour::{Detour, Trip};
@@ -26,21 +29,32 @@ impl Outcome<'_> {
         self.written.get_or_init(|| self.round.snapshot.written_since(self.base))
     }
 
-    /// The texts of whole replays that their rows lack. A table with accepted findings may lack any.
-    pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
-        let (Round { ledger, snapshot, .. }, mut all) = (self.round, Vec::new());
+    /// The replays whose steps have succeeded, each with its flow, its number, and the places that must have its texts.
+    fn acknowledged(&self) -> Vec<(usize, u64, Cow<'_, BTreeSet<Place>>)> {
+        let (ledger, kept) = (&self.round.ledger, &self.studied.values.kept);
+        if let Some(trip) = &ledger.trip
+            && let Some((conflict, both @ [true, true])) = self.studied.conflict_of(trip)
+        {
+            let alike = conflict.turns.iter().filter(|it| it.successes == both);
+            let kept = alike.map(|it| it.kept.clone()).reduce(|all, it| &all & &it);
+            return Vec::from_iter(kept.map(|it| (trip.flow, trip.number, Cow::Owned(it))));
+        }
         let is_usual = |it: &Trip| {
             it.has_usual_order()
                 || matches!(it.detours[..], [Detour::Redelivers(_)])
                 || order_of(self.studied, it).is_some_and(|it| it.has_usual_values)
         };
-        for &(flow, number) in ledger
-            .whole
-            .iter()
-            .filter(|it| ledger.trip.iter().all(is_usual) && !ledger.doubled.contains_key(&it.1))
-        {
+        let whole = ledger.whole.iter().filter(|it| !ledger.doubled.contains_key(&it.1));
+        let usual = whole.filter(|_| ledger.trip.iter().all(is_usual));
+        usual.filter_map(|&(flow, it)| Some((flow, it, Cow::Borrowed(kept.get(flow)?)))).collect()
+    }
+
+    /// The texts of those replays that their rows lack. A table with accepted findings may lack any.
+    pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
+        let mut all = Vec::new();
+        for (flow, number, kept) in self.acknowledged() {
             let replay = Replay::new(self.read[flow].clone(), number);
-            for (nth, column) in self.studied.values.lost(flow, &replay, snapshot) {
+            for (nth, column) in lost(&kept, &replay, &self.round.snapshot) {
                 if !is_accepted(automatic, &column) && !self.may_lack_texts(&column) {
                     let (quantity, (step, text)) =
                         (Quantity::Filled(column), replay.texts().swap_remove(nth));
@@ -101,6 +115,21 @@ impl Outcome<'_> {
             Some(Finding::of(Flaw::OverLimit, at, &place, harm, vec![fact]).in_table(table))
         };
         self.studied.values.serials.iter().filter_map(finding).collect()
+    }
+
+    /// The running balances that have skipped a row.
+    pub(super) fn broken_balances(&self, automatic: &Automatic) -> Vec<Finding> {
+        let finding = |balance @ Balance { column, amount, .. }: &Balance| {
+            let Column { table, name } = column;
+            let has_broken = balance.is_broken(&self.round.snapshot, self.base);
+            (has_broken && !self.has_open_work(|_| true) && !is_accepted(automatic, column))
+                .then_some(())?;
+            let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
+            let harm = format!("breaks the running total in {place}");
+            let fact = format!("in turns, each row adds its {amount} to the {name} of another row");
+            Some(Finding::of(Flaw::Lost, at, &place, harm, vec![fact]).in_table(table))
+        };
+        self.studied.values.balances.iter().filter_map(finding).collect()
     }
 
     /// The exclusive states that several rows have. A step without an answer may have stopped between two of them.

@@ -1,7 +1,8 @@
-//! Finds the columns that give each row the next number, as for invoices or a running balance.
+//! Finds the columns that give each row the next number, as for invoices, or that carry a balance on.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
+use serde::{Deserialize, Serialize};
 use stormglass_stores::{Cell, Table};
 
 use super::census::{Column, ONE};
@@ -68,4 +69,75 @@ pub(crate) fn columns(latest: &Snapshot, base: &Snapshot) -> BTreeSet<Column> {
 pub(super) fn duplicate(column: &Column, snapshot: &Snapshot) -> Option<i128> {
     let mut own = tables(snapshot).filter(|it| it.0 == column.table);
     own.find_map(|(_, table)| first_duplicate(&numbers(table, &column.name)))
+}
+
+/// A column in which each row has the sum of its `amount` and of the same column of an earlier row.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Balance {
+    pub(super) column: Column,
+    pub(super) amount: String,
+    /// The [starts](Self::starts) after all trials.
+    usual: usize,
+}
+
+impl Balance {
+    /// The balance and the amount of each row.
+    fn rows(&self, snapshot: &Snapshot) -> Vec<[i128; 2]> {
+        let of_table = |table: &Table| {
+            let position = |name| table.columns.iter().position(|it| it == name);
+            let (balance, amount) = position(&self.column.name).zip(position(&self.amount))?;
+            Some(Vec::from_iter(table.rows.iter().filter_map(|row| {
+                match (&row[balance], &row[amount]) {
+                    (Cell::Number(balance), Cell::Number(amount)) => Some([*balance, *amount]),
+                    _ => None,
+                }
+            })))
+        };
+        let own = tables(snapshot).filter(|it| it.0 == self.column.table);
+        own.filter_map(|it| of_table(it.1)).flatten().collect()
+    }
+
+    /// True if a row since the `base` data has skipped the amount of another one.
+    pub(super) fn is_broken(&self, snapshot: &Snapshot, base: &Snapshot) -> bool {
+        self.starts(snapshot) > self.starts(base).max(self.usual)
+    }
+
+    /// Number of the rows that continue no other row. Each account may begin at 0.
+    fn starts(&self, snapshot: &Snapshot) -> usize {
+        let mut open = BTreeMap::<i128, isize>::new();
+        for [balance, amount] in self.rows(snapshot) {
+            *open.entry(balance.wrapping_sub(amount)).or_default() += 1;
+            *open.entry(balance).or_default() -= 1;
+        }
+        open.remove(&0);
+        open.into_values().filter_map(|it| usize::try_from(it).ok()).sum()
+    }
+}
+
+/// The running balances that many new rows have continued. Those with equal amounts look like ids, and are [serials](columns).
+pub(crate) fn balances(latest: &Snapshot, base: &Snapshot) -> Vec<Balance> {
+    let mut all = Vec::new();
+    for (name, table) in tables(latest).filter(|it| it.1.rows.len() >= FEWEST) {
+        let is_number = |nth: usize| table.rows.iter().all(|it| matches!(it[nth], Cell::Number(_)));
+        let columns = table.columns.iter().enumerate().skip(1);
+        let numbers = columns.filter(|it| is_number(it.0) && !table.foreign_keys.contains(it.1));
+        let numbers = Vec::from_iter(numbers.map(|it| it.1));
+        for (balance, amount) in
+            numbers.iter().flat_map(|it| numbers.iter().map(move |by| (it, by)))
+        {
+            let column = Column { table: name.to_owned(), name: balance.to_string() };
+            let new = Balance { column, amount: amount.to_string(), usual: 0 };
+            all.push(Balance { usual: new.starts(latest), ..new });
+        }
+    }
+    let continues = |it: &Balance, snapshot| {
+        Vec::from_iter(it.rows(snapshot).into_iter().filter(|[sum, by]| sum != by && *by != 0))
+    };
+    all.retain(|it| {
+        let (rows, amounts) = (continues(it, latest), it.rows(latest));
+        rows.len() >= continues(it, base).len() + FEWEST
+            && amounts.iter().any(|it| it[1] != amounts[0][1])
+            && it.usual <= it.starts(base).max(1)
+    });
+    all
 }

@@ -11,6 +11,7 @@ use stormglass_process::internal::Peers;
 use stormglass_stores::Cell;
 
 use super::census::{Column, Quantity};
+use super::serials::Balance;
 use super::snapshot::{Row, Snapshot};
 use crate::flows::StepId;
 use crate::flows::detour::Page;
@@ -37,6 +38,7 @@ pub(crate) struct Values {
     pub(crate) files: Vec<(Column, Stored)>,
     /// The columns that give each row the next number.
     pub(crate) serials: BTreeSet<Column>,
+    pub(crate) balances: Vec<Balance>,
     /// The states and flags that only one row has at a time, such as `live`, each with the step that hands it on.
     pub(crate) exclusive: Vec<(Quantity, StepId)>,
 }
@@ -168,14 +170,13 @@ impl Values {
         foreign_in(answer, replay, fresh)
             .filter(|_| !self.has_shared_pages || !own.is_subset(&replay.signs(answer)))
     }
+}
 
-    /// The places that lack a text of a whole replay.
-    pub(crate) fn lost(&self, flow: usize, replay: &Replay, snapshot: &Snapshot) -> Vec<Place> {
-        let Some(kept) = self.kept.get(flow).filter(|it| !it.is_empty()) else { return Vec::new() };
-        let found =
-            places_of_texts(replay, snapshot, &|table| kept.iter().any(|it| it.1.table == table));
-        kept.difference(&found).cloned().collect()
-    }
+/// Those of some places that lack their text of a replay.
+pub(crate) fn lost(kept: &BTreeSet<Place>, replay: &Replay, snapshot: &Snapshot) -> Vec<Place> {
+    let found =
+        places_of_texts(replay, snapshot, &|table| kept.iter().any(|it| it.1.table == table));
+    kept.difference(&found).cloned().collect()
 }
 
 /// The flaw of a page after its write, with the sign that it has or lacks. A failed write may have had any effect.

@@ -97,16 +97,14 @@ impl Client {
             | Detour::Approaches(..)
             | Detour::Gathers(_)
             | Detour::Forks(_)
+            | Detour::Crosses(..)
             | Detour::Resends(_)
             | Detour::Floods(_) => Some(new.replay.clone()),
             Detour::Resumes => self.errands.parked.take(),
             _ => open,
         };
-        let is_first = self
-            .ledger
-            .trip
-            .as_ref()
-            .is_none_or(|it| (it.flow, it.replay.number()) == (flow, new.number));
+        let is_first =
+            self.ledger.trip.as_ref().is_none_or(|it| (it.flow, it.number) == (flow, new.number));
         own.filter(|it| is_first && it.step().is_some())
     }
 
@@ -128,6 +126,7 @@ impl Client {
                 .take()
                 .filter(|it| it.flow().name() == replay.flow().name()),
             flow,
+            number: new.number,
             detours,
             replay: replay.clone(),
             open,
@@ -156,6 +155,11 @@ impl Client {
                 self.errands.left.extend(self.errands.lowered.clone().map(|it| Errand::Set(it, 0)));
             }
             Detour::Resumes => new.replay = replay,
+            Detour::Second if matches!(trip.detours[0], Detour::Crosses(..)) => {
+                let rival = self.errands.rival.take();
+                self.errands.send(rival);
+                return self.errands.answers.push((new.id, Answer::Done));
+            }
             Detour::Second if matches!(trip.detours[0], Detour::Gathers(_) | Detour::Forks(_)) => {
                 let Some(rival) = self.errands.rival.take() else {
                     return self.errands.answers.push((new.id, remark("no second user waits")));
@@ -183,10 +187,7 @@ impl Client {
     }
 
     fn trip_of(&self, open: &Open) -> Option<&Trip> {
-        self.ledger
-            .trip
-            .as_ref()
-            .filter(|it| (it.flow, it.replay.number()) == (open.flow, open.number))
+        self.ledger.trip.as_ref().filter(|it| (it.flow, it.number) == (open.flow, open.number))
     }
 
     /// True if a replay may rightly get answers that it never gets on its usual course.
@@ -234,7 +235,9 @@ impl Client {
 
     /// Decides the move of a replay before each of its requests, and at its end.
     pub(super) fn turn(&mut self, open: &mut Open, kernel: &mut Kernel, now: Time) -> Turn {
-        if let Some(turn) = self.gather(open).or_else(|| self.fork(open)) {
+        if let Some(turn) =
+            self.gather(open).or_else(|| self.fork(open)).or_else(|| self.cross(open))
+        {
             return turn;
         }
         let Some((detour, last)) =
@@ -389,6 +392,8 @@ impl Client {
             Some(Detour::Overtakes(_) | Detour::Swaps(..)) => {
                 self.errands.early = Some((step, ended))
             }
+            Some(Detour::Second) if has_succeeded => self.ledger.tally(id).answered += 1,
+            Some(Detour::Second) => self.ledger.tally(id).unanswered += 1,
             _ => self.ledger.tally(id).repeated += 1,
         }
     }

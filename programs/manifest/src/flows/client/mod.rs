@@ -22,7 +22,7 @@ use self::detours::{Errands, Turn};
 use super::detour::Detour;
 use super::double::DoubleClick;
 use super::study::Studied;
-use super::{Attempt, Flows, Ledger, Mishap, StepId, unix_time};
+use super::{Attempt, Flows, Ledger, Mishap, StepId, Stranded, unix_time};
 use crate::Manifest;
 use crate::http::Meaning;
 use crate::manifest::Role;
@@ -71,6 +71,8 @@ struct Open {
     sent: u32,
     /// Number of its attempts that have met an error.
     errors: u32,
+    /// The status of the answer to its latest attempt.
+    status: Option<u16>,
     /// The first error of any step.
     first_error: Option<Text>,
     /// The latest write, if it has succeeded and the user has yet to see its result on a page.
@@ -176,6 +178,18 @@ impl Client {
         Some(Some(open.first_error.take().map_or(Answer::Done, late)))
     }
 
+    /// Keeps the first replay that has ended at a step with an error, so that its user can come back.
+    fn note_end(&mut self, open: &Open) {
+        let is_stranded = open.errors > 0 && !self.has_changed_order(open);
+        if let Some(step) = open.replay.step().filter(|_| is_stranded) {
+            self.ledger.stranded.get_or_insert_with(|| Stranded {
+                step: StepId { flow: open.flow, step },
+                replay: open.replay.clone(),
+                status: open.status,
+            });
+        }
+    }
+
     /// Goes through a flow outside of the simulator. `send` waits for a time, and makes a request. Returns true if the last
     /// step has succeeded, and the outcomes of all steps.
     pub(crate) fn replay_with(
@@ -224,6 +238,7 @@ impl Client {
             state,
             sent,
             errors,
+            status: None,
             first_error,
             unseen,
             has_news: false,
@@ -249,6 +264,7 @@ impl Client {
         sent: Time,
     ) -> Result<Duration, Option<Answer>> {
         self.ledger.waiting.remove(&open.number);
+        open.status = ended.as_ref().ok().map(|it| it.status);
         let error = match &ended {
             Ok(response) => (response.status >= 400).then(|| format!("HTTP {}", response.status)),
             Err(Failure::NotSent(_)) => None,
@@ -442,6 +458,7 @@ impl Agent<Request, Answer> for Client {
         let mut all = std::mem::take(&mut self.open);
         all.retain_mut(|open| {
             let Some(answer) = self.play(open, kernel) else { return true };
+            self.note_end(open);
             self.errands.answers.extend(answer.map(|answer| (open.id, answer)));
             false
         });

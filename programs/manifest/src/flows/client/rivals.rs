@@ -55,4 +55,35 @@ impl Client {
         (open.number, open.replay, open.item, open.unseen) = (number, next, Some(item), None);
         Some(Turn::Moved)
     }
+
+    /// Leads the user of a [crossing](Detour::Crosses) to its two writes, and lets the user leave after their race.
+    pub(super) fn cross(&mut self, open: &mut Open) -> Option<Turn> {
+        let trip = self
+            .ledger
+            .trip
+            .as_mut()
+            .filter(|it| (it.flow, it.number) == (open.flow, open.number))?;
+        let Detour::Crosses(crossing, stalled) = *trip.detours.first()? else { return None };
+        let position = open.replay.step().unwrap_or(usize::MAX);
+        if trip.detours.len() > 1 {
+            return (position != stalled || open.errors > 0).then(|| stop("the user leaves"));
+        }
+        trip.is_unprepared |= open.first_error.is_some() || open.has_news;
+        let next = crossing.course(open.replay.flow()).find(|it| *it >= position);
+        match next {
+            Some(step) if step == position => return None,
+            Some(step) if let Some(later) = open.replay.at(step) => {
+                open.replay = later;
+                return Some(Turn::Moved);
+            }
+            Some(_) => {}
+            None => {
+                let mut both = crossing.rivals(&open.replay, trip.numbers()[1]);
+                both.iter_mut().for_each(|it| it.sort_by_key(|it| it.step() != Some(stalled)));
+                (self.errands.parked, self.errands.rival) = both.map(<(_, _)>::from).unzip();
+                trip.answers[0].clear();
+            }
+        }
+        Some(stop("the user pauses before two writes"))
+    }
 }

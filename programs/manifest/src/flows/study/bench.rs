@@ -59,7 +59,7 @@ impl Stuck {
 }
 
 pub(super) struct Bench<'s, 'l> {
-    manifest: &'s Manifest,
+    pub(super) manifest: &'s Manifest,
     flows: &'s Flows,
     laboratory: &'s mut Laboratory<'l>,
     pub(super) survey: Survey,
@@ -82,16 +82,6 @@ struct Watch {
 }
 
 impl<'s, 'l> Bench<'s, 'l> {
-    /// True if a command of the user judges runs. It would notice a lowered limit.
-    pub(super) fn has_own_checks(&self) -> bool {
-        self.manifest
-            .groups
-            .iter()
-            .filter(|it| matches!(it.role, Role::Anytime | Role::Finally))
-            .flat_map(|it| &it.nodes)
-            .any(|it| !it.run.words.is_empty())
-    }
-
     pub(super) fn new(
         manifest: &'s Manifest,
         flows: &'s Flows,

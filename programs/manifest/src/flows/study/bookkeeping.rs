@@ -127,7 +127,8 @@ impl Student<'_, '_> {
                 body: if is_json { "{}".into() } else { Vec::new() },
                 ..request.clone()
             };
-            let is_refused = self.is_read(step) || self.refused_repetitions.contains(&step);
+            let is_refused = self.is_read(step)
+                || matches!(self.in_turns.status_of_repetition(step), Some(400..500));
             for request in
                 [(!request.body.is_empty()).then_some(emptied), is_refused.then_some(request)]
                     .into_iter()
@@ -145,7 +146,8 @@ impl Student<'_, '_> {
                     let is_read = self.is_read(step);
                     let counts = change
                         .quantities()
-                        .filter(|it| is_read || !it.is_sum() || change.amounts.amount(it) > 0);
+                        .filter(|it| is_read || !it.is_sum() || change.amounts.amount(it) > 0)
+                        .filter(|it| !self.trials.is_undone_by_repetition(step, it));
                     self.bench.conduct.attempts.extend(counts);
                 }
             }

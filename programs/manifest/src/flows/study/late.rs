@@ -105,15 +105,14 @@ impl Student<'_, '_> {
 
             let Some(mut replay) = self.after(flow, step.step)? else { return Ok(false) };
             let request = self.bench.request(&mut replay)?;
-            if self.bench.step(&mut replay)?.is_err() {
+            if self.bench.step(&mut replay.clone())?.is_err() {
                 return Ok(false);
             }
-            let method = request.method.clone();
-            self.bench.ask(request)?.ok();
+            let status = self.bench.ask(request)?.ok().map(|it| it.status);
             let change = self.bench.settle(true)?;
             trials.add_repetition(
                 step,
-                &method,
+                (&replay, status),
                 Change { amounts: change.amounts.since(&earlier), ..change },
             );
         }

@@ -10,10 +10,11 @@
 //! | none | the data that change by themselves |
 //! | replays that stop after a write | [work that follows minutes later](late) |
 //! | refused requests | the data that [count attempts](bookkeeping) |
-//! | [reads after each write](pages), [other orders](orders), [limits](edges), [two items](pairs), [repetitions] | the right outcomes of [detours](super::detour) |
+//! | [reads after each write](pages), [other orders](orders), [limits](edges), [two items](pairs), [crossings], [repetitions] | the right outcomes of [detours](super::detour) |
 
 mod bench;
 mod bookkeeping;
+mod crossings;
 mod diagnosis;
 mod edges;
 mod extent;
@@ -62,8 +63,8 @@ const GONE: [u16; 2] = [401, 404];
 struct InTurns {
     /// The steps that have got an error of the server.
     fragile: BTreeSet<StepId>,
-    /// The steps whose repetition has got none.
-    repeatable: BTreeSet<StepId>,
+    /// The status of the answer to each step's repetition.
+    repetitions: Vec<(StepId, u16)>,
     /// The steps that have succeeded although whole replays have followed each earlier write.
     undisturbed: BTreeSet<StepId>,
     /// The first step that has failed. Users then share data or a login.
@@ -73,6 +74,10 @@ struct InTurns {
 impl InTurns {
     fn has_failure(&self) -> bool {
         self.failure.is_some()
+    }
+
+    fn status_of_repetition(&self, step: StepId) -> Option<u16> {
+        self.repetitions.iter().find(|it| it.0 == step).map(|it| it.1)
     }
 
     fn note_failure(&mut self, step: StepId, stuck: &Stuck) {
@@ -142,11 +147,17 @@ impl Studied {
     /// The refusal of a replay's step, if the step never gets this status while requests take turns.
     pub(super) fn refusal(&self, attempt: Attempt, status: u16) -> Option<Refusal> {
         let step = attempt.step;
-        let InTurns { fragile, repeatable, undisturbed, failure } = self.in_turns.as_ref()?;
+        let InTurns { fragile, undisturbed, failure, .. } = self.in_turns.as_ref()?;
         let is_error = status == INTERNAL_ERROR && !fragile.contains(&step);
         let is_loss = GONE.contains(&status) && failure.is_none() && undisturbed.contains(&step);
-        let is_unusual_if_repeated = is_error && repeatable.contains(&step);
+        let is_unusual_if_repeated =
+            is_error && matches!(self.status_of_repetition(step), Some(..INTERNAL_ERROR));
         (is_error || is_loss).then_some(Refusal { attempt, status, is_unusual_if_repeated })
+    }
+
+    /// The status that a step gets if it is repeated after its success.
+    pub(crate) fn status_of_repetition(&self, step: StepId) -> Option<u16> {
+        self.in_turns.as_ref()?.status_of_repetition(step)
     }
 
     /// The form of a step's answer without faults, if that has this status.

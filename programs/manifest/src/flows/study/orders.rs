@@ -7,7 +7,7 @@ use stormglass_flows::{Once, Progress};
 use super::pages::MOST_WRITES;
 use super::student::Student;
 use super::{INTERNAL_ERROR, Studied};
-use crate::automatic::footprint::values::flaw_of_page;
+use crate::automatic::footprint::values::{flaw_of_page, lost};
 use crate::flows::detour::Order;
 use crate::flows::{Ledger, StepId};
 
@@ -85,13 +85,13 @@ impl Student<'_, '_> {
             _ => return Ok(None),
         };
         let mut replay = replay.at(second).unwrap_or(early);
-        let has_passed =
+        let can_overtake =
             replay.answer(answer.status, &answer.headers, &answer.body) == Progress::Next;
-        let is_possible = late.is_ok() && has_passed;
+        let is_possible = late.is_ok() && can_overtake;
         // A step that needs the cookie of the first one cannot overtake it.
         let sets_cookie =
             late.is_ok_and(|it| stormglass_http::header(&it.headers, "set-cookie").is_some());
-        if !has_passed && sets_cookie
+        if !can_overtake && sets_cookie
             || is_possible
                 && self.bench.finish(&mut replay)?.is_some_and(|it| it.is_error_of_server)
         {
@@ -105,12 +105,13 @@ impl Student<'_, '_> {
             .footprints
             .surplus(&Ledger::of_answered(self.steps(flow).filter(is_made)), &change.amounts);
         let mut has_usual_values = !is_possible
-            || end.is_none() && studied.values.lost(flow, &replay, &self.bench.latest).is_empty();
+            || end.is_none()
+                && lost(&studied.values.kept[flow], &replay, &self.bench.latest).is_empty();
         for page in studied.detours[flow].last_pages().filter(|_| is_possible) {
             has_usual_values &= self
                 .look(&replay, page.read)?
                 .is_some_and(|it| flaw_of_page(page, &it, true).is_none());
         }
-        Ok(Some(Order { first, second, is_possible, end, surplus, has_usual_values }))
+        Ok(Some(Order { first, second, can_overtake, is_possible, end, surplus, has_usual_values }))
     }
 }

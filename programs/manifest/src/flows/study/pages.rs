@@ -10,6 +10,7 @@ use super::student::Student;
 use super::waiting::Waiting as _;
 use super::{INTERNAL_ERROR, Studied};
 use crate::automatic::footprint::serials;
+use crate::automatic::footprint::snapshot::Snapshot;
 use crate::automatic::footprint::values::{DENIED, Values, foreign_in, places_of_texts};
 use crate::flows::StepId;
 use crate::flows::detour::Page;
@@ -80,8 +81,9 @@ fn status(signs: &BTreeSet<Sign>) -> Option<u16> {
 }
 
 impl Student<'_, '_> {
-    /// The columns that keep the texts of replays, that name files, or that number their rows.
-    pub(super) fn stored_values(&mut self) -> Result<Values, String> {
+    /// The columns that keep the texts of replays, that name files, or that number their rows. The names in rows count from the
+    /// `earlier` data on.
+    pub(super) fn stored_values(&mut self, earlier: &Snapshot) -> Result<Values, String> {
         self.bench.measure()?;
         let (bench, mut kept) = (&self.bench, Vec::new());
         for read in &self.read {
@@ -97,10 +99,12 @@ impl Student<'_, '_> {
             });
             kept.push(places);
         }
-        self.references.add(&bench.latest.written_since(&bench.survey.base), &bench.file_names());
+        self.references
+            .add(&bench.latest.since(earlier, &bench.survey.base).written, &bench.file_names());
         Ok(Values {
             kept,
             serials: serials::columns(&bench.latest, &bench.survey.base),
+            balances: serials::balances(&bench.latest, &bench.survey.base),
             exclusive: self.trials.exclusive(&bench.latest),
             files: self.references.columns(),
             has_shared_pages: !bench.seen.shared.is_empty(),

@@ -23,7 +23,7 @@ fn pages_of(StepId { flow, step }: StepId, studied: &Studied) -> impl Iterator<I
 }
 
 /// True if the last request of a fork differs even without a new answer.
-fn has_new_text(whole: &Replay, fork: Fork) -> bool {
+pub(super) fn has_new_text(whole: &Replay, fork: Fork) -> bool {
     let request = |it: &Replay| Some(it.at(fork.step)?.request(""));
     whole.another(fork.from, whole.number() + 1).is_some_and(|it| request(&it) != request(whole))
 }

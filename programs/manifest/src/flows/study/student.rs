@@ -11,7 +11,7 @@ use stormglass_http::Response;
 use super::bench::{Bench, Stuck};
 use super::bookkeeping::Visit;
 use super::survey::has_large_table;
-use super::{Extent, INTERNAL_ERROR, InTurns, Studied};
+use super::{Extent, InTurns, Studied};
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::values::References;
 use crate::flows::{Flows, Ledger, StepId};
@@ -27,8 +27,6 @@ pub(super) struct Student<'s, 'l> {
     pub(super) prompt_trials: Trials,
     /// The writes, and the reads that change data.
     pub(super) changes: BTreeSet<StepId>,
-    /// The steps whose repetition gets a status of 4xx.
-    pub(super) refused_repetitions: BTreeSet<StepId>,
     /// The steps that have failed after the repetitions of all earlier ones, each with its status.
     pub(super) broken: BTreeMap<StepId, u16>,
     pub(super) visits: Vec<Visit>,
@@ -49,7 +47,7 @@ pub(super) struct Student<'s, 'l> {
 
 impl<'s, 'l> Student<'s, 'l> {
     pub(super) fn new(flows: &'s Flows, bench: Bench<'s, 'l>) -> Self {
-        let (trials, prompt_trials, changes, refused_repetitions, visits) = Default::default();
+        let (trials, prompt_trials, changes, visits) = Default::default();
         let (forms, marks, read, in_turns, doubts, answers, replays) = Default::default();
         let references = References::beside(bench.file_names());
         Student {
@@ -58,7 +56,6 @@ impl<'s, 'l> Student<'s, 'l> {
             trials,
             prompt_trials,
             changes,
-            refused_repetitions,
             broken: BTreeMap::new(),
             visits,
             references,
@@ -93,6 +90,8 @@ impl<'s, 'l> Student<'s, 'l> {
         self.count_large_tables()?;
         all().try_for_each(|flow| self.step_by_step(flow))?;
         all().try_for_each(|flow| self.with_retries(flow))?;
+        // A repetition may have removed a file of its first request.
+        let repeated = self.bench.latest.clone();
         self.trials.is_repeating = true;
         all().try_for_each(|flow| self.in_turns(flow))?;
         self.bench.conduct.tokens = self.tables_of_tokens();
@@ -102,7 +101,7 @@ impl<'s, 'l> Student<'s, 'l> {
         self.with_interruptions()?;
         let has_late_work = self.has_late_work()?;
         let late = if has_late_work { self.late_trials()? } else { None };
-        let (mut values, logs) = (self.stored_values()?, self.access_logs());
+        let (mut values, logs) = (self.stored_values(&repeated)?, self.access_logs());
         values.kept.iter_mut().for_each(|it| it.retain(|it| !logs.contains(&it.1.table)));
         // No run sends such requests, so a server that they end is no finding.
         all().try_for_each(|flow| self.with_refusals(flow)).ok();
@@ -159,13 +158,14 @@ impl<'s, 'l> Student<'s, 'l> {
         self.bench.awaits_late_work = false;
         all.clone().try_for_each(|flow| self.repeat_steps(flow, studied))?;
         self.outlast_tokens(studied)?;
-        let may_change_data = !self.bench.has_own_checks();
+        let may_change_data = !self.bench.manifest.has_own_checks();
         let mut limited = all.clone().filter(|_| may_change_data);
         limited.try_for_each(|flow| self.lower_limits(flow, studied))?;
         // The rest of such a replay would disturb the next user.
         let undisturbed = if self.in_turns.has_failure() { 0..0 } else { all };
         self.bench.awaits_late_work = awaits_late_work;
         undisturbed.clone().try_for_each(|flow| self.try_pairs(flow, studied))?;
+        undisturbed.clone().try_for_each(|flow| self.cross_writes(flow, studied))?;
         undisturbed.clone().try_for_each(|flow| self.resend_writes(flow, studied))?;
         // A server that a burst ends is no finding.
         undisturbed.into_iter().try_for_each(|flow| self.flood_writes(flow, studied)).ok();
@@ -287,14 +287,11 @@ impl<'s, 'l> Student<'s, 'l> {
             let change = self.bench.settle(!self.is_read(step))?;
             let has_changed = self.bench.conduct.is_significant(&change);
             self.trials.add_after_repetitions(step, change);
-            let (method, answer) = (request.method.clone(), self.bench.ask(request)?.ok());
-            self.refused_repetitions
-                .extend(answer.iter().filter(|it| it.status / 100 == 4).map(|_| step));
-            if answer.as_ref().is_some_and(|it| it.status < INTERNAL_ERROR) {
-                self.in_turns.repeatable.insert(step);
-            }
+            let answer = self.bench.ask(request)?.ok();
+            self.in_turns.repetitions.extend(answer.iter().map(|it| (step, it.status)));
             if has_changed || !self.is_read(step) {
-                self.trials.add_repetition(step, &method, self.bench.settle(true)?);
+                let status = self.in_turns.status_of_repetition(step);
+                self.trials.add_repetition(step, (&retry, status), self.bench.settle(true)?);
             }
             let progress = answer.map(|it| retry.answer_to_retry(it.status, &it.headers, &it.body));
             if progress == Some(Progress::Next) {

@@ -1,8 +1,10 @@
 //! Reads the databases after the faults, in rounds, until they fit the footprints or the time is up.
 
+mod comeback;
+mod comparison;
+
 use std::any::Any;
-use std::cell::OnceCell;
-use std::collections::BTreeSet;
+use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -11,30 +13,28 @@ use stormglass_flows::Flow;
 use stormglass_history::{CallId, ClientId, History};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_outside::Effect;
 use stormglass_process::internal::{Agent, Exchange, Peers};
 use stormglass_stores::Address;
 
-use super::HONEST;
+use self::comeback::Awaited;
 use super::census::Quantity;
-use super::detours::{Outcome, reads_of};
-use super::difference::Difference;
+use super::detours::reads_of;
 use super::finding::Finding;
-use super::outcomes::{Run, Totals};
 use super::round::Round;
-use super::snapshot::{Snapshot, made_by_two_nodes};
+use super::snapshot::Snapshot;
 use super::values::file_names;
-use super::verdict::Verdict;
 use crate::Manifest;
 use crate::automatic::{Automatic, broad};
 use crate::flows::study::{Extent, LATE, Studied};
-use crate::flows::{Flows, Ledger, Mishap};
+use crate::flows::{Flows, Ledger};
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 
 /// The time in which the system must catch up. Queues commonly take up to a minute to notice a dead worker.
 const WITHIN: Duration = Duration::from_secs(120);
-/// The time for which a page may be out of date. It outlasts a cache of five minutes.
+/// The time for which a page may be out of date, or a step blocked. It outlasts a cache of five minutes.
 const STALE: Duration = Duration::from_secs(310);
 /// The pause between two rounds is as long as the check has lasted, but at least this.
 const SHORTEST_PAUSE: Duration = Duration::from_secs(1);
@@ -51,6 +51,10 @@ pub(crate) struct Notes {
     pub(crate) finding: Option<Finding>,
     /// The missing work of answered steps that a recorded failure excuses, although no request has failed.
     pub(crate) excused: Option<Finding>,
+    /// A user who has left will come back, so the run must go on.
+    pub(crate) awaits_comeback: bool,
+    /// An outside call that has recurred although its caller has got the first answer.
+    pub(crate) copy: Option<Effect>,
     pub(crate) extent: Extent,
     /// The warnings about steps that may not replay as recorded.
     pub(crate) doubts: Vec<String>,
@@ -81,6 +85,8 @@ pub(crate) struct Checker {
     client: Option<ClientId>,
     check: Option<CallId>,
     task: Task,
+    /// A command of the manifest judges the data, too, so no user may come back.
+    has_own_checks: bool,
     begins: Time,
     round: Option<Result<Round, String>>,
 }
@@ -96,6 +102,10 @@ enum Task {
     Idle,
     /// It answers this request, which has come at that time.
     Checks(RequestId, Time),
+    /// A user who has left will [come back](comeback) once the system has served another one.
+    Awaits(Awaited),
+    /// Each round repeats the step of that user, who has come back at this time.
+    Returns(Time),
 }
 
 impl Checker {
@@ -116,6 +126,7 @@ impl Checker {
             calls: Vec::new(),
             check: None,
             task: Task::Starts,
+            has_own_checks: manifest.has_own_checks(),
             begins: Time::ZERO,
             round: None,
         }
@@ -138,116 +149,21 @@ impl Checker {
             .files
             .first()
             .and_then(|_| file_names(peers, &self.servers, self.outside));
-        let reads = ledger.trip.iter().flat_map(|trip| reads_of(&self.studied, trip));
-        let unread = reads.map(|(step, it)| {
+        let asked = match (self.task, &ledger.stranded) {
+            (Task::Returns(_), Some(it)) => vec![(it.step.step, it.replay.clone())],
+            _ => ledger.trip.iter().flat_map(|trip| reads_of(&self.studied, trip)).collect(),
+        };
+        let unread = asked.into_iter().map(|(step, it)| {
             ((it.number(), step), Exchange::new(self.flows.request(0, &it), self.begins + TIMEOUT))
         });
         Ok(Round { unread: unread.collect(), ledger, snapshot, files, left, ..Round::default() })
     }
 
-    /// Compares a round, and notes its accepted findings. Also returns false if a later round could differ.
-    fn compare(
-        &mut self,
-        round @ Round { ledger, snapshot, .. }: &Round,
-    ) -> (Option<Finding>, bool) {
-        let (flows, footprints) = (&*self.flows, &self.studied.footprints);
-        let doubled = footprints.doubled.iter().filter(|(_, quantity)| {
-            made_by_two_nodes(&snapshot.calls).any(|it| it.pattern == quantity.owner())
-        });
-        let doubled = doubled.map(|(step, quantity)| Difference::Doubled { step: *step, quantity });
-        let mut all = Vec::from_iter(doubled.map(|it| self.describe(&[it], ledger)));
-        let totals = &Totals::of(snapshot, footprints);
-        let outcome = Outcome {
-            flows,
-            read: &self.read,
-            studied: &self.studied,
-            round,
-            totals,
-            base: &self.notes.snapshots[0],
-            written: OnceCell::new(),
-        };
-        let allowed = outcome.footprints();
-        let runs = Vec::from_iter(allowed.iter().map(|it| Run::new(it, ledger, totals)));
-        let verdicts =
-            runs.iter().map(|run| run.verdict(|it| self.automatic.accepts(&it.name(flows))));
-        let verdict =
-            verdicts.min_by_key(|it| matches!(it, Verdict::Differs(_))).unwrap_or(Verdict::Fits);
-        self.notes.excused = None;
-        match &verdict {
-            Verdict::Differs(differences) => {
-                all.push(outcome.renamed(self.describe(differences, ledger)))
-            }
-            Verdict::Accepted(differences) => {
-                self.notes.accepted.extend(differences.iter().map(|it| it.name(flows)))
-            }
-            Verdict::GivenUp(tables) => {
-                tables.iter().for_each(|it| self.notes.extent.leave_out_failed(it));
-                let strict =
-                    runs[0].verdict_beside(&[], |it| self.automatic.accepts(&it.name(flows)));
-                if let (Verdict::Differs(all), false, None) =
-                    (strict, ledger.has_repetitions(), &ledger.trip)
-                {
-                    self.notes.excused = Some(self.describe(&all, ledger));
-                }
-            }
-            Verdict::Fits => {}
-        }
-        if !matches!(verdict, Verdict::Accepted(_)) {
-            all.extend(outcome.missing_files(&self.automatic));
-        }
-        if matches!(verdict, Verdict::Fits) {
-            all.extend(outcome.of_detour().into_iter().chain(outcome.lost_values(&self.automatic)));
-            all.extend(outcome.double_numbers(&self.automatic));
-            all.extend(outcome.shared_states(&self.automatic));
-        }
-        all.splice(..0, outcome.foreign_values());
-        all.extend(ledger.unusual.iter().map(|(step, Mishap { replay, text })| Finding {
-            property: HONEST,
-            name: flows.finding(format!("answer: {}", flows.label(*step)), "", *step),
-            companions: Vec::new(),
-            residue: None,
-            detail: format!("{} has a status of success, but {text}", flows.describe(*step)),
-            calls: Vec::from_iter(self.call_of(*replay)),
-        }));
-        self.notes
-            .accepted
-            .extend(all.extract_if(.., |it| self.automatic.accepts(&it.name)).map(|it| it.name));
-        let is_final = all.is_empty() && !matches!(verdict, Verdict::GivenUp(_));
-        (all.into_iter().next(), is_final)
-    }
-
-    fn call_of(&self, replay: u64) -> Option<CallId> {
-        self.calls.iter().find(|(_, number)| *number == Some(replay)).map(|(call, _)| *call)
-    }
-
-    fn describe(&self, differences: &[Difference<'_>], ledger: &Ledger) -> Finding {
-        let (first, flows) = (&differences[0], &*self.flows);
-        let (name, mut detail, steps) = (first.name(flows), first.describe(flows), first.steps());
-        let companions = BTreeSet::from_iter(
-            differences.iter().map(|it| it.name(flows)).filter(|it| *it != name),
-        );
-        let errors = Vec::from_iter(ledger.errors.iter().filter(|((it, _), _)| steps.contains(it)));
-        let replays = errors.iter().filter_map(|((_, replay), _)| self.call_of(*replay));
-        let mut calls = Vec::from_iter(BTreeSet::from_iter(replays));
-        if calls.len() > 1 {
-            let times = BTreeSet::from_iter(errors.iter().map(|(_, (at, _))| at.since(Time::ZERO)));
-            let times = Vec::from_iter(times.iter().map(|it| format!("{it:.2?}")));
-            detail += &format!(". Attempts have failed at {}", times.join(", "));
-            calls.splice(..0, self.check);
-        } else if let Some(((step, _), (_, error))) = errors.first() {
-            detail += &format!(". An attempt of step {} has failed: {error}", flows.number(*step));
-        }
-        if let Some(step) = ledger.doubled.values().find(|it| steps.contains(it)) {
-            detail += &format!(". A double click has sent step {} twice", flows.number(*step));
-        }
-        Finding {
-            property: first.property(),
-            name,
-            companions: Vec::from_iter(companions),
-            residue: Some(super::residue::of(differences, flows)),
-            detail,
-            calls,
-        }
+    /// Sets the time of the next round of a task. Returns true if the current round is the last one.
+    fn plan_round(&mut self, task: Range<Time>, now: Time) -> bool {
+        let (is_last, pause) = (self.begins >= task.end, now.since(task.start).max(SHORTEST_PAUSE));
+        self.begins = task.end.min(now + pause).max(now + SHORTEST_PAUSE);
+        is_last
     }
 
     /// Ends a round. Returns the answer of the check, or plans the next round.
@@ -260,9 +176,7 @@ impl Checker {
                 Some(Flaw::Stale | Flaw::Lost) => STALE,
                 _ => WITHIN + LATE * 2 * u32::from(self.studied.has_late_work),
             };
-        let is_last = self.begins >= end;
-        let pause = now.since(began).max(SHORTEST_PAUSE);
-        self.begins = end.min(now + pause).max(now + SHORTEST_PAUSE);
+        let is_last = self.plan_round(began..end, now);
         match compared {
             Ok(((None, is_final), _)) if is_final || is_last => Some(Answer::Done),
             Ok(((Some(finding), _), snapshot)) if is_last => {
@@ -326,7 +240,11 @@ impl Agent<Request, Answer> for Checker {
                 self.task = Task::Pauses(rest - LEAD.min(rest / 4));
             }
             Task::ReadsBase if self.round.is_none() && !peers.are_ready() => self.task = Task::Idle,
-            Task::ReadsBase | Task::Checks(..) if self.round.is_none() => {
+            Task::Awaits(awaited) => {
+                let ledger = Ledger::of_clients(peers, self.clients.iter().copied());
+                self.task = Task::Awaits(awaited.with(&ledger));
+            }
+            Task::ReadsBase | Task::Checks(..) | Task::Returns(_) if self.round.is_none() => {
                 self.round = Some(self.begin_round(peers));
             }
             _ => {}
@@ -353,6 +271,7 @@ impl Agent<Request, Answer> for Checker {
         if let Task::Pauses(pause) = self.task {
             (self.task, self.begins) = (Task::ReadsBase, now + pause);
         }
+        self.await_other_user(now);
         // The end of an earlier connection may wake it before its time.
         let Some(round) = self.round.take().filter(|_| now >= self.begins) else { return Ok(()) };
         let is_late = now >= self.begins + TIMEOUT;
@@ -364,10 +283,19 @@ impl Agent<Request, Answer> for Checker {
         ) {
             (Ok((false, round)), _) => self.round = Some(Ok(round)),
             (ended, Task::Checks(id, began)) => {
-                if let Some(answer) = self.conclude(ended.map(|(_, round)| round), began, now) {
+                let round = ended.map(|(_, round)| round);
+                let awaited = round.as_ref().ok().map(|it| Awaited::after(&it.ledger, now));
+                if let Some(answer) = self.conclude(round, began, now) {
+                    self.notes.awaits_comeback &= answer == Answer::Done;
+                    self.task = awaited
+                        .filter(|_| self.notes.awaits_comeback)
+                        .map_or(Task::Idle, Task::Awaits);
+                    self.begins = now + SHORTEST_PAUSE;
                     answers.push((id, answer));
-                    self.task = Task::Idle;
                 }
+            }
+            (ended, Task::Returns(began)) => {
+                self.end_return(ended.map(|(_, round)| round), began, now)
             }
             (ended, _) => {
                 if let (Ok((_, round)), []) = (ended, &self.calls[..]) {
