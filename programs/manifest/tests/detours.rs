@@ -377,10 +377,10 @@ fn two_writes_that_refuse_each_other_do_not_both_succeed() {
 
 #[test]
 #[ignore = "slow"]
-fn a_write_keeps_the_value_of_an_earlier_one_that_arrives_late() {
-    let steps = [RENAME, "{ request = 'POST /change/{1.id}', json.body = 'Text {fresh}' }"];
+fn a_postponed_write_keeps_the_value_of_a_later_one() {
+    let steps = ["{ request = 'POST /change/{1.id}', json.body = 'Text {fresh}' }", RENAME];
     let events = prepared_race(r#"{"crosses":[{"first":1,"second":2,"is_repeated":false},2]}"#);
-    let finding = ["[lost: POST /change/{1.id}, namely notes.body]", "no row has \"Text sg"];
+    let finding = ["[lost: POST /change/{1.id}, namely notes.title]", "no row has \"Final sg"];
     assert_only_first_fails(&["unlocked", "none"], &steps, &events, finding);
 }
 
@@ -428,7 +428,7 @@ fn a_refused_repetition_keeps_the_rows_of_the_first_request() {
 fn a_running_balance_skips_no_row() {
     let steps =
         [10, -4].map(|it| format!("{{ request = 'POST /book/{{1.id}}', json.amount = {it} }}"));
-    let events = [USE, Event::Request { client: 1, name: "use", at: 30 }];
+    let events = [USE, Event::Request { client: 1, name: "use", at: 150 }];
     let finding = ["namely entries.balance]", "adds its amount"];
     assert_only_first_fails(&["unlocked", "none"], &[&steps[0], &steps[1]], &events, finding);
 }

@@ -66,7 +66,13 @@ impl<'a> Interruption<'a> {
             (Harm::WrongAmount, _) if is_surplus && saved.is_some() => {
                 (saved.copied(), "this takes effect again")
             }
-            (Harm::RepeatedCall(_), _) => (analysis.hit(), "this takes effect again"),
+            (Harm::RepeatedCall(pattern), _) => {
+                let host = pattern.split('/').next().unwrap_or_default();
+                let is_call = |it: &&Act| it.is_outside && it.text.starts_with(host);
+                let call =
+                    analysis.hit().filter(is_call).or(analysis.run.acts.iter().rfind(is_call));
+                (call.or(analysis.hit()), "this takes effect again")
+            }
             (Harm::MissingTimeout(..), _) => (analysis.hit(), "this waits for ever"),
             _ if analysis.fault.is_none() => (saved.copied(), "this writes the data"),
             _ => (analysis.hit(), "the fault hits this"),

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use stormglass_flows::{Flow, Replay, Sign, Step};
 
-use super::study::{INTERNAL_ERROR, Studied};
+use super::study::Studied;
 use crate::automatic::footprint::census::{Column, Quantity};
 use crate::automatic::footprint::values::Place;
 use crate::protocol::body;
@@ -192,14 +192,13 @@ pub(crate) struct Pair {
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Conflict {
     pub(crate) crossing: Crossing,
-    pub(crate) turns: [Turns; 2],
+    /// The orders in which both have succeeded. In any other, the later one was refused.
+    pub(crate) turns: Vec<Turns>,
 }
 
 /// The outcome of one of those orders.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Turns {
-    /// True for each of the two writes that has succeeded.
-    pub(crate) successes: [bool; 2],
     /// The changes beyond the footprints of the answered steps.
     pub(crate) surplus: Vec<(Quantity, i128)>,
     /// The places that have the texts of the replay.
@@ -306,19 +305,15 @@ impl Studied {
         self.detours[trip.flow].pairs.iter().find(|it| it.fork == fork && !trip.is_unprepared)
     }
 
-    /// The outcomes in turns of the two writes that have raced in a run, with the [successes](Turns::successes) of that race.
-    pub(crate) fn conflict_of(&self, trip: &Trip) -> Option<(&Conflict, [bool; 2])> {
-        let [Detour::Crosses(crossing, stalled), Detour::Resumes, Detour::Second] =
-            trip.detours[..]
+    /// The outcomes in turns of the two writes that have raced in a run, if both have succeeded at once. A refusal may report
+    /// their conflict.
+    pub(crate) fn conflict_of(&self, trip: &Trip) -> Option<&Conflict> {
+        let [Detour::Crosses(crossing, _), Detour::Resumes, Detour::Second] = trip.detours[..]
         else {
             return None;
         };
-        let all = &self.detours[trip.flow].conflicts;
-        let conflict = all.iter().find(|it| it.crossing == crossing && !trip.is_unprepared)?;
-        let has_succeeded = |step| match &trip.answers[usize::from(step != stalled)][..] {
-            [Reply { status: 1..INTERNAL_ERROR, success, .. }] => Some(success.is_some()),
-            _ => None,
-        };
-        Some((conflict, [has_succeeded(crossing.first)?, has_succeeded(crossing.second)?]))
+        let has_succeeded = |it: &Vec<Reply>| matches!(it[..], [Reply { success: Some(_), .. }]);
+        (trip.answers.iter().all(has_succeeded) && !trip.is_unprepared).then_some(())?;
+        self.detours[trip.flow].conflicts.iter().find(|it| it.crossing == crossing)
     }
 }

@@ -4,7 +4,7 @@
 //! will ever finish or release that row.
 
 use stormglass_findings::Flaw;
-use stormglass_flows::Progress;
+use stormglass_flows::{Once, Progress};
 use stormglass_http::Response;
 
 use super::detours::Outcome;
@@ -15,6 +15,12 @@ use crate::flows::{StepId, Stranded};
 
 const CONFLICT: u16 = 409;
 const LOCKED: u16 = 423;
+
+struct Share {
+    is_begun: bool,
+    /// A part is missing that its user needs.
+    is_lacking: bool,
+}
 
 impl Outcome<'_> {
     /// True if the latest answer to the user who has left, if there is one, may be a dead end.
@@ -40,33 +46,40 @@ impl Outcome<'_> {
     /// the use of a token.
     fn blocks(&self, step: StepId, status: u16) -> bool {
         let has_failed = self.totals.signs.values().any(|it| it.failed + it.strange > 0);
-        let is_final = has_failed || self.studied.footprints.irrevocable.contains(&step);
+        let Share { is_begun, is_lacking } = self.share_of(step);
         match status {
+            _ if self.studied.footprints.irrevocable.contains(&step) => false,
             _ if self.studied.status_of_repetition(step) == Some(status) => {
-                !is_final && self.is_unfinished(step)
+                !has_failed && is_begun && is_lacking
             }
-            INTERNAL_ERROR.. => true,
+            // A server may keep the first answer for an idempotency key, even an error.
+            INTERNAL_ERROR.. => self.flows.step(step).once() != Some(Once::Keyed),
             // A hold may have expired.
-            CONFLICT => !is_final && !self.studied.has_late_work,
-            LOCKED => !is_final,
+            CONFLICT => !has_failed && is_lacking && !self.studied.has_late_work,
+            LOCKED => !has_failed,
             _ => false,
         }
     }
 
-    /// True if the only step without an answer has done a part of its work, and lacks another that its user needs.
-    fn is_unfinished(&self, step: StepId) -> bool {
-        let ledger = &self.round.ledger;
+    /// The work that a step has done without an answer. The data show that only if no other step lacks one.
+    fn share_of(&self, step: StepId) -> Share {
+        let (ledger, work) = (&self.round.ledger, self.studied.footprints.work(step));
         let footprints = self.studied.footprints.valid_for(ledger);
-        let rest = Run::new(&footprints, ledger, self.totals).rest();
-        let (mut is_begun, mut lacks) = (self.has_open_work(|_| true), false);
-        for (measure, rest) in footprints.measures.iter().zip(rest) {
-            let whole = measure.effect(step).first;
-            let is_needed_mail = measure.quantity.is_call() && self.read[step.flow].reads_mail();
-            is_begun |= measure.is_atomic() && rest * whole.signum() > 0;
-            lacks |= (measure.is_atomic() || is_needed_mail)
-                && whole != 0
-                && rest * whole.signum() < whole.abs();
+        let rests = Run::new(&footprints, ledger, self.totals).rest();
+        let parts = footprints.measures.iter().zip(rests).filter_map(|(measure, rest)| {
+            let whole = Some(measure.effect(step).first).filter(|it| *it != 0)?;
+            Some((measure, rest * whole.signum(), whole.abs()))
+        });
+        let (calls, data): (Vec<_>, Vec<_>) = parts.partition(|it| it.0.quantity.is_call());
+        let lacks_mail = self.read[step.flow].reads_mail()
+            && !calls.is_empty()
+            && calls.iter().all(|(_, done, _)| *done <= 0);
+        let mut atomic = calls.iter().chain(&data).filter(|it| it.0.is_atomic());
+        Share {
+            is_begun: atomic.clone().any(|(_, done, _)| *done > 0)
+                || self.has_open_work(|table| work.is_some_and(|it| it.tables.contains(table))),
+            is_lacking: ledger.unanswered() == 1
+                && (lacks_mail || atomic.any(|(_, done, whole)| done < whole)),
         }
-        is_begun && lacks && ledger.unanswered() == 1
     }
 }

@@ -79,6 +79,11 @@ impl Quantity {
         Some(Quantity::Rows(self.column()?.table.clone()))
     }
 
+    /// The host in the pattern of its calls.
+    pub(super) fn host(&self) -> Option<&str> {
+        self.owner().split([' ', '/']).nth(1)
+    }
+
     pub(crate) fn is_sum(&self) -> bool {
         matches!(self, Quantity::Sum(_))
     }

@@ -29,14 +29,31 @@ impl Run<'_> {
                 }
                 _ => false,
             };
-            let quantity = Quantity::of_call(call);
-            let retries = || calls.iter().filter(|it| it.is_retry && it.pattern == call.pattern);
-            let mut measures = self.footprints.measures.iter().filter(|it| it.quantity == quantity);
-            matters
-                && !call.is_retry
-                && measures.any(|it| self.surplus(it) > retries().count() as i128)
-                && !self.may_be_cancelled(&quantity)
+            matters && !call.is_retry && self.is_too_frequent(call, calls)
         })
+    }
+
+    fn is_too_frequent(&self, call: &Effect, calls: &[Effect]) -> bool {
+        let quantity = Quantity::of_call(call);
+        let Some(measure) = self.footprints.measures.iter().find(|it| it.quantity == quantity)
+        else {
+            return false;
+        };
+        // Where the calls of users are equal, an unrelated one must not make them look like copies.
+        let is_alike = self.footprints.alike.contains(&call.pattern);
+        let own = calls.iter().filter(|it| it.pattern == call.pattern);
+        let unrelated = own.filter(|it| it.is_retry || is_alike && it.content != call.content);
+        // A refund is a further call to the same host that the repeated step does not make.
+        let is_refund = |it: &Measure| {
+            let is_of_other = it.effects.iter().all(|it| measure.effect(it.step).first == 0);
+            it.quantity.is_call()
+                && it.quantity.host() == quantity.host()
+                && is_of_other
+                && self.surplus(it) > 0
+        };
+        self.surplus(measure) > unrelated.count() as i128
+            && !self.may_be_cancelled(&quantity)
+            && !self.footprints.measures.iter().any(is_refund)
     }
 
     /// The amount by which a quantity exceeds all that the requests may rightly have added.

@@ -15,7 +15,7 @@ use super::outcomes::{Run, Totals};
 use super::round::Round;
 use super::snapshot::{Row, Snapshot};
 use super::values::flaw_of_page;
-use crate::flows::detour::{Detour, Order, Page, Pair, Trip};
+use crate::flows::detour::{Conflict, Detour, Order, Page, Pair, Trip};
 use crate::flows::study::Studied;
 use crate::flows::{Flows, Mishap, StepId};
 
@@ -143,11 +143,10 @@ impl<'o> Outcome<'o> {
         let Some(trip @ &Trip { flow, .. }) = self.round.ledger.trip.as_ref() else {
             return vec![own];
         };
-        if let Some((conflict, successes)) = self.studied.conflict_of(trip) {
+        if let Some(Conflict { turns, .. }) = self.studied.conflict_of(trip) {
             // A job may run before, between or after both writes.
             own.to_mut().measures.retain(|it| !usual.is_late(it));
-            let alike = conflict.turns.iter().filter(|it| it.successes == successes);
-            return alike.map(|it| with_surplus(own.clone(), &it.surplus)).collect();
+            return turns.iter().map(|it| with_surplus(own.clone(), &it.surplus)).collect();
         }
         match (&trip.detours[..], order_of(self.studied, trip)) {
             _ if trip.has_usual_order() => {}

@@ -85,12 +85,8 @@ impl Outcome<'_> {
 
     /// Two writes have both succeeded, although each refuses the other in turns.
     pub(super) fn of_conflict(&self, trip @ &Trip { flow, .. }: &Trip) -> Option<Finding> {
-        let (Conflict { crossing, turns }, both @ [true, true]) = self.studied.conflict_of(trip)?
-        else {
-            return None;
-        };
-        (turns.iter().all(|it| it.successes != both) && !self.has_open_work(|_| true))
-            .then_some(())?;
+        let Conflict { crossing, turns } = self.studied.conflict_of(trip)?;
+        (turns.is_empty() && !self.has_open_work(|_| true)).then_some(())?;
         let [first, second] = [crossing.first, crossing.second].map(|step| StepId { flow, step });
         let other = self.flows.operation(first);
         let harm = format!("succeeds together with {other}");

@@ -10,6 +10,7 @@ use stormglass_outside::{MAIL, Repetition};
 
 use super::census::{Census, Column, ONE, Quantity};
 use super::conduct::Conduct;
+use super::leeway::Span;
 use super::model::{Effect, Footprints, Measure, Rule};
 use super::snapshot::{Change, Snapshot, made_by_two_nodes};
 use super::states::{States, Vocabulary};
@@ -25,10 +26,10 @@ pub(crate) struct Trials {
     firsts: BTreeMap<StepId, Census>,
     /// The change that a repetition of its request has made.
     repetitions: BTreeMap<StepId, Census>,
-    /// All further changes, each with the steps that have made it.
-    tests: Vec<(Ledger, Census)>,
+    /// All further changes.
+    tests: Vec<Test>,
     /// The same for the steps that have followed a repeated one.
-    after_repetitions: Vec<(Ledger, Census)>,
+    after_repetitions: Vec<Test>,
     /// The columns that steps change in existing rows, as in a [`Change`].
     pub(crate) updated: BTreeSet<Column>,
     filled: BTreeSet<Column>,
@@ -43,6 +44,17 @@ pub(crate) struct Trials {
     /// The tables from which the refused repetition of a step removes the rows of its first request.
     undone: BTreeSet<(StepId, String)>,
     irrevocable: BTreeSet<StepId>,
+    /// The contents of the outside calls in all tests.
+    contents: BTreeSet<[u8; 32]>,
+    alike: BTreeSet<String>,
+}
+
+/// A change that the footprints of some steps must explain.
+struct Test {
+    steps: Ledger,
+    change: Census,
+    /// Two workers may send one mail even in the study. A run then shows that, so the mail must stay compared.
+    copied_mails: i128,
 }
 
 impl Trials {
@@ -89,7 +101,7 @@ impl Trials {
         let first = self.firsts.get(&step).cloned().unwrap_or_default();
         // The second use of a token may rightly revoke the result of the first.
         let is_refused = matches!(status, Some(400..500)) && !replay.spends_token();
-        let is_complete = replay.only_names_item() && self.has_moved_once(&first, again);
+        let is_complete = replay.only_names_item() && self.has_moved_once(step, again);
         let mut amounts = again.clone();
         for (quantity, amount) in again.iter() {
             let repeats = amount.signum() == first.amount(quantity).signum();
@@ -110,8 +122,10 @@ impl Trials {
         self.repetitions.insert(step, amounts);
     }
 
-    /// True if the `first` request takes an existing row out of a state or raises its flag, and its repetition does not.
-    fn has_moved_once(&self, first: &Census, again: &Census) -> bool {
+    /// True if a step takes an existing row to its last state or raises its flag, and its repetition does not do so `again`.
+    fn has_moved_once(&self, step: StepId, again: &Census) -> bool {
+        let Some(first) = self.firsts.get(&step) else { return false };
+        let later = self.firsts.iter().filter(|it| it.0.flow == step.flow && *it.0 > step);
         first.iter().any(|(quantity, amount)| {
             let has_moved = match quantity {
                 Quantity::Word(..) => amount < 0,
@@ -119,7 +133,11 @@ impl Trials {
                 _ => false,
             };
             let has_same_rows = quantity.rows().is_some_and(|it| first.amount(&it) == 0);
-            has_moved && has_same_rows && again.amount(quantity) == 0
+            let mut later = later.clone().flat_map(|it| it.1.quantities());
+            has_moved
+                && has_same_rows
+                && again.amount(quantity) == 0
+                && later.all(|it| it.column() != quantity.column())
         })
     }
 
@@ -162,7 +180,16 @@ impl Trials {
 
     pub(crate) fn add(&mut self, steps: Ledger, change: Change) {
         self.at_rest.add(&change, self.is_repeating);
-        self.tests.push((steps, change.amounts));
+        let mut copied_mails = 0;
+        for (nth, call) in change.calls.iter().enumerate() {
+            let is_copy = change.calls[..nth].iter().any(|it| it.content == call.content);
+            copied_mails += i128::from(is_copy && call.pattern == MAIL);
+            if !is_copy && self.contents.contains(&call.content) {
+                self.alike.insert(call.pattern.clone());
+            }
+        }
+        self.contents.extend(change.calls.iter().map(|it| it.content));
+        self.tests.push(Test { steps, change: change.amounts, copied_mails });
     }
 
     /// See [`Values::exclusive`](super::values::Values::exclusive). `latest` has the data after many replays.
@@ -243,7 +270,7 @@ impl Trials {
         let calls =
             self.quantities().into_iter().chain(conduct.restless.clone()).filter(Quantity::is_call);
         let (calls, doubled) = (calls.map(|it| it.place()).collect(), doubled.collect());
-        let irrevocable = self.irrevocable.clone();
+        let (irrevocable, alike) = (self.irrevocable.clone(), self.alike.clone());
         let mut footprints = Footprints {
             measures,
             works,
@@ -251,6 +278,7 @@ impl Trials {
             calls,
             doubled,
             irrevocable,
+            alike,
             ..Footprints::default()
         };
         footprints.begin_with(base);
@@ -289,13 +317,12 @@ impl Trials {
 }
 
 impl Measure {
-    fn fits(&self, tests: &[(Ledger, Census)]) -> bool {
+    fn fits(&self, tests: &[Test]) -> bool {
         let mut changes = self.effects.iter().flat_map(|it| [it.first, it.again]);
-        // Two workers may send one mail even in the study. A run then shows that.
         let is_mail = self.quantity.is_call() && self.quantity.owner() == MAIL;
-        let fits = |(steps, change): &(Ledger, Census)| {
-            let (allowed, amount) = (self.allowed(steps), change.amount(&self.quantity));
-            allowed.contains(amount) || is_mail && amount > allowed.high
+        let fits = |Test { steps, change, copied_mails }: &Test| {
+            let copies = Span::up_to(*copied_mails) * is_mail.into();
+            (self.allowed(steps) + copies).contains(change.amount(&self.quantity))
         };
         changes.all(|change| change.unsigned_abs() < LARGEST_CHANGE) && tests.iter().all(fits)
     }

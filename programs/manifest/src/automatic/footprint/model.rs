@@ -29,6 +29,8 @@ pub(crate) struct Footprints {
     pub(crate) events: BTreeSet<StepId>,
     /// The steps that make a harmful call without an idempotency key. After an error, only a person can tell its outcome.
     pub(super) irrevocable: BTreeSet<StepId>,
+    /// The patterns of the calls that have the same content for different users.
+    pub(super) alike: BTreeSet<String>,
 }
 
 /// A quantity, and the changes that steps make to it.
@@ -140,7 +142,7 @@ impl Footprints {
         self.works.iter().map(|it| it.0)
     }
 
-    fn work(&self, step: StepId) -> Option<&Work> {
+    pub(super) fn work(&self, step: StepId) -> Option<&Work> {
         self.works.iter().find(|it| it.0 == step).map(|it| &it.1)
     }
 

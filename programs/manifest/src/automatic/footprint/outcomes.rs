@@ -281,9 +281,8 @@ impl<'r> Run<'r> {
 
     /// True if the host of a call has got another one that it never gets without faults.
     pub(super) fn may_be_cancelled(&self, call: &Quantity) -> bool {
-        let host = |call: &Quantity| call.owner().split([' ', '/']).nth(1).map(str::to_owned);
         let mut calls = self.census.quantities().filter(|it| it.is_call());
-        calls.any(|it| !self.footprints.calls.contains(it.owner()) && host(it) == host(call))
+        calls.any(|it| !self.footprints.calls.contains(it.owner()) && it.host() == call.host())
     }
 
     /// The states that the background work of a step sets. A row in a log of errors does not excuse a false success.

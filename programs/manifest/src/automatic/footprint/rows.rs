@@ -33,10 +33,9 @@ impl Outcome<'_> {
     fn acknowledged(&self) -> Vec<(usize, u64, Cow<'_, BTreeSet<Place>>)> {
         let (ledger, kept) = (&self.round.ledger, &self.studied.values.kept);
         if let Some(trip) = &ledger.trip
-            && let Some((conflict, both @ [true, true])) = self.studied.conflict_of(trip)
+            && let Some(conflict) = self.studied.conflict_of(trip)
         {
-            let alike = conflict.turns.iter().filter(|it| it.successes == both);
-            let kept = alike.map(|it| it.kept.clone()).reduce(|all, it| &all & &it);
+            let kept = conflict.turns.iter().map(|it| it.kept.clone()).reduce(|all, it| &all & &it);
             return Vec::from_iter(kept.map(|it| (trip.flow, trip.number, Cow::Owned(it))));
         }
         let is_usual = |it: &Trip| {
@@ -119,9 +118,15 @@ impl Outcome<'_> {
 
     /// The running balances that have skipped a row.
     pub(super) fn broken_balances(&self, automatic: &Automatic) -> Vec<Finding> {
+        let ledger = &self.round.ledger;
+        // A lowered limit has changed a balance without a row.
+        if ledger.trip.iter().any(|it| matches!(it.detours[0], Detour::Approaches(..))) {
+            return Vec::new();
+        }
+        let unfinished = ledger.begun.saturating_sub(ledger.whole.len());
         let finding = |balance @ Balance { column, amount, .. }: &Balance| {
             let Column { table, name } = column;
-            let has_broken = balance.is_broken(&self.round.snapshot, self.base);
+            let has_broken = balance.is_broken(&self.round.snapshot, self.base, unfinished);
             (has_broken && !self.has_open_work(|_| true) && !is_accepted(automatic, column))
                 .then_some(())?;
             let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));

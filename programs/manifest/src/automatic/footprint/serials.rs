@@ -98,8 +98,15 @@ impl Balance {
     }
 
     /// True if a row since the `base` data has skipped the amount of another one.
-    pub(super) fn is_broken(&self, snapshot: &Snapshot, base: &Snapshot) -> bool {
-        self.starts(snapshot) > self.starts(base).max(self.usual)
+    ///
+    /// If whole replays return a balance to its first value, then only an `unfinished` one shows where it starts.
+    pub(super) fn is_broken(
+        &self,
+        snapshot: &Snapshot,
+        base: &Snapshot,
+        unfinished: usize,
+    ) -> bool {
+        self.starts(snapshot) > self.starts(base).max(self.usual).max(unfinished.min(1))
     }
 
     /// Number of the rows that continue no other row. Each account may begin at 0.
@@ -116,15 +123,18 @@ impl Balance {
 
 /// The running balances that many new rows have continued. Those with equal amounts look like ids, and are [serials](columns).
 pub(crate) fn balances(latest: &Snapshot, base: &Snapshot) -> Vec<Balance> {
+    let has_grown = |(name, table): &(&str, &Table)| {
+        let old = tables(base).find(|it| it.0 == *name).map_or(0, |it| it.1.rows.len());
+        table.rows.len() >= old + FEWEST
+    };
     let mut all = Vec::new();
-    for (name, table) in tables(latest).filter(|it| it.1.rows.len() >= FEWEST) {
+    for (name, table) in tables(latest).filter(has_grown) {
         let is_number = |nth: usize| table.rows.iter().all(|it| matches!(it[nth], Cell::Number(_)));
         let columns = table.columns.iter().enumerate().skip(1);
         let numbers = columns.filter(|it| is_number(it.0) && !table.foreign_keys.contains(it.1));
         let numbers = Vec::from_iter(numbers.map(|it| it.1));
-        for (balance, amount) in
-            numbers.iter().flat_map(|it| numbers.iter().map(move |by| (it, by)))
-        {
+        let pairs = numbers.iter().flat_map(|it| numbers.iter().map(move |by| (it, by)));
+        for (balance, amount) in pairs.filter(|it| it.0 != it.1) {
             let column = Column { table: name.to_owned(), name: balance.to_string() };
             let new = Balance { column, amount: amount.to_string(), usual: 0 };
             all.push(Balance { usual: new.starts(latest), ..new });

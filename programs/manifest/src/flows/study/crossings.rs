@@ -26,8 +26,7 @@ const PAUSE: Duration = Duration::from_secs(1);
 impl Conflict {
     /// True if the order of its writes makes no difference.
     fn commutes(&self) -> bool {
-        let [one, other] = &self.turns;
-        (one.successes, &one.surplus) == (other.successes, &other.surplus)
+        matches!(&self.turns[..], [one, other] if one.surplus == other.surplus)
     }
 }
 
@@ -39,9 +38,13 @@ impl Student<'_, '_> {
     ) -> Result<(), String> {
         let mut all = Vec::new();
         for crossing in self.crossings(flow, studied).into_iter().take(MOST_TRIED) {
-            let Some(late) = self.in_order(flow, crossing, [1, 0], studied)? else { continue };
-            let Some(early) = self.in_order(flow, crossing, [0, 1], studied)? else { continue };
-            let conflict = Conflict { crossing, turns: [early, late] };
+            let mut turns = Vec::new();
+            if !self.in_order(flow, (crossing, [1, 0]), studied, &mut turns)?
+                || !self.in_order(flow, (crossing, [0, 1]), studied, &mut turns)?
+            {
+                continue;
+            }
+            let conflict = Conflict { crossing, turns };
             let [first, second] =
                 [crossing.first, crossing.second].map(|step| StepId { flow, step });
             if !conflict.commutes() || studied.footprints.share_table(first, second) {
@@ -77,42 +80,44 @@ impl Student<'_, '_> {
         pairs.filter_map(crossing).collect()
     }
 
-    /// Sends the writes of a crossing in the order of these positions. Returns nothing unless the earlier one succeeds.
+    /// Sends the writes of a crossing in the order of these positions, and adds the outcome if both succeed. Returns false unless
+    /// the earlier one succeeds, and the later one succeeds or is refused.
     fn in_order(
         &mut self,
         flow: usize,
-        crossing: Crossing,
-        order: [usize; 2],
+        (crossing, order): (Crossing, [usize; 2]),
         studied: &Studied,
-    ) -> Result<Option<Turns>, String> {
+        turns: &mut Vec<Turns>,
+    ) -> Result<bool, String> {
         self.bench.settle(true)?;
         let (mut ready, mut answered) = (self.replay(flow), Vec::new());
         for step in crossing.course(&self.read[flow].clone()) {
             if ready.step() != Some(step) {
-                let Some(later) = ready.at(step) else { return Ok(None) };
+                let Some(later) = ready.at(step) else { return Ok(false) };
                 ready = later;
             }
             if self.bench.step(&mut ready)?.is_err() {
-                return Ok(None);
+                return Ok(false);
             }
             answered.push(StepId { flow, step });
         }
-        let Some(mut rivals) = crossing.rivals(&ready, self.next_number()) else { return Ok(None) };
+        let Some(mut rivals) = crossing.rivals(&ready, self.next_number()) else {
+            return Ok(false);
+        };
         self.bench.sleep(PAUSE)?;
-        let mut successes = [false; 2];
         for nth in order {
             let step = StepId { flow, step: [crossing.first, crossing.second][nth] };
             match self.step_at_limit(step, &mut rivals[nth], studied)? {
-                Attempted::Success => successes[nth] = true,
-                Attempted::Refusal if nth == order[1] => continue,
-                _ => return Ok(None),
+                Attempted::Success => answered.push(step),
+                Attempted::Refusal => return Ok(nth == order[1]),
+                Attempted::Error => return Ok(false),
             }
-            answered.push(step);
         }
         let change = self.bench.settle(true)?;
         let surplus = studied.footprints.surplus(&Ledger::of_answered(answered), &change.amounts);
         let kept =
             &places_of_texts(&ready, &self.bench.latest, &|_| true) & &studied.values.kept[flow];
-        Ok(Some(Turns { successes, surplus, kept }))
+        turns.push(Turns { surplus, kept });
+        Ok(true)
     }
 }

@@ -158,15 +158,16 @@ impl<'s, 'l> Student<'s, 'l> {
         self.bench.awaits_late_work = false;
         all.clone().try_for_each(|flow| self.repeat_steps(flow, studied))?;
         self.outlast_tokens(studied)?;
-        let may_change_data = !self.bench.manifest.has_own_checks();
-        let mut limited = all.clone().filter(|_| may_change_data);
-        limited.try_for_each(|flow| self.lower_limits(flow, studied))?;
         // The rest of such a replay would disturb the next user.
-        let undisturbed = if self.in_turns.has_failure() { 0..0 } else { all };
+        let undisturbed = if self.in_turns.has_failure() { 0..0 } else { all.clone() };
         self.bench.awaits_late_work = awaits_late_work;
         undisturbed.clone().try_for_each(|flow| self.try_pairs(flow, studied))?;
         undisturbed.clone().try_for_each(|flow| self.cross_writes(flow, studied))?;
         undisturbed.clone().try_for_each(|flow| self.resend_writes(flow, studied))?;
+        // All rows of a lowered column end with one number, so no later trial may measure amounts.
+        self.bench.awaits_late_work = false;
+        let may_change_data = !self.bench.manifest.has_own_checks();
+        all.filter(|_| may_change_data).try_for_each(|flow| self.lower_limits(flow, studied))?;
         // A server that a burst ends is no finding.
         undisturbed.into_iter().try_for_each(|flow| self.flood_writes(flow, studied)).ok();
         Ok(())
