@@ -302,6 +302,16 @@ def book(key, given):
     return 200, {}
 
 
+def place(key, given):
+    """Gives an item the next position in its note, or a second of the clock."""
+    with contextlib.nullcontext() if MODE == "unlocked" else turn:
+        count = int(time.time()) % 1000 if MODE == "times" else len(sql("select 1 from entries where note = ?", key))
+        time.sleep(0.1)
+        if not sql("select 1 from entries where balance = ?", given["name"]):
+            sql("insert into entries values (null, ?, ?, ?)", key, count, given["name"])
+    return 200, {}
+
+
 def announce(key, _):
     """Queues a mail, and starts a worker for the whole queue."""
 

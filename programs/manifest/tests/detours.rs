@@ -443,3 +443,14 @@ fn two_workers_do_not_send_one_mail_unless_a_fault_has_hit() {
     let fault = Event::Pause { node: "web-0", at: 5_000 };
     service("unlocked", "'pause'", &steps).assert_run_passes(&[USE, second, fault]);
 }
+
+#[test]
+#[ignore = "slow"]
+fn two_items_of_one_user_get_different_positions() {
+    assert_only_first_fails(
+        &["unlocked", "times", "none"],
+        &["{ request = 'POST /place/{1.id}', json.name = 'Item {fresh}' }"],
+        &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
+        ["[lost: POST /place/{1.id}, namely entries.amount]", "no row has 1"],
+    );
+}

@@ -12,6 +12,7 @@ use stormglass_flows::{Flow, Replay, Sign, Step};
 
 use super::study::Studied;
 use crate::automatic::footprint::census::{Column, Quantity};
+use crate::automatic::footprint::novelties::Novelty;
 use crate::automatic::footprint::values::Place;
 use crate::protocol::body;
 use crate::requests::{Request, Text};
@@ -186,6 +187,7 @@ pub(crate) struct Pair {
     pub(crate) surplus: Vec<(Quantity, i128)>,
     /// The reads that have shown both items.
     pub(crate) reads: Vec<usize>,
+    pub(crate) novelties: BTreeSet<Novelty>,
 }
 
 /// The writes of a crossing, which have taken turns in both orders.
@@ -203,6 +205,7 @@ pub(crate) struct Turns {
     pub(crate) surplus: Vec<(Quantity, i128)>,
     /// The places that have the texts of the replay.
     pub(crate) kept: BTreeSet<Place>,
+    pub(crate) novelties: BTreeSet<Novelty>,
 }
 
 /// A step that gets this status once an earlier write has succeeded twice.

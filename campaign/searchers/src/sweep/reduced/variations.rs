@@ -17,13 +17,20 @@ use crate::sweep::faults::Breaker;
 use crate::sweep::trial::{Sequel, Trial};
 use crate::sweep::waves::{Planned, Targets};
 
-/// Most places of one step that get a run for one variation. They are spread evenly, and include the last one.
+/// Most places of one step that get a run for one variation.
 const MOST_PLACES: usize = 4;
 
 fn all(system: &System) -> impl Iterator<Item = (u32, &Variation)> {
     (0..)
         .zip(&system.workload.variations)
         .filter(|it| system.workload.has_second_client || it.1.occasion == Occasion::Alone)
+}
+
+/// Up to so many of some items. They are spread evenly, and include the last one.
+fn spread<'i>(all: &[&'i Item], most: usize) -> impl Iterator<Item = &'i Item> {
+    let count = all.len().min(most);
+    (1..=count)
+        .map(move |nth| all[all.len() - 1 - (count - nth) * (all.len() - 1) / (count - 1).max(1)])
 }
 
 /// The runs that need no fault.
@@ -111,8 +118,20 @@ impl Use<'_> {
             counts
         };
         let all = Vec::from_iter(items.iter().filter(|it| it.kind != Kind::Request).filter(counts));
-        let count = all.len().min(MOST_PLACES);
-        (0..count).map(|nth| all[nth * (all.len() - 1) / (count - 1).max(1)]).collect()
+        // A stalled commit keeps all writes of its transaction from a rival, so it stands for their stalls.
+        let (best, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| {
+            matches!(occasion, Occasion::Stall(_) | Occasion::Prepared(_)) && self.relies(it, items)
+        });
+        let room = MOST_PLACES.saturating_sub(best.len());
+        spread(&best, MOST_PLACES).chain(spread(&others, room)).collect()
+    }
+
+    /// True for an effect on a table that an earlier one of the `items` has read.
+    fn relies(&self, effect: &Item, items: &[Item]) -> bool {
+        let mut earlier = items.iter().take_while(|it| it.position < effect.position);
+        let writes = &self.step(effect).meaning.writes;
+        effect.kind.is_effect()
+            && earlier.any(|it| !self.step(it).meaning.reads.is_disjoint(writes))
     }
 
     /// The delay of the answer to the read before a write to Redis. Requests may share a connection, on which no read
@@ -128,7 +147,7 @@ impl Use<'_> {
         replied.zip(self.fault(replied, Way::Delay(self.step(read).id.node)))
     }
 
-    /// The runs of a use that follows a preparation.
+    /// The runs of a use that follows a preparation. The scenario has seen a limit or a conflict there, so they are predictions.
     pub(super) fn last_races(&self, targets: &mut Targets) -> Vec<Entry> {
         let mut plan = Plan::new(self, targets);
         for (_, items) in
@@ -136,7 +155,8 @@ impl Use<'_> {
         {
             self.trial.variation.into_iter().for_each(|it| plan.add_variation(it, &items));
         }
-        plan.entries
+        let ranked = plan.entries.into_iter().enumerate();
+        ranked.map(|(nth, it)| Entry { prediction: Some(nth), ..it }).collect()
     }
 }
 

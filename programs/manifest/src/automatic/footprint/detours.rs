@@ -43,7 +43,7 @@ pub(super) fn order_of<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Orde
 }
 
 /// The two items that have raced, if as many have succeeded as in turns. A refusal may report their conflict.
-fn pair_as_in_turns<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Pair> {
+pub(super) fn pair_as_in_turns<'s>(studied: &'s Studied, trip: &Trip) -> Option<&'s Pair> {
     let pair = studied.pair_of(trip)?;
     let successes = trip.after(pair.fork.step).into_iter().chain(trip.second_item()).count();
     (successes + usize::from(pair.is_limited) == 2).then_some(pair)
@@ -146,7 +146,8 @@ impl<'o> Outcome<'o> {
         if let Some(Conflict { turns, .. }) = self.studied.conflict_of(trip) {
             // A job may run before, between or after both writes.
             own.to_mut().measures.retain(|it| !usual.is_late(it));
-            return turns.iter().map(|it| with_surplus(own.clone(), &it.surplus)).collect();
+            let fitting = turns.iter().filter(|it| self.lacking(&it.novelties).is_none());
+            return fitting.map(|it| with_surplus(own.clone(), &it.surplus)).collect();
         }
         match (&trip.detours[..], order_of(self.studied, trip)) {
             _ if trip.has_usual_order() => {}

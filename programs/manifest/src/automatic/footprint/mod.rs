@@ -16,6 +16,7 @@
 //! | `residue` | describes that defect in the application's terms |
 //! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
 //! | `serials` | finds the columns that number their rows or carry a balance on, and the rows that break their sequence |
+//! | `novelties` | finds the numbers that only a second item or a further write leaves in rows |
 //! | `rows` | the findings about those texts, files and numbers |
 //! | `detours`, `excess` | the right outcomes if a user has left the course of a flow |
 //! | `copies` | the outside calls that recur |
@@ -34,6 +35,7 @@ pub(crate) mod finding;
 pub(crate) mod learning;
 mod leeway;
 pub(crate) mod model;
+pub(crate) mod novelties;
 mod outcomes;
 mod residue;
 mod round;

@@ -146,6 +146,10 @@ impl Footprints {
         self.works.iter().find(|it| it.0 == step).map(|it| &it.1)
     }
 
+    pub(crate) fn has_background(&self, step: StepId) -> bool {
+        self.work(step).is_some_and(|it| it.has_background)
+    }
+
     /// True if two steps write to the same table.
     pub(crate) fn share_table(&self, one: StepId, other: StepId) -> bool {
         let both = self.work(one).zip(self.work(other));

@@ -8,8 +8,9 @@ use stormglass_flows::Replay;
 use stormglass_stores::Cell;
 
 use super::census::{Column, Quantity};
-use super::detours::{Outcome, order_of};
+use super::detours::{Outcome, order_of, pair_as_in_turns};
 use super::finding::Finding;
+use super::novelties::Novelty;
 use super::round::Round;
 use super::serials::{Balance, duplicate};
 use super::snapshot::Row;
@@ -93,6 +94,33 @@ impl Outcome<'_> {
                 filled.is_none_or(|it| it.effect(*step).first <= 0),
             )
         })
+    }
+
+    /// The first of some novelties that no row has.
+    pub(super) fn lacking<'n>(&self, all: &'n BTreeSet<Novelty>) -> Option<&'n Novelty> {
+        all.iter().find(|it| !it.is_in(self.written()))
+    }
+
+    /// A number that the racing writes of one user leave in each order, and that no row has.
+    pub(super) fn lost_number(&self, automatic: &Automatic) -> Option<Finding> {
+        let trip = self.round.ledger.trip.as_ref().filter(|_| !self.has_open_work(|_| true))?;
+        let (step, orders) = match self.studied.conflict_of(trip) {
+            Some(it) => {
+                (it.crossing.second, Vec::from_iter(it.turns.iter().map(|it| &it.novelties)))
+            }
+            None => {
+                let pair = pair_as_in_turns(self.studied, trip).filter(|it| !it.is_limited)?;
+                (pair.fork.step, vec![&pair.novelties])
+            }
+        };
+        let lacks = Option::<Vec<_>>::from_iter(orders.into_iter().map(|it| self.lacking(it)))?;
+        let Novelty { column: column @ Column { table, name }, value } = lacks.first()?;
+        let (at, place) =
+            ((self.flows, StepId { flow: trip.flow, step }), format!("{table}.{name}"));
+        let (harm, fact) =
+            (format!("leaves a wrong {place}"), format!("no row has {value}, as one has in turns"));
+        (!is_accepted(automatic, column))
+            .then(|| Finding::of(Flaw::Lost, at, &place, harm, vec![fact]).in_table(table))
     }
 
     /// The serial numbers that two rows have. A row of a further attempt may rightly repeat the number of its item.

@@ -23,10 +23,18 @@ const MOST_KEPT: usize = 3;
 /// The pause before both writes, which a run has, too.
 const PAUSE: Duration = Duration::from_secs(1);
 
+/// The writes that have succeeded in one order.
+enum Tried {
+    Both(Turns),
+    /// The later one was refused.
+    One,
+    Impossible,
+}
+
 impl Conflict {
     /// True if the order of its writes makes no difference.
     fn commutes(&self) -> bool {
-        matches!(&self.turns[..], [one, other] if one.surplus == other.surplus)
+        matches!(&self.turns[..], [one, other] if (&one.surplus, &one.novelties) == (&other.surplus, &other.novelties))
     }
 }
 
@@ -39,8 +47,8 @@ impl Student<'_, '_> {
         let mut all = Vec::new();
         for crossing in self.crossings(flow, studied).into_iter().take(MOST_TRIED) {
             let mut turns = Vec::new();
-            if !self.in_order(flow, (crossing, [1, 0]), studied, &mut turns)?
-                || !self.in_order(flow, (crossing, [0, 1]), studied, &mut turns)?
+            if !self.add_order(flow, (crossing, [1, 0]), studied, &mut turns)?
+                || !self.add_order(flow, (crossing, [0, 1]), studied, &mut turns)?
             {
                 continue;
             }
@@ -80,44 +88,63 @@ impl Student<'_, '_> {
         pairs.filter_map(crossing).collect()
     }
 
-    /// Sends the writes of a crossing in the order of these positions, and adds the outcome if both succeed. Returns false unless
-    /// the earlier one succeeds, and the later one succeeds or is refused.
+    /// Adds the outcome of an order if both writes succeed. Returns false if the order is not possible.
+    fn add_order(
+        &mut self,
+        flow: usize,
+        order: (Crossing, [usize; 2]),
+        studied: &Studied,
+        turns: &mut Vec<Turns>,
+    ) -> Result<bool, String> {
+        let mut own = match self.in_order(flow, order, studied)? {
+            Tried::Both(own) => own,
+            other => return Ok(matches!(other, Tried::One)),
+        };
+        // An id or a duration is another one in a second trial.
+        if !own.novelties.is_empty() {
+            let Tried::Both(again) = self.in_order(flow, order, studied)? else { return Ok(false) };
+            own.novelties = &own.novelties & &again.novelties;
+        }
+        turns.push(own);
+        Ok(true)
+    }
+
+    /// Sends the writes of a crossing in the order of these positions.
     fn in_order(
         &mut self,
         flow: usize,
         (crossing, order): (Crossing, [usize; 2]),
         studied: &Studied,
-        turns: &mut Vec<Turns>,
-    ) -> Result<bool, String> {
+    ) -> Result<Tried, String> {
         self.bench.settle(true)?;
         let (mut ready, mut answered) = (self.replay(flow), Vec::new());
         for step in crossing.course(&self.read[flow].clone()) {
             if ready.step() != Some(step) {
-                let Some(later) = ready.at(step) else { return Ok(false) };
+                let Some(later) = ready.at(step) else { return Ok(Tried::Impossible) };
                 ready = later;
             }
             if self.bench.step(&mut ready)?.is_err() {
-                return Ok(false);
+                return Ok(Tried::Impossible);
             }
             answered.push(StepId { flow, step });
         }
         let Some(mut rivals) = crossing.rivals(&ready, self.next_number()) else {
-            return Ok(false);
+            return Ok(Tried::Impossible);
         };
         self.bench.sleep(PAUSE)?;
         for nth in order {
             let step = StepId { flow, step: [crossing.first, crossing.second][nth] };
             match self.step_at_limit(step, &mut rivals[nth], studied)? {
                 Attempted::Success => answered.push(step),
-                Attempted::Refusal => return Ok(nth == order[1]),
-                Attempted::Error => return Ok(false),
+                Attempted::Refusal if nth == order[1] => return Ok(Tried::One),
+                _ => return Ok(Tried::Impossible),
             }
         }
         let change = self.bench.settle(true)?;
+        let novelties = self.novelties(&change, &answered[answered.len() - 2..], studied);
         let surplus = studied.footprints.surplus(&Ledger::of_answered(answered), &change.amounts);
         let kept =
             &places_of_texts(&ready, &self.bench.latest, &|_| true) & &studied.values.kept[flow];
-        turns.push(Turns { surplus, kept });
-        Ok(true)
+        Ok(Tried::Both(Turns { surplus, kept, novelties }))
     }
 }

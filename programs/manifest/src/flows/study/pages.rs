@@ -9,6 +9,7 @@ use super::bench::QUIET;
 use super::student::Student;
 use super::waiting::Waiting as _;
 use super::{INTERNAL_ERROR, Studied};
+use crate::automatic::footprint::novelties::Usual;
 use crate::automatic::footprint::serials;
 use crate::automatic::footprint::snapshot::Snapshot;
 use crate::automatic::footprint::values::{DENIED, Values, foreign_in, places_of_texts};
@@ -81,8 +82,8 @@ fn status(signs: &BTreeSet<Sign>) -> Option<u16> {
 }
 
 impl Student<'_, '_> {
-    /// The columns that keep the texts of replays, that name files, or that number their rows. The names in rows count from the
-    /// `earlier` data on.
+    /// The columns that keep the texts of replays, that name files, or that number their rows. The names and the usual values in rows count from
+    /// the `earlier` data on.
     pub(super) fn stored_values(&mut self, earlier: &Snapshot) -> Result<Values, String> {
         self.bench.measure()?;
         let (bench, mut kept) = (&self.bench, Vec::new());
@@ -99,8 +100,9 @@ impl Student<'_, '_> {
             });
             kept.push(places);
         }
-        self.references
-            .add(&bench.latest.since(earlier, &bench.survey.base).written, &bench.file_names());
+        let written = bench.latest.since(earlier, &bench.survey.base).written;
+        self.references.add(&written, &bench.file_names());
+        self.usual = Usual::of(&written);
         Ok(Values {
             kept,
             serials: serials::columns(&bench.latest, &bench.survey.base),

@@ -80,7 +80,12 @@ impl Student<'_, '_> {
         fork: Fork,
         studied: &Studied,
     ) -> Result<Option<Pair>, String> {
-        let Some((pair, first)) = self.pair(flow, fork, studied)? else { return Ok(None) };
+        let Some((mut pair, first)) = self.pair(flow, fork, studied)? else { return Ok(None) };
+        // An id or a duration is another one in a second trial.
+        if !pair.novelties.is_empty() {
+            let again = self.pair(flow, fork, studied)?.map(|it| it.0.novelties);
+            pair.novelties = &pair.novelties & &again.unwrap_or_default();
+        }
         let step = StepId { flow, step: fork.step };
         let may_be_limited = !pair.is_limited && studied.footprints.is_counted(step);
         for earlier in (1..MOST_TIMES).filter(|_| may_be_limited) {
@@ -152,7 +157,8 @@ impl Student<'_, '_> {
             true => !is_limited || is_unchanged && self.is_lasting_limit(step, unsent, studied)?,
             false => !reads.is_empty(),
         };
-        Ok(is_telling.then_some((Pair { fork, is_limited, surplus, reads }, ready)))
+        let novelties = self.novelties(&change, &[step], studied);
+        Ok(is_telling.then_some((Pair { fork, is_limited, surplus, reads, novelties }, ready)))
     }
 
     /// True if a refused item stays refused, while another user succeeds. A cool-down or an empty stock is no such limit.

@@ -13,6 +13,8 @@ use super::bookkeeping::Visit;
 use super::survey::has_large_table;
 use super::{Extent, InTurns, Studied};
 use crate::automatic::footprint::learning::Trials;
+use crate::automatic::footprint::novelties::{Novelty, Usual};
+use crate::automatic::footprint::snapshot::Change;
 use crate::automatic::footprint::values::References;
 use crate::flows::{Flows, Ledger, StepId};
 
@@ -31,6 +33,7 @@ pub(super) struct Student<'s, 'l> {
     pub(super) broken: BTreeMap<StepId, u16>,
     pub(super) visits: Vec<Visit>,
     pub(super) references: References,
+    pub(super) usual: Usual,
     /// `None` for a step whose answers differ, or are redirects, which may report an error.
     forms: BTreeMap<StepId, Option<(u16, Form)>>,
     /// The marks of each step's answers, and whether its latest answer has added any.
@@ -59,6 +62,7 @@ impl<'s, 'l> Student<'s, 'l> {
             broken: BTreeMap::new(),
             visits,
             references,
+            usual: Usual::default(),
             forms,
             marks,
             read,
@@ -90,7 +94,7 @@ impl<'s, 'l> Student<'s, 'l> {
         self.count_large_tables()?;
         all().try_for_each(|flow| self.step_by_step(flow))?;
         all().try_for_each(|flow| self.with_retries(flow))?;
-        // A repetition may have removed a file of its first request.
+        // Repetitions may have left unusual values, or have removed the files of their first requests.
         let repeated = self.bench.latest.clone();
         self.trials.is_repeating = true;
         all().try_for_each(|flow| self.in_turns(flow))?;
@@ -171,6 +175,17 @@ impl<'s, 'l> Student<'s, 'l> {
         // A server that a burst ends is no finding.
         undisturbed.into_iter().try_for_each(|flow| self.flood_writes(flow, studied)).ok();
         Ok(())
+    }
+
+    /// The novelties of a trial with these steps. There are none if a job follows, since it may take both items at once.
+    pub(super) fn novelties(
+        &self,
+        change: &Change,
+        steps: &[StepId],
+        studied: &Studied,
+    ) -> BTreeSet<Novelty> {
+        let has_job = steps.iter().any(|it| studied.footprints.has_background(*it));
+        if has_job { BTreeSet::new() } else { self.usual.novelties(&change.written) }
     }
 
     /// Begins a replay of the reading that works.

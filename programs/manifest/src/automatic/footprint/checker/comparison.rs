@@ -72,6 +72,7 @@ impl Checker {
         }
         if matches!(verdict, Verdict::Fits) {
             all.extend(outcome.of_detour().into_iter().chain(outcome.lost_values(&self.automatic)));
+            all.extend(outcome.lost_number(&self.automatic));
             all.extend(outcome.double_numbers(&self.automatic));
             all.extend(outcome.broken_balances(&self.automatic));
             all.extend(outcome.shared_states(&self.automatic));
