@@ -32,6 +32,12 @@ impl Novelty {
     }
 }
 
+/// The novelties of the columns in which two trials agree. Ids and durations differ, although some may be equal by chance.
+pub(crate) fn confirmed(one: &BTreeSet<Novelty>, other: &BTreeSet<Novelty>) -> BTreeSet<Novelty> {
+    let unsteady = BTreeSet::from_iter(one.symmetric_difference(other).map(|it| &it.column));
+    one.iter().filter(|it| !unsteady.contains(&it.column)).cloned().collect()
+}
+
 fn cells(rows: &[Row]) -> impl Iterator<Item = (Column, &Cell)> {
     rows.iter().flat_map(|Row { table, cells, .. }| {
         cells.iter().map(|(name, it)| (Column { table: table.clone(), name: name.clone() }, it))
@@ -71,5 +77,35 @@ impl Usual {
             is_numeral(cell) && self.0.get(column).is_some_and(|it| !it.contains(cell))
         });
         new.map(|(column, cell)| Novelty { column, value: cell.to_string() }).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// The rows of a log, each with the id of its object in any table, and with a position.
+    fn log(rows: &[[i128; 2]]) -> Vec<Row> {
+        let row = |cells: &[i128; 2]| Row {
+            table: "log".to_owned(),
+            cells: ["object", "position"]
+                .map(str::to_owned)
+                .into_iter()
+                .zip(cells.map(|it| Cell::Number(it * ONE)))
+                .collect(),
+            is_new: true,
+        };
+        rows.iter().map(row).collect()
+    }
+
+    #[test]
+    fn an_id_that_two_trials_share_by_chance_is_no_novelty() {
+        let usual = Usual::of(&log(&[[7, 1]; 3]));
+        let [one, other] = [29, 30].map(|id| usual.novelties(&log(&[[id, 1], [id + 1, 2]])));
+        let all = confirmed(&one, &other).into_iter();
+        assert_eq!(
+            Vec::from_iter(all.map(|it| format!("{}={}", it.column.name, it.value))),
+            ["position=2"]
+        );
     }
 }

@@ -9,6 +9,7 @@ use super::edges::Attempted;
 use super::pairs::has_new_text;
 use super::student::Student;
 use super::waiting::Waiting as _;
+use crate::automatic::footprint::novelties::confirmed;
 use crate::automatic::footprint::values::places_of_texts;
 use crate::flows::detour::{Conflict, Crossing, Fork, Turns};
 use crate::flows::{Ledger, StepId};
@@ -100,10 +101,9 @@ impl Student<'_, '_> {
             Tried::Both(own) => own,
             other => return Ok(matches!(other, Tried::One)),
         };
-        // An id or a duration is another one in a second trial.
         if !own.novelties.is_empty() {
             let Tried::Both(again) = self.in_order(flow, order, studied)? else { return Ok(false) };
-            own.novelties = &own.novelties & &again.novelties;
+            own.novelties = confirmed(&own.novelties, &again.novelties);
         }
         turns.push(own);
         Ok(true)

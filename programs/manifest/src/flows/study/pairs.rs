@@ -9,6 +9,7 @@ use stormglass_flows::{Replay, Sign};
 use super::Studied;
 use super::edges::{Attempted, MOST_TIMES};
 use super::student::Student;
+use crate::automatic::footprint::novelties::confirmed;
 use crate::automatic::footprint::values::{Place, flaw_of_page};
 use crate::flows::detour::{Fork, Page, Pair};
 use crate::flows::{Ledger, StepId};
@@ -81,10 +82,9 @@ impl Student<'_, '_> {
         studied: &Studied,
     ) -> Result<Option<Pair>, String> {
         let Some((mut pair, first)) = self.pair(flow, fork, studied)? else { return Ok(None) };
-        // An id or a duration is another one in a second trial.
         if !pair.novelties.is_empty() {
             let again = self.pair(flow, fork, studied)?.map(|it| it.0.novelties);
-            pair.novelties = &pair.novelties & &again.unwrap_or_default();
+            pair.novelties = confirmed(&pair.novelties, &again.unwrap_or_default());
         }
         let step = StepId { flow, step: fork.step };
         let may_be_limited = !pair.is_limited && studied.footprints.is_counted(step);
