@@ -303,12 +303,13 @@ def book(key, given):
 
 
 def place(key, given):
-    """Gives an item the next position in its note, or a second of the clock."""
+    """Gives an item the next position in its note, a second of the clock, or ids of two tables that overlap."""
     with contextlib.nullcontext() if MODE == "unlocked" else turn:
         count = int(time.time()) % 1000 if MODE == "times" else len(sql("select 1 from entries where note = ?", key))
         time.sleep(0.1)
         if not sql("select 1 from entries where balance = ?", given["name"]):
-            sql("insert into entries values (null, ?, ?, ?)", key, count, given["name"])
+            for number in [int(key), int(key) + 1] * 3 if MODE == "ids" else [count]:
+                sql("insert into entries values (null, ?, ?, ?)", key, number, given["name"])
     return 200, {}
 
 

@@ -448,7 +448,7 @@ fn two_workers_do_not_send_one_mail_unless_a_fault_has_hit() {
 #[ignore = "slow"]
 fn two_items_of_one_user_get_different_positions() {
     assert_only_first_fails(
-        &["unlocked", "times", "none"],
+        &["unlocked", "times", "ids", "none"],
         &["{ request = 'POST /place/{1.id}', json.name = 'Item {fresh}' }"],
         &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
         ["[lost: POST /place/{1.id}, namely entries.amount]", "no row has 1"],

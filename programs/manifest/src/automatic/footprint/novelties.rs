@@ -79,33 +79,3 @@ impl Usual {
         new.map(|(column, cell)| Novelty { column, value: cell.to_string() }).collect()
     }
 }
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    /// The rows of a log, each with the id of its object in any table, and with a position.
-    fn log(rows: &[[i128; 2]]) -> Vec<Row> {
-        let row = |cells: &[i128; 2]| Row {
-            table: "log".to_owned(),
-            cells: ["object", "position"]
-                .map(str::to_owned)
-                .into_iter()
-                .zip(cells.map(|it| Cell::Number(it * ONE)))
-                .collect(),
-            is_new: true,
-        };
-        rows.iter().map(row).collect()
-    }
-
-    #[test]
-    fn an_id_that_two_trials_share_by_chance_is_no_novelty() {
-        let usual = Usual::of(&log(&[[7, 1]; 3]));
-        let [one, other] = [29, 30].map(|id| usual.novelties(&log(&[[id, 1], [id + 1, 2]])));
-        let all = confirmed(&one, &other).into_iter();
-        assert_eq!(
-            Vec::from_iter(all.map(|it| format!("{}={}", it.column.name, it.value))),
-            ["position=2"]
-        );
-    }
-}
