@@ -242,9 +242,13 @@ def line(key, _):
 
 def close(key, given):
     with slowly(key) as row:
-        if given and not row["body"]:
+        if "needs" in given and not row["body"]:
             return 409, {}
-        if row["state"] == "new":
+        if row["state"] == "new" and "ships" in given:
+            for _ in range(row["stamp"]):
+                sql("insert into deliveries values (?)", key)
+            save(key, state="closed")
+        elif row["state"] == "new":
             save(key, state="closed", credit=row["credit"] - 10 * row["stamp"])
     return 200, {}
 

@@ -356,8 +356,13 @@ const LINE: &str = "'POST /line/{1.id}'";
 fn a_further_line_is_charged_or_refused() {
     let steps = [CREATE, LINE, "'POST /close/{1.id}'"];
     let events = prepared_race(r#"{"crosses":[{"first":1,"second":2,"is_repeated":true},2]}"#);
-    let finding = ["[values: notes.credit, namely too high", ""];
+    let finding = ["[lost: POST /close/{1.id}, namely notes.credit]", "no row has 10"];
     assert_only_first_fails(&["unlocked", "none"], &steps[1..], &events, finding);
+    let (ships, finding) = (
+        "{ request = 'POST /close/{1.id}', json.ships = true }",
+        ["[rows: deliveries, namely too few", ""],
+    );
+    assert_only_first_fails(&["unlocked", "none"], &[LINE, ships], &events, finding);
     let report = service("none", HOLDS, &steps).swept();
     assert!(report.passed, "{report}");
 }
