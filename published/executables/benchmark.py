@@ -69,8 +69,8 @@ class Bug:
 
     @property
     def group(self) -> str:
-        """The bugs of a group share a mean. Recorded flows are a benchmark with halves of its own."""
-        return f"flows-{self.half}" if self.kind == "flow" else self.half
+        """The bugs of a group share a mean. Recorded flows and stores are benchmarks with halves of their own."""
+        return f"{self.kind}s-{self.half}" if self.kind in ("flow", "store") else self.half
 
     @property
     def folders(self) -> list[Path]:
@@ -316,7 +316,7 @@ def main() -> bool:
     bugs = read_bugs()
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("command", type=executable, help="the path of stormglass")
-    parser.add_argument("bugs", nargs="*", default=[], help="names in bugs.toml, `tuning`, `held-out`, `flows-tuning` or `flows-held-out` (default: all)")
+    parser.add_argument("bugs", nargs="*", default=[], help="names in bugs.toml, or `tuning` or `held-out`, also after `flows-` or `stores-` (default: all)")
     parser.add_argument("--first-seed", type=int, default=0, metavar="SEED", help="(default: 0)")
     parser.add_argument("--limit", type=float, default=180, metavar="SECONDS", help="CPU time for each bug (default: 180)")
     mode = parser.add_mutually_exclusive_group()
