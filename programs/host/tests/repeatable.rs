@@ -153,3 +153,40 @@ fn a_program_of_go_has_the_same_sites_without_its_symbols() {
     assert!(!named.is_empty());
     assert_eq!(named, stripped);
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_sites_of_go_stay_in_place_if_only_its_module_has_the_start_of_its_code() {
+    let folder = tempfile::tempdir().unwrap();
+    let file = |name: &str| folder.path().join(name);
+    let run = |script: &str| {
+        assert!(
+            Command::new("sh")
+                .args(["-ec", script])
+                .current_dir(&folder)
+                .status()
+                .unwrap()
+                .success()
+        );
+    };
+    std::fs::write(file("a.go"), "package main; func main() {}").unwrap();
+    run(
+        "go build -ldflags=-linkmode=external a.go; objcopy --strip-all --dump-section .gopclntab=table a old",
+    );
+    // This gives the program of an older compiler the form of Go 1.26.
+    let mut table = std::fs::read(file("table")).unwrap();
+    let start = Vec::from_iter(table.splice(24..32, [0; 8]));
+    std::fs::write(file("module"), [&[0; 176], &start[..]].concat()).unwrap();
+    std::fs::write(file("table"), table).unwrap();
+    run(match start == [0; 8] {
+        true => "cp old new",
+        false => {
+            "objcopy --update-section .gopclntab=table --add-section .go.module=module old new"
+        }
+    });
+    let [named, new] = ["a", "new"].map(|it| Sites::find(&file(it), false));
+    let sample = new.sample(0, [None, None, Some(2)]);
+    let common = Vec::from_iter(sample.iter().filter(|it| named.at(it.place).next().is_some()));
+    assert!(common.len() > sample.len() / 2);
+    assert!(common.into_iter().all(|site| named.at(site.place).any(|it| it == *site)));
+}

@@ -136,6 +136,18 @@ impl Elf {
         self.find_section(&|own| own == name)
     }
 
+    /// The pointer at an offset of a section, unless it is null. Some linkers write it only into its relocation.
+    pub(crate) fn pointer_in(&self, section: &Section, offset: u64) -> Option<u64> {
+        let stored: u64 = self.content.get(section.offset.checked_add(offset)?)?;
+        Some(stored).filter(|it| *it != 0).or_else(|| {
+            let table =
+                self.section_named(b".rela.dyn").or_else(|| self.section_named(b".rela"))?;
+            let (bytes, address) = (self.read(&table)?, section.address.checked_add(offset)?);
+            let mut all = bytes.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+            all.find_map(|[place, _, addend]| (place == address).then_some(addend))
+        })
+    }
+
     fn find_section(&self, fits: &dyn Fn(&[u8]) -> bool) -> Option<Section> {
         let table: u64 = self.content.get(40)?;
         let [size, count, names]: [u16; 3] = self.content.get(58)?;

@@ -7,6 +7,10 @@ use super::scan::search;
 
 /// Most bytes that are read of the lines of one function.
 const LONGEST_PROGRAM: u64 = 1 << 16;
+/// The offsets of the address at which Go's code starts. Go 1.26 has it only in the data of its module. The section `.text` is no
+/// substitute, since a linker of C puts other code first.
+const TEXT_IN_HEADER: u64 = 24;
+const TEXT_IN_MODULE: u64 = 176;
 
 struct Table<'e> {
     elf: &'e Elf,
@@ -25,13 +29,16 @@ struct Table<'e> {
 
 impl<'e> Table<'e> {
     fn of(elf: &'e Elf) -> Option<Self> {
-        let offset = elf.section(b".gopclntab")?.offset;
+        let header = elf.section(b".gopclntab")?;
+        let offset = header.offset;
         let (version, sizes, words): (u32, u32, [u64; 8]) = elf.content.get(offset)?;
         let (entries, records, names, text) = match version {
             0xffff_fffb => (16, 0, 0, None),
             0xffff_fffa => (words[6], words[6], words[2], None),
             0xffff_fff0 | 0xffff_fff1 => {
-                let text = if words[2] == 0 { elf.section(b".text")?.address } else { words[2] };
+                let text = elf
+                    .pointer_in(&header, TEXT_IN_HEADER)
+                    .or_else(|| elf.pointer_in(&elf.section(b".go.module")?, TEXT_IN_MODULE))?;
                 (words[7], words[7], words[3], Some(text))
             }
             _ => return None,
