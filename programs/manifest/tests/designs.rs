@@ -240,3 +240,23 @@ fn the_retry_after_a_charge_needs_a_key_or_a_refund() {
     with("plain none").assert_run_passes(&fails_at(0));
     with("plain voids").assert_run_passes(&fails_at(0));
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_quick_worker_may_spare_its_request_a_row_but_must_do_its_own_work() {
+    let service = |flaw: &str| {
+        Project::new(&format!(
+            "name = 'paces'
+            nodes.db.server = 'redis'
+            nodes.web = {{ run = '/usr/bin/python3 -S paces.py web {flaw}', depends_on = 'db' }}
+            nodes.worker = {{ run = '/usr/bin/python3 -S paces.py worker none', depends_on = 'db' }}
+            faults = {{ only = ['delay'], latency = '2ms' }}
+            clients = {{ url = 'http://web', flow.buy = [{ORDER}] }}"
+        ))
+        .with("paces.py", include_str!("paces.py"))
+    };
+    let report = service("none").swept();
+    let is_named = report.whole_scope().contains("only while a worker is still busy");
+    assert!(report.passed && is_named, "{report}");
+    service("early").assert_swept(&["[rows: done:*"]);
+}

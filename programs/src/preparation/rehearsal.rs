@@ -12,8 +12,8 @@ use rustix::process::{Resource, Rlimit, Signal, getrlimit, setrlimit};
 use rustix::time::{ClockId, clock_gettime};
 use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
-use stormglass_kernel::Packet;
 use stormglass_kernel::files::Files;
+use stormglass_kernel::{Packet, Segment};
 use stormglass_machine::{
     CaughtPanic, Effect, Env, Input, Kind as _, Machine as _, NodeId, Rng, Time,
 };
@@ -82,6 +82,10 @@ pub(super) struct Rehearsal {
     at_once: u32,
     /// The only node whose packets travel, and the [held](Rehearsal::hold_packets) packets of the others.
     held: Option<(NodeId, Queue)>,
+    /// The nodes that have answered other nodes.
+    pub(super) serving: BTreeSet<NodeId>,
+    /// The further latency of the requests of some nodes.
+    pub(super) delays: BTreeMap<NodeId, Duration>,
 }
 
 impl Rehearsal {
@@ -111,6 +115,8 @@ impl Rehearsal {
             timers: BTreeMap::new(),
             at_once: 0,
             held: None,
+            serving: BTreeSet::new(),
+            delays: BTreeMap::new(),
         }
     }
 
@@ -280,8 +286,13 @@ impl Rehearsal {
 
     fn send(&mut self, from: NodeId, to: NodeId, message: Packet) {
         if self.nodes.contains_key(&to) {
+            let is_answer = message.is_reply() && from != to;
+            if is_answer && matches!(message.segment, Segment::Data { .. }) {
+                self.serving.insert(from);
+            }
+            let delay = self.delays.get(&from).filter(|_| !is_answer).copied().unwrap_or_default();
             self.add(
-                message.local_latency().unwrap_or(self.latency),
+                message.local_latency().unwrap_or(self.latency + delay),
                 to,
                 Input::Message { from, message },
             );

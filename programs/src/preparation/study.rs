@@ -130,6 +130,16 @@ impl Laboratory<'_> {
         self.rehearsal.release_packets()
     }
 
+    /// True if a node has answered a request of another node.
+    pub fn serves(&self, node: NodeId) -> bool {
+        self.rehearsal.serving.contains(&node)
+    }
+
+    /// Delays the requests of these nodes, and of no others.
+    pub fn delay_requests(&mut self, nodes: &[NodeId], delay: Duration) {
+        self.rehearsal.delays = nodes.iter().map(|it| (*it, delay)).collect();
+    }
+
     fn wake(
         &mut self,
         latest: Time,

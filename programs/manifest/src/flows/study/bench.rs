@@ -134,6 +134,24 @@ impl<'s, 'l> Bench<'s, 'l> {
         }
     }
 
+    /// The servers that answer requests, and the workers, which only send them.
+    pub(super) fn services_and_workers(&self) -> (Vec<NodeId>, Vec<NodeId>) {
+        self.manifest.nodes_of(Role::Server).into_iter().partition(|it| self.laboratory.serves(*it))
+    }
+
+    /// Makes the current step of a replay, while each request of some nodes takes longer. Returns true if the step succeeds.
+    pub(super) fn slow_step(
+        &mut self,
+        replay: &mut Replay,
+        nodes: &[NodeId],
+        delay: Duration,
+    ) -> Result<bool, String> {
+        self.laboratory.delay_requests(nodes, delay);
+        let answer = self.step(replay);
+        self.laboratory.delay_requests(&[], delay);
+        Ok(answer?.is_ok())
+    }
+
     pub(super) fn unix_time(&mut self) -> u64 {
         unix_time(self.laboratory.kernel())
     }

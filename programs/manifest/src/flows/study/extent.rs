@@ -42,6 +42,7 @@ pub(super) enum Reason {
     Irregular,
     Bookkeeping,
     AccessLog,
+    Optional,
     Accepted,
 }
 
@@ -72,6 +73,7 @@ impl fmt::Display for Reason {
             Reason::Irregular => "no count or sum of them changes equally in all replays",
             Reason::Bookkeeping => "they count attempts or hold tokens",
             Reason::AccessLog => "they log each request",
+            Reason::Optional => "a request writes them only while a worker is still busy",
             Reason::Accepted => "`checks.accept` names them",
         })
     }
@@ -85,6 +87,11 @@ impl Extent {
 
     pub(super) fn leave_out_access_logs(&mut self, tables: BTreeSet<String>) {
         self.left_out.extend(tables.into_iter().map(|it| (it, Reason::AccessLog)));
+    }
+
+    pub(super) fn leave_out_optional(&mut self, tables: BTreeSet<String>) {
+        self.compared.retain(|it| !tables.contains(&it.0));
+        self.left_out.extend(tables.into_iter().map(|it| (it, Reason::Optional)));
     }
 
     pub(super) fn of(bench: &Bench<'_, '_>, trials: &Trials, footprints: &Footprints) -> Extent {

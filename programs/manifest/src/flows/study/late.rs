@@ -92,7 +92,7 @@ impl Student<'_, '_> {
 
     /// Stops a replay after each step, and another one after a repetition of that step. Returns false if a step fails.
     fn with_early_ends(&mut self, flow: usize, trials: &mut Trials) -> Result<bool, String> {
-        let mut earlier = Census::default();
+        let (mut earlier, mut repetitions) = (Census::default(), Vec::new());
         for step in self.changes_of(flow) {
             let Some(mut replay) = self.after(flow, step.step)? else { return Ok(false) };
             let Ok((_, course, change)) = self.bench.watched_step(&mut replay, true)? else {
@@ -110,11 +110,12 @@ impl Student<'_, '_> {
             }
             let status = self.bench.ask(request)?.ok().map(|it| it.status);
             let change = self.bench.settle(true)?;
-            trials.add_repetition(
-                step,
-                (&replay, status),
-                Change { amounts: change.amounts.since(&earlier), ..change },
-            );
+            let change = Change { amounts: change.amounts.since(&earlier), ..change };
+            repetitions.push((step, replay, status, change));
+        }
+        // The rules for a repetition depend on the footprints of the later steps.
+        for (step, replay, status, change) in repetitions {
+            trials.add_repetition(step, (&replay, status), change);
         }
         Ok(true)
     }

@@ -9,6 +9,7 @@
 //! | whole replays after each write of another one | whether users disturb each other even if their requests take turns |
 //! | none | the data that change by themselves |
 //! | replays that stop after a write | [work that follows minutes later](late) |
+//! | slow requests, and slow workers | the rows that [only one of two right paths](paces) writes |
 //! | refused requests | the data that [count attempts](bookkeeping) |
 //! | [reads after each write](pages), [other orders](orders), [limits](edges), [two items](pairs), [crossings], [repetitions] | the right outcomes of [detours](super::detour) |
 
@@ -21,6 +22,7 @@ mod extent;
 mod late;
 mod lifetimes;
 mod orders;
+mod paces;
 mod pages;
 mod pairs;
 mod reading;
