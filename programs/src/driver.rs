@@ -151,6 +151,11 @@ where
         Vec::new()
     }
 
+    /// True if such a command stops or starts its server.
+    fn affects_server(&self, _operator: &Q) -> bool {
+        false
+    }
+
     /// Adds to the counters at the end of a run.
     fn count(&self, ghost: &C, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters);
 

@@ -170,6 +170,11 @@ where
     }
 }
 
+/// The position of a family among those of the [strategy](Strategy::families).
+pub(crate) fn position_of(family: Family) -> u32 {
+    Family::ALL.iter().take_while(|it| **it != family).count() as u32
+}
+
 fn kind_of(site: &str) -> Option<SiteKind> {
     let Some(fault) = NamedFault::read(site) else {
         return place_of(site).map(SiteKind::Preemption);

@@ -26,4 +26,5 @@ pub use self::{
 
 /// The searchers of each campaign.
 #[doc(hidden)]
-pub const SEARCHERS: &[NewSearcher] = &[sweep::searcher, sweep::discovery::searcher];
+pub const SEARCHERS: &[NewSearcher] =
+    &[sweep::searcher, sweep::discovery::searcher, sweep::holds::searcher];

@@ -240,7 +240,7 @@ impl Account {
     fn debt(&self, rules: &Rules) -> i128 {
         let whole = self.searcher.head_start();
         let head_start = if rules.is_timed { LONGEST_HEAD_START.min(whole / HASTE) } else { whole };
-        i128::from(self.cost) - i128::from(head_start)
+        (i128::from(self.cost) - i128::from(head_start)) * i128::from(self.searcher.cost_factor())
     }
 }
 
@@ -375,11 +375,12 @@ impl Scheduler {
     pub fn progress(&self) -> Progress {
         let mut all = Progress::default();
         for it in &self.accounts {
-            let Coverage { requests, unlisted, weight_to_come, discovered, claims } =
+            let Coverage { requests, unlisted, weight_to_come, discovered, held, claims } =
                 it.searcher.coverage();
             all.coverage.requests = all.coverage.requests.max(requests);
             all.coverage.unlisted += unlisted;
             all.coverage.discovered += discovered;
+            all.coverage.held += held;
             claims
                 .iter()
                 .for_each(|it| all.unsettled.entry(it.request).or_default()[0] += it.to_come);

@@ -32,6 +32,11 @@ pub trait Searcher: Send {
         0
     }
 
+    /// The cost of its runs counts so many times, which lowers its share of a campaign.
+    fn cost_factor(&self) -> u64 {
+        1
+    }
+
     /// The limit of its runs in a campaign that allows so many swept runs.
     fn most_runs(&self, of_sweep: u64) -> u64 {
         of_sweep
@@ -144,6 +149,8 @@ pub struct Coverage {
     pub weight_to_come: u64,
     /// Number of the kinds of steps that only seeds have reached.
     pub discovered: u64,
+    /// Number of the steps at which samples hold a thread.
+    pub held: u64,
     /// The types of requests whose sweep is reduced.
     pub claims: Vec<Claim>,
 }

@@ -3,11 +3,16 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::Settings;
+use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
+use stormglass_simulator::internal::execution::{Ask, Episode, Schedule};
 use stormglass_simulator::internal::strategy::{
     Profile, Strategy, Workload, affordable_extension, whole_millis,
 };
+use stormglass_simulator::{Clog, Crash, Settings, Shape};
+
+/// A power failure loses so many unflushed records.
+const ALL_RECORDS: u32 = 1_000;
 
 /// The facts of a scenario that searchers know.
 #[derive(Clone, Debug)]
@@ -34,7 +39,7 @@ pub enum Depth {
     Reduced,
     /// The same, and then the runs that it omits.
     Checked,
-    /// The same, and the steps that only seeds reach.
+    /// The same, the steps that only seeds reach, and the holds of threads under load.
     Open,
     /// Each fault at each step.
     Unreduced,
@@ -78,6 +83,55 @@ impl System {
     /// True for a time after the usual fault phase, up to which flows have their late work listed.
     pub(crate) fn is_late(&self, at: Duration) -> bool {
         self.workload.is_self_contained && at > self.settings.storm
+    }
+
+    /// The episode, if the scenario allows it.
+    pub(crate) fn allowed(&self, episode: Episode) -> Option<Episode> {
+        episode.is_allowed(&self.settings, &self.strategy).then_some(episode)
+    }
+
+    /// A clog of one link, if the scenario allows it.
+    pub(crate) fn clog(
+        &self,
+        link: (NodeId, NodeId),
+        at: Duration,
+        lasts: Duration,
+    ) -> Option<Episode> {
+        self.allowed(Episode::Clog(Clog { shape: Shape::Links(vec![link]), at, lasts }))
+    }
+
+    /// A power failure of a node, or else a kill, as far as the scenario allows them.
+    pub(crate) fn crash(&self, node: NodeId, at: Duration, down: Duration) -> Option<Episode> {
+        let crash = |lose| Crash { nodes: vec![node], at, after_effects: None, down, lose };
+        [ALL_RECORDS, 0].into_iter().find_map(|it| self.allowed(Episode::Crash(crash(it))))
+    }
+
+    /// Adds episodes to a schedule. If the power fails in one, no change of a file reaches the disk before its own sync.
+    pub(crate) fn with_lossy_episodes(
+        &self,
+        schedule: Schedule,
+        episodes: Vec<Episode>,
+    ) -> Schedule {
+        let loses = episodes.iter().any(|it| matches!(it, Episode::Crash(Crash { lose: 1.., .. })));
+        let constant_families =
+            if loses { self.workload.late_write_backs.clone() } else { Vec::new() };
+        Schedule { episodes, constant_families, ..schedule }
+    }
+
+    /// The start of the operator with a position.
+    pub(crate) fn start_of(&self, operator: u32, at: Duration) -> Ask {
+        Ask::Procedure(self.workload.procedures.len() as u32 + operator, at)
+    }
+
+    /// The positions of the operators that leave their servers running.
+    pub(crate) fn plain_operators(&self) -> impl Iterator<Item = u32> + Clone {
+        (0..).zip(&self.workload.operators).filter(|it| !it.1.affects_server).map(|it| it.0)
+    }
+
+    /// The extension with which the fault phase lasts until a time, as far as that is allowed.
+    pub(crate) fn extension_until(&self, end: Duration) -> Duration {
+        let seconds = end.saturating_sub(self.settings.storm).as_millis().div_ceil(1_000);
+        Duration::from_secs(seconds as u64).min(self.latest() - self.settings.storm)
     }
 
     /// Number of the types of requests.

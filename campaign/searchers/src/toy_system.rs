@@ -19,11 +19,7 @@ pub(crate) const DB: NodeId = NodeId(1);
 const STATEMENTS: [&str; 4] = ["SELECT", "INSERT", "COMMIT", "SELECT again"];
 
 pub(crate) fn system() -> System {
-    let workload = Workload {
-        requests: vec!["buy".to_owned()],
-        has_second_client: true,
-        ..Workload::default()
-    };
+    let workload = Workload { requests: vec!["buy".to_owned()], clients: 2, ..Workload::default() };
     let strategy =
         Strategy { extends: true, slack: Duration::from_secs(10), ..Strategy::default() };
     let settings = Settings { storm: Duration::from_secs(11), ..Settings::default() };

@@ -178,8 +178,8 @@ impl Check<'_> {
 fn again(report: &Report, found: &Found) -> String {
     match report.swept_failures(found) {
         0 => format!("STORMGLASS_SEED={}", found.seed),
-        // A sweep of a given size lacks the steps that only seeds reach.
-        _ if found.seed != 0 => {
+        // A sweep of a given size lacks the runs of the other searchers.
+        _ if report.is_only_sampled(found) => {
             format!("STORMGLASS_SEEDS=0..{}", seeds_to_discover(report.swept_runs()))
         }
         _ => format!("STORMGLASS_SWEEP={}", report.swept_runs()),

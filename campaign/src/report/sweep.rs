@@ -29,6 +29,11 @@ impl Report {
         self.of_swept_failure(found).total
     }
 
+    /// True if only runs beyond the complete sweep have a failure.
+    pub(crate) fn is_only_sampled(&self, found: &Found) -> bool {
+        self.of_sweep(&format!("{}{}", SweptPart::MISSED, found.signature)).total > 0
+    }
+
     /// The runs that have a failure, as in `2 swept runs and 1 of 20 seeds`.
     #[doc(hidden)]
     pub fn extent(&self, found: &Found) -> String {
@@ -90,13 +95,17 @@ impl Report {
                  take about {time}"
             ),
         }?;
-        match self.of_sweep(SweptPart::DISCOVERED).total {
-            0 => Ok(()),
-            steps => writeln!(
-                out,
-                "    some of these runs sample {} that only seeds reach",
-                counted(steps, "further step")
-            ),
+        if let steps @ 1.. = self.of_sweep(SweptPart::DISCOVERED).total {
+            let steps = counted(steps, "further step");
+            writeln!(out, "    some of these runs sample {steps} that only seeds reach")?;
         }
+        if let steps @ 1.. = self.of_sweep(SweptPart::HELD).total {
+            let steps = counted(steps, "step");
+            writeln!(
+                out,
+                "    some runs hold a thread under load, at a sample of {steps} on locks, clocks and files"
+            )?;
+        }
+        Ok(())
     }
 }

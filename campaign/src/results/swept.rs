@@ -57,6 +57,8 @@ impl SweptPart {
 
     /// The figure of the steps that only seeds have reached.
     pub(crate) const DISCOVERED: &str = "discovered steps";
+    /// The same for the steps at which samples hold a thread.
+    pub(crate) const HELD: &str = "steps for holds";
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
     /// The figures of each of its types of requests. The name of the type follows `of`.
@@ -74,7 +76,7 @@ impl SweptPart {
         "failing runs",
         "skips",
     ];
-    /// The beginning of the name of a failure that the reduction has missed.
+    /// The beginning of the name of a failure that only samples show.
     pub(crate) const MISSED: &str = "missed by the reduction: ";
 
     /// The figures of a reduced sweep, with their names.
@@ -95,8 +97,7 @@ impl SweptPart {
             );
             names.into_iter().zip(effects.into_iter().chain(faults).chain([left, failing, skips]))
         };
-        let missed = self.missed.iter().map(|it| (format!("{}{it}", Self::MISSED), 1));
-        let all = own.chain(coverage.claims.iter().flat_map(of_request)).chain(missed);
+        let all = own.chain(coverage.claims.iter().flat_map(of_request));
         all.filter(|_| !coverage.claims.is_empty()).collect()
     }
 
@@ -115,9 +116,10 @@ impl SweptPart {
             self.earlier_runs,
         ];
         let figures = Self::FIGURES.map(str::to_owned).into_iter().zip(values);
-        let discovered =
-            Some((Self::DISCOVERED.to_owned(), it.coverage.discovered)).filter(|it| it.1 > 0);
-        let figures = figures.chain(discovered).chain(self.figures_of_reduction());
+        let sampled = [(Self::DISCOVERED, it.coverage.discovered), (Self::HELD, it.coverage.held)];
+        let sampled = sampled.into_iter().filter(|it| it.1 > 0).map(|it| (it.0.to_owned(), it.1));
+        let missed = self.missed.iter().map(|it| (format!("{}{it}", Self::MISSED), 1));
+        let figures = figures.chain(sampled).chain(missed).chain(self.figures_of_reduction());
         let figures =
             figures.map(|(name, total)| (CounterKind::Sweep(&name).to_string(), 1, total));
         let failing = self.hits.iter().map(|(signature, hit)| {

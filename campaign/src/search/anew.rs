@@ -46,8 +46,10 @@ fn resembles(way: Way, kind: Severity) -> bool {
     match way {
         // One long silence breaks as many connections as a series of resets.
         Way::Error | Way::Close(_) | Way::Victim | Way::Silence => matches!(kind, Reset | Outage),
-        Way::Delay(_) => matches!(kind, Noise | Outage),
-        Way::Hold(_) | Way::HoldBefore { .. } => matches!(kind, Noise | Preemption),
+        Way::Delay(_) | Way::Pause => matches!(kind, Noise | Outage),
+        Way::Hold(_) | Way::HoldBefore { .. } | Way::HoldInCode { .. } => {
+            matches!(kind, Noise | Preemption)
+        }
         Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {
             kind == Crash
         }

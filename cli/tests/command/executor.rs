@@ -27,6 +27,7 @@ const EACH_STEP: Listing = Listing {
     last: true,
     late_from: None,
     holds: false,
+    code: false,
     reaction: None,
 };
 

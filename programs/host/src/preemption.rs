@@ -13,6 +13,8 @@ use crate::thread::Thread;
 
 /// The stacks of threads and goroutines lie at multiples of this, so equal callers have equal remainders.
 const STACK_ALIGNMENT: u64 = 2048;
+/// Number of the readings of clocks between two system calls that count as different callers.
+const READINGS: u64 = 3;
 
 /// The reason for which the code of a thread has stopped.
 pub(crate) enum Stop {
@@ -20,6 +22,16 @@ pub(crate) enum Stop {
     /// It waits in a loop.
     Spins,
     Preempted,
+}
+
+fn depth_of(thread: &Thread) -> u64 {
+    thread.registers.general[SP] % STACK_ALIGNMENT
+}
+
+/// Tells the callers of an instruction apart. An interpreter reads clocks at one depth, so its readings in a row differ by their numbers.
+fn caller_of(thread: &Thread, place: PreemptionPoint) -> u64 {
+    let readings = if place == PreemptionPoint::CLOCK { thread.streak.min(READINGS) } else { 0 };
+    readings * STACK_ALIGNMENT + depth_of(thread)
 }
 
 impl Processes {
@@ -30,8 +42,7 @@ impl Processes {
         call: u64,
         is_after: bool,
     ) -> bool {
-        let depth = thread.registers.general[SP] % STACK_ALIGNMENT;
-        let due = self.kernel.pass_call(thread.id, call, is_after, depth);
+        let due = self.kernel.pass_call(thread.id, call, is_after, depth_of(thread));
         due.map(|preemption| self.kernel.preempt(preemption, Vec::new())).is_some()
     }
 
@@ -39,6 +50,9 @@ impl Processes {
     pub(crate) fn advance(&mut self, thread: &mut Thread) -> Result<Stop, End> {
         if let Some(choose) = self.kernel.breakpoints() {
             thread.space.borrow_mut().plant(choose);
+        }
+        if self.kernel.traps_clocks() {
+            thread.space.borrow_mut().plant_clocks();
         }
         loop {
             if let Some(trap) = self.leave_breakpoint(thread)? {
@@ -62,7 +76,9 @@ impl Processes {
                     return Ok(Stop::Preempted);
                 }
                 thread.space.borrow_mut().remove_breakpoint(address);
-            } else if let Some(preemption) = self.kernel.pass(thread.id, place) {
+            } else if let Some(preemption) =
+                self.kernel.pass(thread.id, place, caller_of(thread, place))
+            {
                 thread.space.borrow_mut().plant_pauses();
                 self.kernel.preempt(preemption, Vec::new());
                 return Ok(Stop::Preempted);
@@ -84,7 +100,11 @@ impl Processes {
             return Ok(None);
         }
         space.set_breakpoint(address, false);
-        let trap = Stepper::default().step(space, &mut thread.registers)?;
+        let mut trap = None;
+        // A timer of real time may end a step before its instruction. The thread must not pass the breakpoint again.
+        while trap.is_none() && thread.registers.general[PC] == address {
+            trap = Stepper::default().step(space, &mut thread.registers)?;
+        }
         space.set_breakpoint(address, true);
         Ok(trap)
     }

@@ -14,6 +14,8 @@ pub use self::processor::*;
 
 /// Address of the vDSO. Sanitizers take most addresses for themselves, but all leave these to executables.
 pub const VDSO: u64 = 0x567f_f000_0000;
+/// Its table of symbols. The entries 1 and 2 are `clock_gettime` and `gettimeofday`.
+pub const VDSO_SYMBOLS: u64 = VDSO + 336;
 /// Addresses in the vDSO: of the wrapper of `pthread_mutex_unlock`, and of its trap.
 pub const COUNTED_UNLOCK: u64 = VDSO + 0xf00;
 pub const END_OF_TURN: u64 = COUNTED_UNLOCK + 0x40;

@@ -29,6 +29,7 @@ macro_rules! vdso {
     .quad 10, .Lnames_end - .Lnames, 11, 24, 14, .Lname - .Lnames
     // DT_VERSYM, DT_VERDEF, DT_VERDEFNUM and DT_NULL.
     .quad 0x6ffffff0, .Lsymbol_versions - .Lstart, 0x6ffffffc, .Lversions - .Lstart, 0x6ffffffd, 2, 0, 0
+    .org {symbols}
 .Lsymbols:
     .quad 0, 0, 0
     .irp function, clock_gettime, gettimeofday, "#, $third, r#"
@@ -61,6 +62,7 @@ macro_rules! vdso {
             ".popsection",
             machine = const $machine,
             version = const $hash,
+            symbols = const crate::protocol::VDSO_SYMBOLS - crate::protocol::VDSO,
             clocks = const crate::protocol::CHANNEL + core::mem::offset_of!(crate::protocol::Channel, message.clocks) as u64,
             wall = const core::mem::offset_of!(crate::protocol::Clocks, wall),
             readings = const core::mem::offset_of!(crate::protocol::Clocks, readings),

@@ -442,6 +442,11 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         self.starts_of_operators()
     }
 
+    fn affects_server(&self, operator: &Request) -> bool {
+        let Request::Operator(name) = operator else { return false };
+        self.operators.all.iter().any(|it| it.name == name.0 && it.effect.is_some())
+    }
+
     fn count(
         &self,
         checkers: &Checkers,

@@ -3,16 +3,19 @@
 import _thread
 import json
 import os
+import select
 import socket
 import sys
+import time
 
 ROLE, FLAW = sys.argv[1:]
 lists, commits, seen = {}, [], set()
+pool, disk = _thread.allocate_lock(), _thread.allocate_lock()
 
 
 def serve(handle):
     def talk(link):
-        state = {}
+        state = {"link": link}
         try:
             for line in link.makefile():
                 link.sendall(json.dumps(handle(json.loads(line), state)).encode() + b"\n")
@@ -80,8 +83,70 @@ def journal(*_):
         os.rename("/new", "/log")
 
 
+def pooled(number, state):
+    """Has one connection. Each flaw is in the path of another timeout."""
+    if not pool.acquire(timeout=0.2):
+        return FLAW == "waiter" and os.abort()
+    try:
+        with socket.create_connection(("ledger", 80), 0.3 if FLAW == "timer" else None) as link:
+            began = time.monotonic()
+            ask(link, number)
+            is_late, is_gone = time.monotonic() > began + 0.31, select.select([state["link"]], [], [], 0)[0]
+            return {"timer": is_late, "caller": is_gone}.get(FLAW) and os.abort()
+    except (OSError, EOFError):
+        return None
+    finally:
+        pool.release()
+
+
+def counter(*_):
+    """Appends to its file in a thread. The flaw waits only for the usual time of a sync."""
+
+    def append():
+        with open("/count", "ab", 0) as file:
+            file.write(b".")
+            with disk:
+                os.fsync(file.fileno())
+        is_synced.release()
+
+    with pool:
+        (is_synced := _thread.allocate_lock()).acquire()
+        _thread.start_new_thread(append, ())
+        is_synced.acquire(timeout=0.002 if FLAW == "early" else -1)
+        return os.path.getsize("/count")
+
+
+def primary(*_):
+    """Keeps the changes for its replica in memory. The flaw cannot resend more than a few from its file after a restart."""
+    commits.append(count := counter())
+    try:
+        known = ask(socket.create_connection(("ledger", 80), 0.02), count)
+    except (OSError, EOFError):
+        return
+    if FLAW == "forgets" and 0 < known < commits[0] - 8:
+        os.abort()
+
+
+def replica(count, _):
+    commits.append(count)
+    return [0, *commits][-2]
+
+
+def sleeper(*_):
+    """The flaw reads the clock again after its check, so the rest can be negative."""
+    deadline = time.monotonic() + 0.01
+    if (now := time.monotonic()) < deadline and (time.monotonic() if FLAW == "twice" else now) > deadline:
+        os.abort()
+
+
+def greeter(_, state):
+    """The flaw expects that a socket takes each write as a whole."""
+    if state["link"].send(b" " * 9000, socket.MSG_DONTWAIT) < 9000 and FLAW == "whole":
+        os.abort()
+
+
 def client():
-    link = None
+    link, highest = None, 0
     for request in map(json.loads, sys.stdin):
         try:
             link = link or socket.create_connection(("db", 80), 1)
@@ -90,6 +155,8 @@ def client():
                 answer = {"type": "txn_ok", "txn": steps} if is_done else {"type": "error", "code": 30}
             else:
                 answer = {"type": "add_ok", "value": ask(link, request["number"])}
+                if count := answer["value"]:
+                    highest = count if count > highest else os.abort()
         except (OSError, EOFError):
             link, answer = None, {"type": "error", "code": 0}
         print(json.dumps(answer | {"in_reply_to": request["msg_id"]}), flush=True)
@@ -97,4 +164,9 @@ def client():
 
 if os.path.exists("/new") and not os.path.exists("/log"):
     os.abort()
+if os.path.exists("/mark") and not os.path.getsize("/table"):
+    os.abort()
+if ROLE in ("counter", "primary"):
+    open("/count", "a").close()
+    os.sync()
 client() if ROLE == "client" else serve(globals()[ROLE])

@@ -1,7 +1,10 @@
 //! The runs for servers and their clients that random times seldom give.
 
+use std::process::Command;
+
 use stormglass_campaign::internal::{Extras, SweepSize};
 use stormglass_campaign::{Options, Report, Runnable as _};
+use stormglass_replay::RawLog;
 
 use crate::Project;
 
@@ -20,14 +23,137 @@ fn project(server: &str, fault: &str, keys: &str) -> Project {
     .with("shapes.py", include_str!("shapes.py"))
 }
 
+fn with_backend([server, backend]: [&str; 2], faults: &str, keys: &str) -> Project {
+    let backend = format!("nodes.ledger.run = '/usr/bin/python3 -S shapes.py {backend} none'");
+    project(server, faults, &format!("{ADDS}\n{backend}\n{keys}"))
+}
+
+/// The report of one seed, and of so many swept runs.
+fn first_runs(project: &Project, swept_runs: u64) -> Report {
+    searched(project, Extras { swept_runs, ..Extras::default() })
+}
+
+/// Asserts that a searcher's run has failed, and that its log has these texts and replays.
+#[track_caller]
+fn assert_logged(project: &Project, report: &Report, parts: &[&str]) {
+    let found = report.failures.iter().find(|it| report.swept_failures(it) > 0);
+    let log = found.and_then(|it| it.log.as_ref()).unwrap_or_else(|| panic!("{report}"));
+    let text = std::fs::read_to_string(log).expect("it is written");
+    assert!(parts.iter().all(|it| text.contains(it)), "{report}\n{text}");
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let replayed = scenario.replay(&RawLog::open(log).expect("it opens"));
+    assert_eq!(replayed.expect("it is valid").verdict, "exact");
+}
+
+/// Asserts that so many swept runs find a flaw with a log that has these texts, and that they pass without the flaw.
+#[track_caller]
+fn assert_finds(project: impl Fn(&str) -> Project, flaw: &str, runs: u64, parts: &[&str]) {
+    let flawed = project(flaw);
+    assert_logged(&flawed, &first_runs(&flawed, runs), parts);
+    let report = first_runs(&project("none"), runs);
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn callers_give_up_behind_a_late_message() {
+    let pooled = |flaw: &str| {
+        with_backend(
+            [&format!("pooled {flaw}"), "ledger"],
+            "'delay', 'clog'",
+            "clients.patience = '1200ms'",
+        )
+    };
+    assert_finds(pooled, "waiter", 3, &["\"clog\""]);
+    pooled("caller").assert_swept(&["1.26s"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_paused_node_finds_both_its_answer_and_its_timer() {
+    let pooled = with_backend(["pooled timer", "ledger"], "'pause'", "");
+    assert_logged(&pooled, &first_runs(&pooled, 10), &["\"pause\""]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_buffers_of_sockets_are_full() {
+    assert_finds(
+        |flaw| project(&format!("greeter {flaw}"), "'short write', 'pause'", ADDS),
+        "whole",
+        3,
+        &["\"site\""],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_power_fails_during_a_slow_sync() {
+    let counter =
+        |flaw: &str| project(&format!("counter {flaw}"), "'power failure', 'slow sync'", ADDS);
+    assert_finds(counter, "early", 10, &["100 ms", "\"crash\""]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_member_stays_away_while_another_one_restarts() {
+    let faults = "'partition', 'crash', 'slow sync'";
+    let primary = |flaw: &str| with_backend([&format!("primary {flaw}"), "replica"], faults, "");
+    assert_finds(primary, "forgets", 14, &["\"cut\"", "\"crash\""]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_power_fails_after_all_operators() {
+    let store = |flaw: &str| {
+        let synced = if flaw == "none" { "/table" } else { "/count" };
+        let keys = format!(
+            r#"{ADDS}
+            operators.load = {{ in = 'db', run = "sh -c 'echo rows >>/table'" }}
+            operators.mark = {{ in = 'db', run = "sh -c '[ -s /table ] && sync {synced} / && touch /mark && sync /; true'" }}"#
+        );
+        project("counter none", "'power failure', 'slow sync'", &keys)
+    };
+    assert_finds(store, "unsynced", 8, &["load", "mark", "\"crash\""]);
+}
+
+/// The report of the searchers of a long campaign, beside only one seed.
+fn sampled(project: &Project) -> Report {
+    searched(project, SweepSize::default().extras(&Options::new(0..100)))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_thread_is_held_between_two_readings_of_a_clock() {
+    let flawed = project("sleeper twice", "'hold in code'", ADDS);
+    assert_logged(&flawed, &sampled(&flawed), &["is held for 1000 ms before it reads a clock"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_thread_is_held_at_each_lock_of_a_stripped_program() {
+    let [flawed, correct] = ["gap", "none"].map(|flaw| {
+        let project = Project::new(&format!(
+            "name = 'locks'
+            nodes.db.run = './locks {flaw}'
+            faults = {{ only = ['hold in code'], lasts = '2s', recovery = '1s' }}"
+        ));
+        let mut compiler = Command::new("cc");
+        compiler
+            .args(["-O2", "-s", "-pthread", "tests/locks.c", "-o"])
+            .arg(project.0.path().join("locks"));
+        assert!(compiler.status().expect("there is a C compiler").success());
+        project
+    });
+    assert_logged(&flawed, &sampled(&flawed), &["is held for 1000 ms at atomic operation"]);
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn the_sweep_closes_a_connection_before_and_within_an_answer() {
-    let relay = |flaw: &str, faults| {
-        let keys =
-            format!("{ADDS}\nnodes.ledger.run = '/usr/bin/python3 -S shapes.py ledger none'");
-        project(&format!("relay {flaw}"), faults, &keys)
-    };
+    let relay = |flaw: &str, faults| with_backend([&format!("relay {flaw}"), "ledger"], faults, "");
     let both = "'connection reset', 'connection closed'";
     relay("empty", both).assert_swept(&["closed after 0 % of the answer"]);
     relay("part", both).assert_swept(&["% of the answer"]);
@@ -40,8 +166,7 @@ fn the_sweep_closes_a_connection_before_and_within_an_answer() {
 fn two_transactions_pass_a_stalled_one() {
     let keys = "clients.checker = 'transactions'\nclients.keys = 100\nclients.operations = 1";
     project("store latest", "'clog'", keys).assert_swept(&["transactions are isolated"]);
-    let four_runs = Extras { swept_runs: 4, ..Extras::default() };
-    let report = searched(&project("store none", "'clog'", keys), four_runs);
+    let report = first_runs(&project("store none", "'clog'", keys), 4);
     assert!(report.passed && report.swept_runs() == 4, "{report}");
 }
 

@@ -10,15 +10,17 @@ use std::hash::Hash;
 use std::ops::Range;
 use std::time::Duration;
 
+use stormglass_kernel::internal::Family;
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::execution::Example;
-use stormglass_simulator::internal::strategy::Workload;
+use stormglass_simulator::internal::strategy::{Operator, Workload};
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Verdict};
 
 pub use self::tries::Tries;
 pub(crate) use self::tries::successes;
+use crate::strategy::position_of;
 use crate::{Program, Programs};
 
 /// The property that each kind of change succeeds after the faults.
@@ -200,6 +202,11 @@ where
     pub(crate) fn typed_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
         let name = |(.., request): (u32, NodeId, Q)| format!("{request:?}");
+        let operator = |start: (u32, NodeId, Q)| Operator {
+            node: start.1,
+            affects_server: self.driver.iter().any(|it| it.affects_server(&start.2)),
+            name: name(start),
+        };
         let studying = self.driver.as_ref().and_then(|it| it.study());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
@@ -213,11 +220,20 @@ where
                 .last
                 .as_ref()
                 .and_then(|it| it.workload.keys_of_transactions()),
-            has_second_client: clients > 1,
+            clients,
+            timeout: self.timeout(),
+            congestions: vec![
+                (position_of(Family::SHORT_WRITE), "the buffers of sockets are full".to_owned()),
+                (
+                    position_of(Family::SMALL_BUFFERS),
+                    "the buffers of sockets drain slowly".to_owned(),
+                ),
+            ],
+            late_write_backs: [Family::LATE_WRITE, Family::LATE_NAME].map(position_of).into(),
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
             redundant_clients: needed.map_or(0..0, |it| it..clients),
             procedures: self.driver.iter().flat_map(|it| it.procedures()).map(name).collect(),
-            operators: self.driver.iter().flat_map(|it| it.operators()).map(name).collect(),
+            operators: self.driver.iter().flat_map(|it| it.operators()).map(operator).collect(),
         }
     }
 

@@ -19,6 +19,7 @@ use stormglass_simulator::internal::strategy::places::{Aiming, Harm};
 use super::faults::{Act, Fault};
 use super::kinds::{FileKind, MessageKind, verb};
 use super::{Choice, Places};
+use crate::preemption::Preemptor;
 use crate::wiretap::Heard;
 
 /// The steps within this time after a restart have keys of their own, since the node then recovers.
@@ -91,7 +92,7 @@ fn passage(peer: NodeId, packet: &Packet) -> Passage {
     Passage { peer, connection, is_reply: packet.is_reply(), position }
 }
 
-fn tracker(sites: &mut Sites) -> Option<&mut Tracker> {
+pub(crate) fn tracker(sites: &mut Sites) -> Option<&mut Tracker> {
     sites.aims()?.tracker.as_mut()
 }
 
@@ -160,6 +161,19 @@ impl Places {
             }
         }
         Some(())
+    }
+
+    /// Lists the locks that the threads have passed in an input, and their readings of clocks.
+    #[inline]
+    pub(crate) fn list_code(&self, kernel: &mut Kernel, preemptor: &Preemptor, sites: &mut Sites) {
+        if !self.names_steps {
+            return;
+        }
+        for ((place, caller), nth) in kernel.take_callers() {
+            let name = ("stands", preemptor.instruction(place));
+            let occurrence = Occurrence::of_call(kernel.node(), name, caller);
+            self.visit(occurrence, |_| vec![Way::HoldInCode { place: place.key(), nth }], sites);
+        }
     }
 
     /// The fault of arriving data. The reset of a request comes before its effect, and that of an answer after it.
@@ -328,6 +342,7 @@ fn distinct_faults(
         // It holds all messages of the input to that node.
         (Fault::Before(Harm::Delay(to)), _) => is_first_to(to).then_some(Way::Delay(to)),
         (Fault::AfterStep(Harm::Isolation), _) => Some(Way::Silence),
+        (Fault::AfterStep(Harm::Pause), _) => is_last_message.then_some(Way::Pause),
         (Fault::Before(Harm::KILL), _) => Some(Way::Kill),
         (Fault::Before(Harm::Crash(_)) | Fault::Cached(_) | Fault::Overtakes(_), _) => {
             Some(Way::PowerFailure)

@@ -14,10 +14,12 @@ use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, Preemptio
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
 use stormglass_simulator::internal::Anchor;
+use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
 
 pub(crate) use self::tables::Tables;
+use crate::places::tracker;
 
 /// The families at calls and at instructions. Of each pair, the first gives way and the second holds.
 const FAMILIES: [[&Point; 2]; 2] = [
@@ -93,12 +95,12 @@ impl Preemptor {
                     Plan { by_caller, at_calls: None, ..self.drawn(seed, sites) }
                 }
                 (None, Some(seed)) => self.drawn(seed, sites),
-                (None, None) => self.listed(sites),
+                (None, None) => self.listed(sites, named),
             };
             let mut plan = Plan { helpers: self.limits.helpers, ..plan };
             plan.listed.extend(named);
             let odds = plan.at_calls.or(plan.in_code).or(plan.by_caller);
-            let is_empty = plan.listed.is_empty() && odds.is_none();
+            let is_empty = plan.listed.is_empty() && odds.is_none() && !plan.notes_callers;
             self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
         }
         if let Some((_, Some(plan))) = &self.planned {
@@ -124,6 +126,11 @@ impl Preemptor {
         }
     }
 
+    /// The name of an instruction that a thread has passed.
+    pub(crate) fn instruction(&self, place: PreemptionPoint) -> names::Instruction<'_> {
+        names::Instruction { place, tables: &self.tables }
+    }
+
     /// Reports the preemption that has just begun. Returns false if there is none.
     pub(crate) fn report(&self, kernel: &mut Kernel, sites: &mut Sites) -> bool {
         let Some(preempted) = kernel.take_preempted() else { return false };
@@ -146,25 +153,36 @@ impl Preemptor {
 
     /// The hold at a named step. The kernel counts calls only for a hold, so a run that lists them has one that never comes.
     fn hold_at_step(&self, sites: &mut Sites) -> Option<Hold> {
-        let tracker = sites.aims()?.tracker.as_ref().filter(|it| it.counts_calls())?;
-        let (call, nth, lasts) = tracker.hold(self.node).unwrap_or((0, u32::MAX, Duration::ZERO));
-        let hold = ((PreemptionPoint::before(call.into()), nth), Some(lasts.as_millis() as u64));
-        self.limits.holds[0].then_some(hold)
+        let fault = tracker(sites).filter(|it| it.counts_calls())?.hold(self.node);
+        let (kind, pass) = match fault.map(|it| it.way) {
+            Some(Way::HoldInCode { place, nth }) => (1, (PreemptionPoint::instruction(place), nth)),
+            Some(Way::HoldBefore { call, nth }) => (0, (PreemptionPoint::before(call.into()), nth)),
+            _ => (0, (PreemptionPoint::before(0), u32::MAX)),
+        };
+        let lasts = fault.map_or(0, |it| it.lasts.as_millis() as u64);
+        self.limits.holds[kind].then_some((pass, Some(lasts)))
     }
 
-    fn listed(&self, sites: &Sites) -> Plan {
+    fn listed(&self, sites: &mut Sites, named: Option<Hold>) -> Plan {
+        let notes_callers = tracker(sites).is_some_and(|it| it.lists_code())
+            && self.limits.holds[1]
+            && sites.allows_on(self.node, HOLD_IN_CODE.point());
         let parsed = sites
             .listed(self.node)
             .filter_map(|(name, nth)| names::parse(name).map(|(place, hold)| ((place, nth), hold)));
-        let mut plan = Plan { listed: parsed.collect(), ..Plan::default() };
+        let mut plan =
+            Plan { listed: parsed.chain(named).collect(), notes_callers, ..Plan::default() };
         let is_hold_in_code = |((place, _), hold): (&(PreemptionPoint, u32), &Option<u64>)| {
             place.call().is_none() && hold.is_some()
         };
         plan.holds_in_code = self.limits.holds[1] || plan.listed.iter().any(is_hold_in_code);
         let places = plan.listed.keys().map(|(place, _)| *place);
-        let places: BTreeSet<_> = places.filter(|place| place.call().is_none()).collect();
-        if !places.is_empty() {
-            let tables = self.tables.clone();
+        let mut places: BTreeSet<_> = places.filter(|place| place.call().is_none()).collect();
+        plan.traps_clocks = places.remove(&PreemptionPoint::CLOCK) || notes_callers;
+        let tables = self.tables.clone();
+        if notes_callers {
+            plan.breakpoints = Some(Box::new(move |path: &Path| tables.of(path).locks().collect()));
+        } else if !places.is_empty() {
             plan.breakpoints = Some(Box::new(move |path: &Path| {
                 let sites = tables.of(path);
                 places.iter().flat_map(|place| sites.at(*place)).chain(sites.pauses()).collect()

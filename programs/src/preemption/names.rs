@@ -5,6 +5,7 @@
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::fmt;
+use std::hash::{Hash, Hasher};
 use std::path::PathBuf;
 
 use stormglass_host::internal::{SiteName, Source};
@@ -21,6 +22,7 @@ const IS_HELD: &str = "a thread is held for {} ms ";
 const ALONE_IS_HELD: &str = "the only thread is held for {} ms ";
 const SIDES: [&str; 2] = ["before ", "after "];
 const SITES: [&str; 2] = ["at instruction ", "at atomic operation "];
+const CLOCK: &str = "before it reads a clock";
 
 /// The place and the milliseconds of a hold in a name of a log. `None` if it names another fault.
 pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
@@ -35,6 +37,9 @@ pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
             (text, Some(HOLD_AT_CALL.described_as(IS_HELD).point().values_in(start)?[0]))
         }
     };
+    if text == CLOCK {
+        return Some((PreemptionPoint::CLOCK, hold));
+    }
     let call = |side| Some(text.strip_prefix(side)?.parse::<Sysno>().ok()?.id() as u64);
     let at_call =
         call(SIDES[0]).map(PreemptionPoint::before).or(call(SIDES[1]).map(PreemptionPoint::after));
@@ -55,6 +60,28 @@ fn parse_site(text: &str) -> Option<SiteName> {
     Some(SiteName { function: function.to_owned(), is_atomic, position, count })
 }
 
+/// The place of an instruction. Only its display reads the executable.
+pub(crate) struct Instruction<'t> {
+    pub(super) place: PreemptionPoint,
+    pub(super) tables: &'t Tables,
+}
+
+impl Hash for Instruction<'_> {
+    fn hash<H: Hasher>(&self, into: &mut H) {
+        self.place.key().hash(into);
+    }
+}
+
+impl fmt::Display for Instruction<'_> {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.place == PreemptionPoint::CLOCK {
+            return out.write_str(CLOCK);
+        }
+        let name = self.tables.with(self.place).and_then(|(path, it)| it.name(&path, self.place));
+        out.write_str(&name.map(describe_site).unwrap_or_default())
+    }
+}
+
 /// The description of a preemption for logs, and that for stories.
 pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Account) {
     let place = preempted.preemption.place;
@@ -63,6 +90,7 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
             let call = Sysno::new(call as usize).map_or("", |call| call.name());
             (format!("{}{call}", SIDES[usize::from(is_after)]), OWN_EXECUTABLE.into())
         }
+        None if place == PreemptionPoint::CLOCK => (CLOCK.to_owned(), PathBuf::new()),
         None => {
             let (path, sites) = tables.with(place).expect("a breakpoint comes from a table");
             if preempted.stack.is_empty() {

@@ -356,6 +356,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         }
         if let Some((preemptor, sites)) = preemptor.zip(env.sites()) {
             preemptor.end(running.kernel(), sites);
+            self.places.list_code(running.kernel(), preemptor, sites);
         }
         result
     }

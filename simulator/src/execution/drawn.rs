@@ -123,7 +123,7 @@ impl<S: Scenario> World<'_, S> {
         };
         // A list of steps begins after the last fault.
         let lists_later = other.listing.is_none() || other.faults.len() > past.len();
-        (own.seed, own.counts_calls()) == (other.seed, other.counts_calls())
+        (own.seed, own.counted_passes()) == (other.seed, other.counted_passes())
             && other.faults[..begun(other)] == *past
             && other.overlooked.is_empty()
             && has_same_plan

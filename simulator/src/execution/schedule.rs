@@ -7,7 +7,7 @@ use stormglass_machine::FaultSwitch;
 
 use crate::faults::RequestOf;
 use crate::strategy::Strategy;
-use crate::{Asked, Clog, Deviation, Scenario, Settings, Tuned, World};
+use crate::{Asked, Clog, Crash, Cut, Deviation, Scenario, Settings, Tuned, World};
 
 /// The workload and the surroundings of a run without random faults.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
@@ -20,10 +20,37 @@ pub struct Schedule {
     pub extension: Duration,
     /// A special date of the start.
     pub date: Option<Tuned>,
-    /// The position among the [families](Strategy::families) of one that occurs at each of its calls.
-    pub constant_family: Option<u32>,
-    /// The clogs that stall its requests.
-    pub clogs: Vec<Clog>,
+    /// The positions of the [families](Strategy::families) that occur at each of their calls.
+    pub constant_families: Vec<u32>,
+    /// The faults at fixed times.
+    pub episodes: Vec<Episode>,
+}
+
+/// A fault of a [`Schedule`].
+#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub enum Episode {
+    /// Links hold their packets.
+    Clog(Clog),
+    /// Links lose their packets.
+    Cut(Cut),
+    /// Nodes crash.
+    Crash(Crash),
+}
+
+impl Episode {
+    pub(crate) fn deviation(&self) -> Deviation {
+        match self.clone() {
+            Episode::Clog(it) => Deviation::Clog(it),
+            Episode::Cut(it) => Deviation::Cut(it),
+            Episode::Crash(it) => Deviation::Crash(it),
+        }
+    }
+
+    /// True if a scenario and its nodes allow this fault.
+    pub fn is_allowed(&self, settings: &Settings, strategy: &Strategy) -> bool {
+        let deviation = self.deviation();
+        settings.faults.has_family_of(&deviation) && strategy.limits.allows(&deviation)
+    }
 }
 
 /// A request of a [`Schedule`].
@@ -142,9 +169,9 @@ impl Schedule {
         }));
     }
 
-    /// The family that occurs at each of its calls, if it has one.
-    pub(crate) fn constant(&self, strategy: &Strategy) -> Option<FaultSwitch> {
-        Some(strategy.families.get(self.constant_family? as usize)?.0)
+    /// The families that occur at each of their calls.
+    pub(crate) fn constant(&self, strategy: &Strategy) -> impl Iterator<Item = FaultSwitch> {
+        self.constant_families.iter().filter_map(|it| Some(strategy.families.get(*it as usize)?.0))
     }
 
     /// True if both have the same effect up to and including a time of the fault phase.
@@ -153,8 +180,10 @@ impl Schedule {
             let all = it.asks.as_ref()?.iter().copied();
             Some(Vec::from_iter(all.filter(|it| it.at() <= until)))
         };
-        (&self.date, self.constant_family, &self.clogs, so_far(self))
-            == (&other.date, other.constant_family, &other.clogs, so_far(other))
+        let mut episodes = self.episodes.iter().chain(&other.episodes);
+        (&self.date, &self.constant_families, so_far(self))
+            == (&other.date, &other.constant_families, so_far(other))
+            && episodes.all(|it| it.deviation().at() > Some(until))
     }
 }
 

@@ -1,6 +1,7 @@
 //! The description of a run.
 
 use serde::{Deserialize, Serialize};
+use stormglass_machine::NodeId;
 
 use super::Schedule;
 use crate::decisions::anchors::Anchors;
@@ -141,10 +142,14 @@ impl<P> RunSpec<P> {
         self.listing.is_some() || !self.faults.is_empty()
     }
 
-    /// True if its nodes must count their system calls.
-    pub(super) fn counts_calls(&self) -> bool {
-        self.listing.is_some_and(|it| it.holds)
-            || self.faults.iter().any(|it| matches!(it.way, Way::HoldBefore { .. }))
+    /// The system calls and the instructions whose passes its nodes count. Runs can share a snapshot only if these are equal.
+    pub(super) fn counted_passes(&self) -> (bool, bool, Option<(NodeId, u64)>) {
+        let Listing { holds, code, .. } = self.listing.unwrap_or_default();
+        let instruction = self.faults.iter().find_map(|it| match it.way {
+            Way::HoldInCode { place, .. } => Some((it.step.node, place)),
+            _ => None,
+        });
+        (holds || self.faults.iter().any(|it| it.way.is_preemption()), code, instruction)
     }
 }
 

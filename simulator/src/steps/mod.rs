@@ -127,6 +127,15 @@ pub enum Way {
         /// Number of its earlier passes.
         nth: u32,
     },
+    /// A thread is held before it takes or releases a lock, or reads a clock.
+    HoldInCode {
+        /// The key of the instruction.
+        place: u64,
+        /// Number of its earlier passes.
+        nth: u32,
+    },
+    /// The node stands still after the step.
+    Pause,
     /// The node is cut off for a long time.
     Silence,
     /// The node is stopped gracefully.
@@ -144,7 +153,12 @@ pub enum Way {
 impl Way {
     /// True if the step only waits.
     pub fn is_stall(self) -> bool {
-        matches!(self, Way::Delay(_) | Way::Hold(_) | Way::HoldBefore { .. })
+        matches!(self, Way::Delay(_) | Way::Hold(_)) || self.is_preemption()
+    }
+
+    /// True for a hold whose moment the kernel finds by counting passes.
+    pub fn is_preemption(self) -> bool {
+        matches!(self, Way::HoldBefore { .. } | Way::HoldInCode { .. })
     }
 
     /// True if processes end at once.
@@ -215,6 +229,8 @@ pub struct Listing {
     pub late_from: Option<Duration>,
     /// It includes the system calls before which a thread can be held. The nodes must count their calls for that.
     pub holds: bool,
+    /// It also includes the locks and the readings of clocks. Each pass then costs a trap.
+    pub code: bool,
     /// It has only the *reaction* to the last fault: the steps up to the next answer that a client gets, within this time.
     pub reaction: Option<Duration>,
 }

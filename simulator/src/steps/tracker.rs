@@ -61,7 +61,7 @@ impl Pending {
     fn is_due(&self, now: Duration, id: StepId, place: u64) -> bool {
         let StepFault { step, at, way, repetition, .. } = self.fault;
         match repetition {
-            _ if matches!(way, Way::Stop | Way::HoldBefore { .. }) => false,
+            _ if way == Way::Stop || way.is_preemption() => false,
             _ if self.hits == 0 => id == step,
             Some(it) => {
                 let is_same = id.key == step.key || it.place == Some(place);
@@ -89,8 +89,7 @@ impl Tracker {
 
     /// True if nodes must count their system calls, since the run lists or holds some.
     pub fn counts_calls(&self) -> bool {
-        self.lists_calls()
-            || self.faults.iter().any(|it| matches!(it.fault.way, Way::HoldBefore { .. }))
+        self.lists_calls() || self.faults.iter().any(|it| it.fault.way.is_preemption())
     }
 
     /// True if the run lists the system calls at which a thread can be held.
@@ -98,14 +97,17 @@ impl Tracker {
         self.listing.is_some_and(|it| it.holds)
     }
 
-    /// The system call before which a thread of a node is held, the number of its earlier passes, and the duration.
-    pub fn hold(&self, node: NodeId) -> Option<(u32, u32, Duration)> {
-        self.faults.iter().find_map(|Pending { fault, .. }| match fault.way {
-            Way::HoldBefore { call, nth } if fault.step.node == node => {
-                Some((call, nth, fault.lasts))
-            }
-            _ => None,
-        })
+    /// True if the run lists the locks and the readings of clocks.
+    pub fn lists_code(&self) -> bool {
+        self.listing.is_some_and(|it| it.code)
+    }
+
+    /// The fault that preempts a thread of a node.
+    pub fn hold(&self, node: NodeId) -> Option<StepFault> {
+        self.faults
+            .iter()
+            .map(|it| it.fault)
+            .find(|it| it.way.is_preemption() && it.step.node == node)
     }
 
     /// Notes how often a node has passed a system call. Returns the new passes.

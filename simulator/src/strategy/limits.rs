@@ -206,6 +206,14 @@ impl Faults {
         self.crash && (lose == 0 || self.lose_unflushed)
     }
 
+    pub(crate) fn has_family_of(&self, deviation: &Deviation) -> bool {
+        match deviation {
+            Deviation::Crash(crash) => self.has_crash(crash.lose),
+            Deviation::Message(message) => self.has_fate(message.fate),
+            _ => switch_of(deviation).is_none_or(|is_on| is_on(self)),
+        }
+    }
+
     fn has_fate(&self, fate: Fate) -> bool {
         match fate {
             Fate::Dull => true,
@@ -222,13 +230,8 @@ impl Deviation {
     /// have it, with a length and nodes on which the code can rely.
     #[doc(hidden)]
     pub fn is_switched_on(&self, scenario: &dyn AnyScenario) -> bool {
-        let faults = scenario.settings().faults;
-        let is_on = match self {
-            Deviation::Crash(crash) => faults.has_crash(crash.lose),
-            Deviation::Message(message) => faults.has_fate(message.fate),
-            _ => switch_of(self).is_none_or(|is_on| is_on(&faults)),
-        };
-        is_on && scenario.hooks().strategy().is_none_or(|it| it.limits.allows(self))
+        scenario.settings().faults.has_family_of(self)
+            && scenario.hooks().strategy().is_none_or(|it| it.limits.allows(self))
     }
 }
 

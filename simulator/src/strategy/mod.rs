@@ -33,7 +33,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_machine::{FaultSwitch, Rng};
+use stormglass_machine::{FaultSwitch, NodeId, Rng};
 
 pub use self::added::Occasion;
 pub use self::baseline::{Baseline, Learner};
@@ -122,8 +122,14 @@ pub struct Workload {
     pub requests: Vec<String>,
     /// A run needs the requests that its seed draws, since no types describe them.
     pub is_drawn: bool,
-    /// Two requests can be in flight.
-    pub has_second_client: bool,
+    /// Number of the clients. Each has one request in flight.
+    pub clients: u32,
+    /// The time after which a client gives a request up.
+    pub timeout: Duration,
+    /// The [families](Strategy::families) that fill the buffers of sockets, each with its position and its name.
+    pub congestions: Vec<(u32, String)>,
+    /// The positions of the families that keep a change of a file in the page cache until its own sync.
+    pub late_write_backs: Vec<u32>,
     /// Number of the keys, if requests are transactions. Only those can be [rivals](crate::execution::Ask::Rival).
     pub keys_of_transactions: Option<u64>,
     /// Each request makes the data that it needs, as a flow does.
@@ -132,10 +138,28 @@ pub struct Workload {
     pub redundant_clients: Range<u32>,
     /// The names of the faults that a request begins, such as a deploy.
     pub procedures: Vec<String>,
-    /// The names of the commands that seeds run at random moments. As procedures, they have the positions after all others.
-    pub operators: Vec<String>,
+    /// The commands that seeds run at random moments. As procedures, they have the positions after all others.
+    pub operators: Vec<Operator>,
     /// The ways in which requests of several steps can leave their usual course.
     pub variations: Vec<crate::execution::Variation>,
+}
+
+impl Workload {
+    /// True if two requests can be in flight.
+    pub fn has_second_client(&self) -> bool {
+        self.clients > 1
+    }
+}
+
+/// A command that seeds run at random moments.
+#[derive(Clone, Debug, Hash)]
+pub struct Operator {
+    /// Its name for people.
+    pub name: String,
+    /// The node in which searchers start it.
+    pub node: NodeId,
+    /// It stops or starts its server.
+    pub affects_server: bool,
 }
 
 /// The faults of the nodes' operating system that a campaign tells from all others.

@@ -5,7 +5,7 @@ use stormglass_machine::{Sites, Time};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{ClientChances, DiskChances, Search};
 use crate::execution::start::is_setting;
-use crate::execution::{Plan, Schedule, Spec};
+use crate::execution::{Episode, Plan, Schedule, Spec};
 use crate::faults::{Aim, Lies, Odds};
 use crate::strategy::SeedKind;
 use crate::strategy::times::hasten_last_requests;
@@ -108,7 +108,7 @@ impl<S: Scenario> World<'_, S> {
         if let Some(schedule) = schedule {
             plan.extend(Tuned::of_search(schedule.extension, hooks.profile()));
             plan.extend(schedule.date.clone().map(Deviation::Knob));
-            plan.extend(schedule.clogs.iter().cloned().map(Deviation::Clog));
+            plan.extend(schedule.episodes.iter().map(Episode::deviation));
         }
         if let Some(strategy) = strategy.filter(|_| !matches!(spec.plan, Plan::Drawn)) {
             let is_scheduled = schedule.is_some_and(|it| it.asks.is_some());
@@ -151,8 +151,8 @@ impl<S: Scenario> World<'_, S> {
             sites.limit(strategy.ceilings(seed, profile));
             sites.add_families(strategy.added(seed, profile));
         }
-        let constant =
-            schedule_of(spec).zip(hooks.strategy()).and_then(|(it, all)| it.constant(all));
-        sites.add_families(constant.map(|family| (family, 1_000_000)).into_iter());
+        if let Some((schedule, strategy)) = schedule_of(spec).zip(hooks.strategy()) {
+            sites.add_families(schedule.constant(strategy).map(|family| (family, 1_000_000)));
+        }
     }
 }

@@ -137,6 +137,10 @@ impl Searcher for Discovery {
         Coverage { discovered: self.discovered, ..Coverage::default() }
     }
 
+    fn cost_factor(&self) -> u64 {
+        2
+    }
+
     fn most_runs(&self, of_sweep: u64) -> u64 {
         of_sweep / COST
     }

@@ -11,7 +11,7 @@ use super::trial::{Sequel, late_work};
 use crate::System;
 
 /// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
-const DOWN: Duration = Duration::from_millis(100);
+pub(super) const DOWN: Duration = Duration::from_millis(100);
 /// The length of a silence. It outlasts the usual limits of 30 s, also if a program only polls for them.
 const SILENCE: Duration = Duration::from_secs(35);
 /// The longest hold of a thread that a log can name.
@@ -42,7 +42,7 @@ impl Breaker<'_> {
     }
 
     /// The longest outage from its step on. A run lasts longer for late work, even if its fault phase has a fixed length.
-    fn room(&self) -> Duration {
+    pub(super) fn room(&self) -> Duration {
         let (system, at) = (self.system, self.step.at);
         let end = system.settings.storm + late_work(system) * system.is_late(at).into();
         system.strategy.room(at, end.max(system.latest()))
@@ -84,12 +84,30 @@ impl Breaker<'_> {
         self.outlasting(fault, (0..self.system.types()).map(|it| self.took(it)).sum())
     }
 
+    /// Lets a hold last as long as it can.
+    pub(super) fn longest_hold(&self, fault: StepFault) -> StepFault {
+        self.outlasting(fault, LONGEST_HOLD)
+    }
+
+    /// The lengths up to `longest` that just exceed a timeout of its node or its peer, the longest first.
+    pub(super) fn beyond_timeouts(&self, longest: Duration) -> impl Iterator<Item = Duration> {
+        let (System { profile, settings, .. }, node) = (self.system, self.step.id.node);
+        let peer = self.step.action.passage().map_or(node, |it| it.peer);
+        profile.beyond_timeouts([node, peer], settings.latency, longest).into_iter().rev()
+    }
+
+    /// The length of a delay after which the client has given its request up.
+    pub(super) fn beyond_patience(&self) -> Option<Duration> {
+        let lasts = whole_millis(self.system.workload.timeout * 21 / 20);
+        self.awaiting.and(Some(lasts)).filter(|it| !it.is_zero() && *it <= self.longest_delay())
+    }
+
     fn outlasting(&self, fault: StepFault, work: Duration) -> StepFault {
         // The work ends in this time, even if it needs a new connection.
         let enough = whole_millis(work * 2 + self.system.settings.latency * 8) + MILLISECOND;
         let lasts = match fault.way {
             Way::Hold(lasts) => lasts,
-            Way::HoldBefore { .. } => enough.min(LONGEST_HOLD),
+            way if way.is_preemption() => enough.min(LONGEST_HOLD),
             _ => enough.min(self.longest_delay()),
         };
         StepFault { lasts, ..fault }
@@ -98,7 +116,9 @@ impl Breaker<'_> {
     /// The runs in which a delay or a hold stalls the request that is in flight, while a second client sends one of each type.
     pub(super) fn beside(&self, fault: StepFault) -> Vec<(StepFault, Sequel)> {
         let workload = &self.system.workload;
-        let Some(own) = self.awaiting.filter(|_| workload.has_second_client) else { return vec![] };
+        let Some(own) = self.awaiting.filter(|_| workload.has_second_client()) else {
+            return vec![];
+        };
         let held = |other| self.held(fault, other);
         let double_click = workload.is_self_contained.then(|| (held(own), Sequel::DoubleClick));
         let others = (0..self.system.types()).map(|other| (held(other), Sequel::Request(other)));

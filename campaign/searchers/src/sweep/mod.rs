@@ -11,6 +11,7 @@
 //! | `reduced` | the runs that follow from the durable effects of an application |
 //! | `general` | each fault at each step, for servers and for the check of that reduction |
 //! | `discovery` | a second searcher, for the steps that only seeds reach |
+//! | `holds` | a third searcher, which holds threads at locks, clocks and files while other work goes on |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths and sequels of the faults of one step |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
@@ -18,6 +19,7 @@
 pub(crate) mod discovery;
 mod faults;
 mod general;
+pub(crate) mod holds;
 mod lists;
 mod procedures;
 mod reduced;

@@ -1,4 +1,4 @@
-//! The faults that hit no single step: deploys and failovers, idle connections, and special dates.
+//! The faults that hit no single step: deploys and failovers, idle connections, full buffers, and special dates.
 //!
 //! In their runs, one request of each type comes first, so that pools have their connections. A run has time for only one flow,
 //! so each flow gets its own run with idle connections.
@@ -6,7 +6,7 @@
 use stormglass_simulator::internal::execution::{Ask, Example, Schedule};
 use stormglass_simulator::internal::strategy::{Theme, whole_millis};
 
-use super::trial::{Trial, spec_of};
+use super::trial::Trial;
 use super::waves::{Planned, Targets};
 use crate::System;
 
@@ -26,21 +26,32 @@ pub(super) fn procedures(system: &System, targets: &mut Targets) -> [Vec<Planned
     let families = system.strategy.families.iter().zip(&system.profile.calls).zip(0..);
     let idle = families.filter(|(((_, theme), calls), _)| *theme == Theme::Constant && **calls > 0);
     let idle = idle.flat_map(|(_, nth)| {
-        quiet.iter().map(move |it| Schedule { constant_family: Some(nth), ..it.clone() })
+        quiet.iter().map(move |it| Schedule { constant_families: vec![nth], ..it.clone() })
     });
     let idle = idle.map(|it| ("a connection stays idle".to_owned(), it));
     let dates = system.profile.occasions.iter().map(|it| {
         (it.name.clone(), Schedule { date: Some(it.start_before(after_requests)), ..with(vec![]) })
     });
-    let mut planned = |(name, schedule): (String, Schedule)| Planned {
-        trial: Trial::default(),
-        spec: spec_of(schedule),
-        target: targets.add(&name),
-    };
+    let mut planned =
+        |(name, schedule): (String, Schedule)| Planned::of_schedule(schedule, targets.add(&name));
     [requested.chain(idle).map(&mut planned).collect(), dates.map(&mut planned).collect()]
 }
 
-fn followed_by(system: &System, trial: &Trial, more: Vec<Ask>) -> Schedule {
+/// The runs in which the buffers of all sockets are full or small.
+pub(super) fn congestions(system: &System, targets: &mut Targets) -> Vec<Planned> {
+    let schedule = Trial::of_all_types(system).schedule(system);
+    let all = system.workload.congestions.iter();
+    let used = all.filter(|(nth, _)| system.profile.calls.get(*nth as usize) > Some(&0));
+    let planned = |(nth, name): &(u32, String)| {
+        Planned::of_schedule(
+            Schedule { constant_families: vec![*nth], ..schedule.clone() },
+            targets.add(name),
+        )
+    };
+    used.map(planned).collect()
+}
+
+pub(super) fn followed_by(system: &System, trial: &Trial, more: Vec<Ask>) -> Schedule {
     let mut schedule = trial.schedule(system);
     schedule.asks.iter_mut().for_each(|asks| asks.extend(&more));
     schedule

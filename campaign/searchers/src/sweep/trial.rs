@@ -3,10 +3,11 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_simulator::internal::execution::{Ask, Example, Plan, RunSpec, Schedule};
+use stormglass_simulator::internal::execution::{Ask, Episode, Example, Plan, RunSpec, Schedule};
 use stormglass_simulator::internal::steps::{Listing, StepFault, Way};
 use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
 
+use super::faults::DOWN;
 use crate::System;
 
 /// The seed of all swept runs, and of their logs.
@@ -14,7 +15,7 @@ const SEED: u64 = 0;
 /// The longest time between the requests of two types.
 const INTERVAL: Duration = Duration::from_millis(500);
 /// The first request waits for this fraction of the fault phase, in which a cluster finds its leader.
-const LEAD: u32 = 10;
+pub(super) const LEAD: u32 = 10;
 /// All types of requests begin within this fraction of it.
 const SHARE: u32 = 4;
 /// The time after a restart in which the steps of the recovery are listed.
@@ -23,6 +24,9 @@ const RECOVERY: Duration = Duration::from_secs(2);
 const LATE_WORK: Duration = Duration::from_secs(65);
 /// Of equal steps, so many of the first ones are listed, and the last one.
 const FIRST_PASSES: u32 = 256;
+/// The times at which each client adds a request to a [backlog](Sequel::Backlog), in percent of its length. The first requests
+/// time out, and the last ones meet the late answers.
+const BACKLOG: [u32; 4] = [0, 0, 99, 99];
 
 /// A run of the sweep.
 #[derive(Clone, Debug, Default)]
@@ -58,6 +62,18 @@ pub(super) enum Sequel {
     Round,
     /// The operator, which takes so long, runs again when the system has recovered.
     Rerun(Duration),
+    /// The link of a late message is clogged, while all clients send requests. So buffers fill, and callers wait for pools.
+    Backlog,
+    /// A client sends each type of request and the other operators start, while a thread is held. The node may crash so long after
+    /// the beginning of the hold.
+    Overlap { crash: Option<Duration> },
+}
+
+impl Sequel {
+    /// An overlap with a crash within a hold, just after some work. By a later time, a periodic sync may have hidden the loss.
+    pub(super) fn crash_within(hold: Duration, work: Duration) -> Sequel {
+        Sequel::Overlap { crash: Some(work.min(hold * 9 / 10)) }
+    }
 }
 
 impl Trial {
@@ -99,7 +115,7 @@ impl Trial {
             last: true,
             late_from: Some(system.settings.storm + schedule.extension),
             holds: self.request.is_some(),
-            reaction: None,
+            ..Listing::default()
         };
         if self.later.is_none() {
             schedule.extension += late_work(system);
@@ -112,7 +128,25 @@ impl Trial {
             self.asks(system).into_iter().flatten().chain(self.starts_of_operator(system)).collect()
         });
         let last_kind = self.request.filter(|_| self.is_alone && system.workload.is_self_contained);
-        Schedule { asks, last_kind, extension: self.extension(system), ..Schedule::default() }
+        let (extension, episodes) = (self.extension(system), Vec::from_iter(self.episode(system)));
+        system.with_lossy_episodes(
+            Schedule { asks, last_kind, extension, ..Schedule::default() },
+            episodes,
+        )
+    }
+
+    /// The fault that its sequel adds, if the scenario allows that.
+    pub(super) fn episode(&self, system: &System) -> Option<Episode> {
+        let &StepFault { step, at, way, lasts, .. } = self.faults.first()?;
+        let after = whole_millis(at) + MILLISECOND;
+        match (self.sequel, way) {
+            (Sequel::Backlog, Way::Delay(to)) => system.clog((step.node, to), after, lasts),
+            (Sequel::Overlap { crash }, _) => {
+                let at = Some(after + whole_millis(crash?)).filter(|it| *it < system.latest())?;
+                system.crash(step.node, at, DOWN)
+            }
+            _ => None,
+        }
     }
 
     fn asks(&self, system: &System) -> Option<Vec<Ask>> {
@@ -139,6 +173,14 @@ impl Trial {
             Sequel::Round => {
                 asks.extend((0..=own).map(|kind| Ask::Request(example(0, (1, kind), after))));
             }
+            Sequel::Backlog => asks.extend(backlog(system, own, after, fault.lasts)),
+            Sequel::Overlap { .. } => {
+                let client = system.workload.has_second_client().into();
+                let kinds = [1, 2]
+                    .into_iter()
+                    .flat_map(|it| (0..system.types()).map(move |kind| (it, kind)));
+                asks.extend(kinds.map(|it| Ask::Request(example(client, it, after))));
+            }
             // A type that has not been sent yet can concern the same data as the held request.
             Sequel::Request(other) => {
                 let is_apart = other <= own || system.workload.is_self_contained;
@@ -159,10 +201,13 @@ impl Trial {
     }
 
     fn starts_of_operator(&self, system: &System) -> impl Iterator<Item = Ask> {
-        let position = self.operator.map(|it| system.workload.procedures.len() as u32 + it);
         let times =
             [system.after_requests()].into_iter().chain(self.rerun(system).map(|it| it.start));
-        times.filter_map(move |at| Some(Ask::Procedure(position?, at)))
+        let hold = self.faults.first().filter(|_| matches!(self.sequel, Sequel::Overlap { .. }));
+        let others = system.plain_operators().filter(|it| Some(*it) != self.operator);
+        let beside = others
+            .filter_map(move |it| Some(system.start_of(it, whole_millis(hold?.at) + MILLISECOND)));
+        times.filter_map(|at| Some(system.start_of(self.operator?, at))).chain(beside)
     }
 
     /// The time in which its operator runs again, and the system settles.
@@ -173,7 +218,11 @@ impl Trial {
         // No operator starts after the fault phase, whose length the manifest may have fixed.
         let latest = (fault.at + fault.lasts + system.latest() * 3) / 4;
         let start = whole_millis((recovered(system, fault) + takes).min(latest));
-        Some(start..start + takes + RECOVERY)
+        // An operator that has died with its node keeps its client until the request timeout.
+        let has_died = fault.way.is_crash()
+            && system.workload.operators[self.operator? as usize].node == fault.step.node;
+        let free = system.after_requests() + system.workload.timeout * has_died.into();
+        Some(start..start.max(free) + takes + RECOVERY)
     }
 
     /// The time by which the fault phase must be longer for its requests and faults.
@@ -183,6 +232,9 @@ impl Trial {
             // The faults also hit the retries of the system, whose back-off then grows as in one long outage.
             (_, Some(it)) => fault.at + strategy.span_of_outage(it.within + fault.lasts),
             (way, _) if way == Way::Stop || way.is_crash() => recovered(system, fault),
+            _ if let Sequel::Overlap { crash: Some(lasts) } = self.sequel => {
+                recovered(system, &StepFault { lasts, ..*fault })
+            }
             _ => fault.at + strategy.span_of_outage(fault.lasts),
         };
         let least = usual + INTERVAL * self.earlier_types(system) + self.later.unwrap_or_default();
@@ -199,6 +251,19 @@ impl Trial {
             .max(self.variation.and(self.later).unwrap_or_default());
         Duration::from_secs((end - usual).as_millis().div_ceil(1_000) as u64).min(most)
     }
+}
+
+/// The requests of a [backlog](Sequel::Backlog). Their types take turns, beginning with that of the stalled request.
+fn backlog(system: &System, first: u32, start: Duration, lasts: Duration) -> Vec<Ask> {
+    let mut asks = Vec::new();
+    for (nth, percent) in (0..).zip(BACKLOG) {
+        let at = start + whole_millis(lasts * percent / 100);
+        for client in 0..system.workload.clients {
+            let (kind, round) = ((first + client + nth) % system.types(), asks.len() as u32 + 1);
+            asks.push(Ask::Request(Example { kind, round, client, at }));
+        }
+    }
+    asks
 }
 
 /// The time at which a node works again, if a fault has ended it.

@@ -1,11 +1,11 @@
 //! The waves of a sweep. Each needs the results of those before it.
 
-use stormglass_simulator::internal::execution::{Observed, RunSpec};
+use stormglass_simulator::internal::execution::{Observed, RunSpec, Schedule};
 
 use super::general::{General, operators};
 use super::lists::Listed;
 use super::reduced::{Reduction, drop_needless};
-use super::trial::Trial;
+use super::trial::{Trial, spec_of};
 use crate::{Coverage, Depth, Proposal, Searcher, System, Target};
 
 /// The cost of about fifteen seconds, in which the sweep finds most bugs of clients.
@@ -39,6 +39,13 @@ pub(super) struct Planned {
     pub(super) trial: Trial,
     pub(super) spec: RunSpec,
     pub(super) target: Option<Target>,
+}
+
+impl Planned {
+    /// A run whose faults hit no single step.
+    pub(super) fn of_schedule(schedule: Schedule, target: Option<Target>) -> Planned {
+        Planned { trial: Trial::default(), spec: spec_of(schedule), target }
+    }
 }
 
 /// Numbers the targets of a sweep.

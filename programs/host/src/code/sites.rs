@@ -26,17 +26,18 @@ struct Numbers {
     count: u16,
     length: u8,
     class: u8,
+    is_in_runtime: bool,
 }
 
 impl Numbers {
     fn encode(self) -> [u8; 8] {
         let ([a, b], [c, d]) = (self.position.to_le_bytes(), self.count.to_le_bytes());
-        [a, b, c, d, self.length, self.class, 0, 0]
+        [a, b, c, d, self.length, self.class, self.is_in_runtime.into(), 0]
     }
 
-    fn of(&[.., [a, b, c, d, length, class, ..]]: &Site) -> Numbers {
+    fn of(&[.., [a, b, c, d, length, class, runtime, _]]: &Site) -> Numbers {
         let (position, count) = (a as u16 | (b as u16) << 8, c as u16 | (d as u16) << 8);
-        Numbers { position, count, length, class }
+        Numbers { position, count, length, class, is_in_runtime: runtime != 0 }
     }
 }
 
@@ -96,6 +97,12 @@ impl Sites {
             }
         }
         sample
+    }
+
+    /// The breakpoints at the locks and the atomic operations of the program, without those of its runtime.
+    pub fn locks(&self) -> impl Iterator<Item = Breakpoint> {
+        let atomic = self.range(ATOMIC, 0..u64::MAX).iter();
+        atomic.filter(|it| !Numbers::of(it).is_in_runtime).map(breakpoint)
     }
 
     /// The breakpoints of [`PreemptionPoint::PAUSE`].
@@ -205,6 +212,7 @@ fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Ve
             Origin::Unknown => (RUNTIME, &synchronizing[..]),
             _ => (RUNTIME, &[][..]),
         };
+        let is_in_runtime = origin == Origin::Runtime;
         let [pauses, found @ ..] = sites_in(&code.unwrap_or_default(), start, statics, callees);
         let mut add = |place: PreemptionPoint, address: u64, numbers: Numbers| {
             let key = place.key().to_le_bytes();
@@ -214,7 +222,7 @@ fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Ve
             add(
                 PreemptionPoint::PAUSE,
                 address,
-                Numbers { position: 0, count: 0, length, class: PAUSE },
+                Numbers { position: 0, count: 0, length, class: PAUSE, is_in_runtime },
             );
         }
         for (class, found) in
@@ -223,7 +231,7 @@ fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Ve
             let Ok(count) = u16::try_from(found.len()) else { continue };
             for (position, (address, length)) in (1..=count).zip(found) {
                 let place = place(hash, class == ATOMIC, position, count);
-                add(place, address, Numbers { position, count, length, class });
+                add(place, address, Numbers { position, count, length, class, is_in_runtime });
             }
         }
     }

@@ -1,17 +1,18 @@
 //! Breakpoints in the executable of a process, at which its threads are preempted.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::mem::{offset_of, replace};
 use std::path::Path;
 use std::rc::Rc;
 
-use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
+use libc::{Elf64_Sym, PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::{Memory, Sysno};
 use stormglass_kernel::internal::preemption::{Breakpoint, Breakpoints, PreemptionPoint};
 
 use super::{PAGE, Space};
 use crate::code::elf::{Content, Elf};
 use crate::processor::code::BREAKPOINT;
-use crate::protocol::Unit;
+use crate::protocol::{Unit, VDSO, VDSO_SYMBOLS};
 
 const UNIT: usize = size_of::<Unit>();
 /// Number of units on each side of a copied breakpoint that are compared with the executable.
@@ -29,6 +30,8 @@ pub(crate) struct Planted {
     pauses: Vec<(u64, Unit)>,
     /// The executable, and all breakpoints that were chosen in it.
     chosen: Option<(Rc<Path>, Rc<[Breakpoint]>)>,
+    /// The clocks have got their breakpoints.
+    has_clocks: bool,
 }
 
 impl Space {
@@ -56,6 +59,23 @@ impl Space {
                     self.stub.patch(address, BREAKPOINT);
                 }
             }
+        }
+        Some(())
+    }
+
+    /// Plants breakpoints at the clocks of the vDSO, once.
+    pub(crate) fn plant_clocks(&mut self) -> Option<()> {
+        if replace(&mut self.planted.has_clocks, true) {
+            return None;
+        }
+        for symbol in [1, 2] {
+            let field = symbol * size_of::<Elf64_Sym>() + offset_of!(Elf64_Sym, st_value);
+            let mut offset = [0; 8];
+            self.read(VDSO_SYMBOLS + field as u64, &mut offset).ok()?;
+            let address = VDSO.wrapping_add(u64::from_le_bytes(offset));
+            let first_unit = self.unit_at(address)?;
+            self.planted.sites.insert(address, (PreemptionPoint::CLOCK, first_unit));
+            self.set_breakpoint(address, true);
         }
         Some(())
     }

@@ -33,6 +33,8 @@ const MOST: u32 = 64;
 const MOST_HELD: Duration = Duration::from_secs(4);
 /// Number of calls of `sched_yield` that end a hold: the others probably wait for that thread.
 const MOST_YIELDS: u32 = 200;
+/// Most passes of an instruction that a plan [notes](Plan::notes_callers). A hold at a later pass would cost too many traps.
+const MOST_NOTED: u32 = 10_000;
 
 /// A place at which a thread can be preempted.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,6 +43,9 @@ pub struct PreemptionPoint(u64);
 impl PreemptionPoint {
     /// Any `PAUSE`. It has a breakpoint only after a preemption at an instruction, and its passes do not count.
     pub const PAUSE: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION);
+
+    /// Any reading of a clock through the vDSO. Its passes also count in a node with one thread.
+    pub const CLOCK: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION + 1);
 
     /// The place before the system call with this number.
     pub fn before(call: u64) -> PreemptionPoint {
@@ -121,7 +126,14 @@ pub struct Plan {
     pub breakpoints: Option<Breakpoints>,
     /// The scenario or the list may hold a thread at an instruction, which needs no other one that can run.
     pub holds_in_code: bool,
+    /// The [clocks](PreemptionPoint::CLOCK) have breakpoints.
+    pub traps_clocks: bool,
+    /// The kernel [notes](Kernel::take_callers) the callers that pass breakpoints.
+    pub notes_callers: bool,
 }
+
+/// For each instruction and caller, the number of the instruction's passes before the first one from that caller.
+pub type Callers = BTreeMap<(PreemptionPoint, u64), u32>;
 
 /// One preemption.
 #[derive(Clone, Copy, Debug)]
@@ -168,6 +180,7 @@ pub(crate) struct Preemptions {
     /// The last threads that have given way and that were held, if that was at an instruction.
     in_code: [Option<ThreadId>; 2],
     unreported: Option<Preempted>,
+    callers: Callers,
 }
 
 impl Kernel {
@@ -208,6 +221,19 @@ impl Kernel {
         self.preemptions.plan.as_ref().filter(|_| self.may_preempt())?.breakpoints.as_ref()
     }
 
+    /// True if the clocks must have breakpoints from now on.
+    #[doc(hidden)]
+    #[inline]
+    pub fn traps_clocks(&self) -> bool {
+        self.preemptions.plan.as_ref().is_some_and(|it| it.traps_clocks)
+    }
+
+    /// The callers that have passed breakpoints since the last call, if the plan notes them.
+    #[doc(hidden)]
+    pub fn take_callers(&mut self) -> Callers {
+        take(&mut self.preemptions.callers)
+    }
+
     /// True if the running thread could be preempted at an instruction, or may wait for one that is. A function has
     /// its breakpoints, and counts their passes, only then. That is the same in a search and in its replay.
     #[doc(hidden)]
@@ -237,11 +263,17 @@ impl Kernel {
 
     /// Counts a pass of an instruction by the running thread. Returns the preemption that is due.
     #[doc(hidden)]
-    pub fn pass(&mut self, thread: ThreadId, place: PreemptionPoint) -> Option<Preemption> {
-        self.may_preempt().then(|| self.pass_from(thread, place, 0))?
+    pub fn pass(
+        &mut self,
+        thread: ThreadId,
+        place: PreemptionPoint,
+        caller: u64,
+    ) -> Option<Preemption> {
+        let counts = self.may_preempt() || place == PreemptionPoint::CLOCK && self.traps_clocks();
+        counts.then(|| self.pass_from(thread, place, caller))?
     }
 
-    /// The same for any place. `caller` tells the uses of one system call apart.
+    /// The same for any place. `caller` tells the uses of one place apart.
     pub(crate) fn pass_from(
         &mut self,
         thread: ThreadId,
@@ -251,13 +283,17 @@ impl Kernel {
         if self.has_ended(thread) || self.threads[thread].is_helper {
             return None;
         }
-        let place = if self.may_preempt() { place } else { place.alone() };
-        let (state, is_code) = (&mut self.preemptions, place.call().is_none());
+        let is_code = place.call().is_none();
+        let place = if is_code || self.may_preempt() { place } else { place.alone() };
+        let state = &mut self.preemptions;
         let count = state.passes.entry(place.0).or_default();
         let nth = Some(*count).filter(|nth| *nth != RETIRED)?;
         *count += 1;
         state.passed[usize::from(is_code)] += 1;
         let plan = self.preemptions.plan.as_ref()?;
+        if is_code && plan.notes_callers {
+            self.preemptions.callers.entry((place, caller)).or_insert(nth);
+        }
         let hold = match (if is_code { plan.in_code } else { plan.at_calls }, plan.by_caller) {
             (Some(odds), _) => self.draw(odds, place, nth)?,
             (None, Some(odds)) => Some(self.draw_by_caller(odds, mix(mix(caller) ^ place.0))?),
@@ -274,6 +310,7 @@ impl Kernel {
         let next = state.passes.entry(place.0).or_default();
         let is_needed = match plan.in_code {
             Some(odds) => *next < 2 * odds.one_in && state.count < MOST,
+            None if plan.notes_callers => *next < MOST_NOTED,
             None => plan.listed.range((place, *next)..=(place, RETIRED)).next().is_some(),
         };
         if !is_needed {

@@ -71,7 +71,7 @@ fn pass(address: usize) -> bool {
         }
         !gives_way
     } else {
-        ask(|kernel| kernel.pass(Fiber::thread_id(), place)).into_iter().for_each(preempt);
+        ask(|kernel| kernel.pass(Fiber::thread_id(), place, 0)).into_iter().for_each(preempt);
         ask(|kernel| kernel.retires(place))
     };
     if retires {

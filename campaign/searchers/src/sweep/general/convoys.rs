@@ -9,7 +9,6 @@ use stormglass_machine::Rng;
 use stormglass_simulator::internal::execution::{Ask, Example, Schedule};
 use stormglass_simulator::internal::steps::{Action, Actor};
 use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
-use stormglass_simulator::{Clog, Shape};
 
 use crate::System;
 use crate::sweep::lists::Listed;
@@ -33,16 +32,14 @@ pub(super) fn runs(
     targets: &mut Targets,
 ) -> Option<Vec<Planned>> {
     let keys =
-        system.workload.keys_of_transactions.filter(|_| system.workload.has_second_client)?;
+        system.workload.keys_of_transactions.filter(|_| system.workload.has_second_client())?;
     let mut sent = listed.steps.iter().filter_map(|it| match it.action {
         Action::Sends(passage) if it.actor == Actor::Client && listed.awaits(it) => {
             Some([it.id.node, passage.peer])
         }
         _ => None,
     });
-    let link @ [client, server] = sent.nth(1)?;
-    let may_clog = link.iter().all(|it| system.strategy.limits.of(*it).clog);
-    (may_clog && system.settings.faults.clog).then_some(())?;
+    let [client, server] = sent.nth(1)?;
 
     let (start, took) = (listed.request?.0, whole_millis(listed.took()?) + MILLISECOND);
     let length = took * (PASSING + 1);
@@ -50,7 +47,7 @@ pub(super) fn runs(
     let rounds = (keys / 2).max(FEWEST_ROUNDS).min(fitting as u64).min(ROUNDS.into()) as u32;
     let target = targets.add("a transaction stalls while others pass it");
     let planned = |run: u32| {
-        let (mut asks, mut clogs) = (Vec::new(), Vec::new());
+        let (mut asks, mut episodes) = (Vec::new(), Vec::new());
         for (round, nth) in (run * rounds..).zip(0..rounds) {
             let begins = start + length * nth;
             let at = begins + time_until_stall(system, round).min(took);
@@ -58,20 +55,16 @@ pub(super) fn runs(
             asks.extend(
                 (1..=PASSING).map(|kind| Ask::Rival(Example { kind, round, client: 1, at })),
             );
-            clogs.push(Clog {
-                shape: Shape::Links(vec![(client, server)]),
-                at,
-                lasts: took * PASSING,
-            });
+            episodes.push(system.clog((client, server), at, took * PASSING)?);
         }
-        let spec = spec_of(Schedule { asks: Some(asks), clogs, ..Schedule::default() });
-        Planned {
+        let spec = spec_of(Schedule { asks: Some(asks), episodes, ..Schedule::default() });
+        Some(Planned {
             trial: Trial { request: Some(0), ..Trial::default() },
             spec,
             target: target.clone(),
-        }
+        })
     };
-    Some((0..ROUNDS.checked_div(rounds)?.min(MOST_RUNS)).map(planned).collect())
+    (0..ROUNDS.checked_div(rounds)?.min(MOST_RUNS)).map(planned).collect()
 }
 
 /// The clog begins while an answer is on its way.

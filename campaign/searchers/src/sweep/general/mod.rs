@@ -1,5 +1,6 @@
 //! Each fault at each step. It assumes nothing about a system, and costs a large application hours.
 
+mod absences;
 mod convoys;
 pub(super) mod operators;
 mod order;
@@ -12,9 +13,9 @@ use stormglass_simulator::internal::execution::{Observed, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, Listing, Step, StepFault, Way};
 
 use self::order::{Tactic, Turns, distance, in_order};
-use super::faults::{Breaker, fitting};
+use super::faults::{Breaker, DOWN, fitting};
 use super::lists::{Listed, sampled};
-use super::procedures::procedures;
+use super::procedures::{congestions, procedures};
 use super::trial::{Sequel, Trial};
 use super::waves::{Planned, Targets};
 use crate::System;
@@ -45,7 +46,7 @@ pub(super) fn faults_of(step: &Step) -> impl Iterator<Item = StepFault> {
 
 /// The runs that break a step.
 fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
-    let (Breaker { system, step, awaiting, .. }, mut runs) = (breaker, Vec::new());
+    let (Breaker { step, awaiting, .. }, mut runs) = (breaker, Vec::new());
     let beside = |fault| {
         breaker.beside(fault).into_iter().map(|run| match run.1 {
             Sequel::DoubleClick => (Tactic::DoubleClick, run),
@@ -71,16 +72,28 @@ fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
             Way::Close(_) => runs.push((Tactic::Close, (fault, Sequel::Nothing))),
             Way::Victim => runs
                 .extend(with_repetition([Tactic::FailedCall, Tactic::RepeatedFailedCall], fault)),
-            Way::Delay(to) => {
-                let (latency, longest) = (system.settings.latency, breaker.longest_delay());
-                let lengths = system.profile.beyond_timeouts([step.id.node, to], latency, longest);
-                for lasts in lengths.into_iter().rev().take(TIMEOUTS) {
+            Way::Delay(_) => {
+                for lasts in breaker.beyond_timeouts(breaker.longest_delay()).take(TIMEOUTS) {
                     let tactics = [Tactic::Delay, Tactic::RepeatedDelay];
                     runs.extend(with_repetition(tactics, StepFault { lasts, ..fault }));
                 }
                 runs.extend(beside(fault));
+                runs.extend(cancellations(breaker, fault));
             }
-            Way::Hold(_) | Way::HoldBefore { .. } => runs.extend(beside(fault)),
+            Way::Hold(_) | Way::HoldBefore { .. } | Way::HoldInCode { .. } => {
+                runs.extend(beside(fault))
+            }
+            Way::Pause => {
+                let lasts = breaker
+                    .beyond_timeouts(breaker.room())
+                    .next()
+                    .filter(|_| step.actor == Actor::Server);
+                runs.extend(
+                    lasts.map(|lasts| {
+                        (Tactic::Pause, (StepFault { lasts, ..fault }, Sequel::Nothing))
+                    }),
+                );
+            }
             Way::Silence => runs.push((Tactic::Silence, (fault, Sequel::Nothing))),
             Way::Stop if awaiting.is_none() => {}
             Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {
@@ -91,6 +104,45 @@ fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
     runs.into_iter()
         .map(|(tactic, (fault, sequel))| (tactic, (breaker.with_length(fault), sequel)))
         .collect()
+}
+
+/// The runs in which callers give up while a message between two servers is late: the client alone, and a backlog of requests.
+fn cancellations(breaker: &Breaker<'_>, delay: StepFault) -> Vec<(Tactic, (StepFault, Sequel))> {
+    let Breaker { lists, step, awaiting, .. } = breaker;
+    let is_with_client = |it: &Step| {
+        it.actor == Actor::Client
+            && (it.id.node == step.id.node || Way::Delay(it.id.node) == delay.way)
+    };
+    if awaiting.is_none_or(|it| lists[it as usize + 1].steps.iter().any(is_with_client)) {
+        return Vec::new();
+    }
+    let of_client = breaker.beyond_patience();
+    let of_any = of_client.or_else(|| breaker.beyond_timeouts(breaker.longest_delay()).next());
+    let all =
+        [(Tactic::Cancel, of_client, Sequel::Nothing), (Tactic::Backlog, of_any, Sequel::Backlog)];
+    let run = |(tactic, lasts, sequel): (_, Option<_>, _)| {
+        Some((tactic, (StepFault { lasts: lasts?, ..delay }, sequel)))
+    };
+    all.into_iter().filter_map(run).collect()
+}
+
+/// The run in which a store loses its power during a slow sync. It shows answers that do not wait for the sync.
+fn interrupted_sync(
+    system: &System,
+    own: &Listed,
+    step: &Step,
+) -> Option<(Tactic, (StepFault, Sequel))> {
+    system.crash(step.id.node, step.at, DOWN)?;
+    step.faults().find_map(|fault| {
+        let Way::Hold(lasts) = fault.way else { return None };
+        Some((
+            Tactic::Durability,
+            (
+                StepFault { lasts, ..fault },
+                Sequel::crash_within(lasts, own.took().unwrap_or(lasts)),
+            ),
+        ))
+    })
 }
 
 /// True for a step that the idle system makes without the request, too.
@@ -138,7 +190,13 @@ impl General {
             requests.flat_map(|it| first_faults_of((system, is_store), &lists, it, targets)),
         );
         let convoys = lists.get(1).and_then(|it| convoys::runs(system, it, targets));
-        steps.extend(convoys.into_iter().flatten().map(|it| ((Tactic::Convoy, 0), it)));
+        let mut shapes = vec![convoys.unwrap_or_default(), congestions(system, targets)];
+        if is_store {
+            shapes.push(absences::runs(system, &lists, targets));
+            shapes.push(operators::series(system, &self.operators, targets));
+        }
+        let ranked = |runs: Vec<Planned>| (0..).map(|nth| (Tactic::Shape, nth)).zip(runs);
+        steps.extend(shapes.into_iter().flat_map(ranked));
         for (trial, listed) in &self.operators {
             steps.extend(operators::runs(system, &lists, (trial, listed), targets));
         }
@@ -188,7 +246,12 @@ fn first_faults_of(
         let awaiting = request.filter(|_| own.awaits(step));
         let mut choices = choices(&Breaker { system, lists, step, awaiting });
         // The moment matters little for so long a fault.
-        choices.retain(|(tactic, _)| *tactic != Tactic::Silence || silenced.insert(step.id.node));
+        choices.retain(|(tactic, (fault, _))| {
+            let receiver = if let Way::Delay(to) = fault.way { Some(to) } else { None };
+            !matches!(tactic, Tactic::Silence | Tactic::Backlog)
+                || silenced.insert((step.id.node, receiver))
+        });
+        choices.extend(interrupted_sync(system, own, step).filter(|_| is_store));
         let target = targets.add(&step.name);
         runs.extend(choices.into_iter().map(|(tactic, (fault, sequel))| {
             let trial = Trial { request, faults: vec![fault], sequel, ..Trial::default() };
@@ -197,9 +260,10 @@ fn first_faults_of(
             let listing = (sequel == Sequel::Nothing && fault.way != Way::Silence)
                 .then_some(Listing { first: 1, ..Listing::default() });
             let spec = RunSpec { listing, ..trial.spec(system) };
-            let rank = match is_store && tactic == Tactic::Restart && step.action.is_on_file() {
-                true => turns.next(step),
-                false => (tactic, distance(tactic, &own.steps, nth)),
+            let rank = match tactic {
+                Tactic::Restart if is_store && step.action.is_on_file() => turns.next(step),
+                Tactic::Durability => turns.next(step),
+                _ => (tactic, distance(tactic, &own.steps, nth)),
             };
             (rank, Planned { trial, spec, target: target.clone() })
         }));

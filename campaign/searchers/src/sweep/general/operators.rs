@@ -4,13 +4,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_simulator::internal::execution::Schedule;
 use stormglass_simulator::internal::steps::{Actor, Step, Way};
+use stormglass_simulator::internal::strategy::whole_millis;
 
 use super::faults_of;
 use super::order::{Tactic, Turns};
 use crate::System;
-use crate::sweep::faults::Breaker;
+use crate::sweep::faults::{Breaker, DOWN};
 use crate::sweep::lists::{Listed, samples};
+use crate::sweep::procedures::followed_by;
 use crate::sweep::trial::{Sequel, Trial};
 use crate::sweep::waves::{Planned, Targets};
 
@@ -64,4 +67,34 @@ pub(super) fn runs(
         }
     }
     runs
+}
+
+/// For each operator, a run in which it and then the others work in turn. The nodes that have written then lose their power.
+///
+/// One operator often discards the log that covers the unsynced work of another.
+pub(super) fn series(
+    system: &System,
+    lists: &[(Trial, Listed)],
+    targets: &mut Targets,
+) -> Vec<Planned> {
+    let listed = |nth| Some((nth, &lists.iter().find(|it| it.0.operator == Some(nth))?.1));
+    let all = Vec::from_iter(system.plain_operators().filter_map(listed));
+    let steps = all.iter().flat_map(|it| &it.1.steps);
+    let writes = steps.filter(|it| it.actor == Actor::Server && it.action.is_on_file());
+    let writers = BTreeSet::from_iter(writes.map(|it| it.id.node));
+    let target = targets.add("the power fails after all operators");
+    let planned = |first| {
+        let (mut starts, mut at) = (Vec::new(), system.after_requests());
+        for (operator, listed) in all.iter().cycle().skip(first).take(all.len()) {
+            starts.push(system.start_of(*operator, at));
+            at += whole_millis(listed.took()?) + DOWN;
+        }
+        let episodes = Vec::from_iter(writers.iter().filter_map(|it| system.crash(*it, at, DOWN)));
+        (!episodes.is_empty() && at < system.latest()).then_some(())?;
+        let plain = followed_by(system, &Trial::of_all_types(system), starts);
+        let extension = plain.extension.max(system.extension_until(at + DOWN));
+        let schedule = system.with_lossy_episodes(Schedule { extension, ..plain }, episodes);
+        Some(Planned::of_schedule(schedule, target.clone()))
+    };
+    (0..all.len()).filter_map(planned).collect()
 }

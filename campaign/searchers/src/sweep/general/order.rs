@@ -9,8 +9,10 @@ use stormglass_simulator::internal::steps::{Action, Change, Step, Way};
 pub(super) enum Tactic {
     /// A store crashes at a change of a file, or an operator meets a crash or an error of the disk.
     Durability,
-    /// A transaction stalls while others pass it, in many rounds.
-    Convoy,
+    /// A whole run has a shape that random times seldom give, such as a convoy or an absent member.
+    Shape,
+    /// Requests pile up behind a clogged link. Each request has only one for each link.
+    Backlog,
     Reset,
     Delay,
     /// Each request has only one for each node.
@@ -21,6 +23,10 @@ pub(super) enum Tactic {
     DoubleClick,
     /// Most clients treat an orderly close like a reset.
     Close,
+    /// The client gives up while a message between two servers is late.
+    Cancel,
+    /// A node stands still beyond a timeout, and then finds both its answer and its timer.
+    Pause,
     /// An error of the disk is rarer than one of the network, and often stops a server.
     FailedCall,
     /// Repeated faults come after single ones, whose failures need no shrinking.
@@ -42,7 +48,10 @@ impl Tactic {
             | Tactic::Silence
             | Tactic::BesideOther
             | Tactic::Close
-            | Tactic::Convoy => 4,
+            | Tactic::Backlog
+            | Tactic::Cancel
+            | Tactic::Pause
+            | Tactic::Shape => 4,
             Tactic::RepeatedReset | Tactic::RepeatedDelay | Tactic::RepeatedFailedCall => 32,
         }
     }
@@ -87,7 +96,7 @@ pub(super) fn distance(tactic: Tactic, steps: &[Step], nth: usize) -> usize {
 }
 
 /// Orders runs by their tactics and distances. The tactics of flows take turns, since each has hundreds of runs.
-/// The crashes of a store and the convoys take turns with all other runs, or they would delay a cheap reset by minutes.
+/// The crashes of a store, the shapes and the backlogs take turns with all other runs, or they would delay a cheap reset by minutes.
 pub(super) fn in_order<T>(
     mut runs: Vec<((Tactic, usize), T)>,
     has_flows: bool,

@@ -1,5 +1,6 @@
 use stormglass_simulator::internal::execution::{Ask, Plan};
 use stormglass_simulator::internal::steps::Way;
+use stormglass_simulator::internal::strategy::Operator;
 
 use crate::toy_system::{DB, scheduler, search, system, unlimited};
 use crate::{Results, Run, SEARCHERS, Scheduler};
@@ -46,7 +47,8 @@ fn a_recovery_and_each_retry_get_one_second_fault() {
 
 #[test]
 fn an_operator_that_never_ends_leaves_the_sweep_incomplete() {
-    for (operators, unlisted) in [(vec![], 0), (vec!["compact".to_owned()], 1)] {
+    let compact = Operator { name: "compact".to_owned(), node: DB, affects_server: false };
+    for (operators, unlisted) in [(vec![], 0), (vec![compact], 1)] {
         let mut system = system();
         system.workload.operators = operators;
         let mut scheduler = Scheduler::new(SEARCHERS, &system, unlimited(), Results::default());

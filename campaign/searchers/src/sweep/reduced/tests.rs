@@ -333,7 +333,8 @@ fn each_flow_meets_idle_connections() {
         (vec![(IDLE.on(), Theme::Constant)], vec![1]);
     let flow = |run: Run| {
         let Plan::Scheduled(schedule) = run.proposal.spec.plan else { return None };
-        let Some(Ask::Request(last)) = schedule.constant_family.and(schedule.asks?.pop()) else {
+        let Some(Ask::Request(last)) = schedule.constant_families.first().and(schedule.asks?.pop())
+        else {
             return None;
         };
         Some(last.kind)

@@ -23,7 +23,7 @@ const MOST_PLACES: usize = 4;
 fn all(system: &System) -> impl Iterator<Item = (u32, &Variation)> {
     (0..)
         .zip(&system.workload.variations)
-        .filter(|it| system.workload.has_second_client || it.1.occasion == Occasion::Alone)
+        .filter(|it| system.workload.has_second_client() || it.1.occasion == Occasion::Alone)
 }
 
 /// Up to so many of some items. They are spread evenly, and include the last one.

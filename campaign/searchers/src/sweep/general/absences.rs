@@ -1,0 +1,71 @@
+//! The runs in which one member of a cluster stays away, while the others work, run their operators and restart.
+//!
+//! The member must then catch up from peers that have compacted their logs and lost their memory. The outages of seeds seldom
+//! nest in this way.
+
+use std::collections::BTreeSet;
+
+use stormglass_machine::NodeId;
+use stormglass_simulator::internal::execution::{Ask, Episode, Example, Schedule};
+use stormglass_simulator::internal::steps::Actor;
+use stormglass_simulator::internal::strategy::whole_millis;
+use stormglass_simulator::{Cut, Shape};
+
+use crate::System;
+use crate::sweep::faults::DOWN;
+use crate::sweep::lists::Listed;
+use crate::sweep::trial::LEAD;
+use crate::sweep::waves::{Planned, Targets};
+
+/// The fault phase is so many times as long as usual, if the manifest allows that.
+const PHASES: u32 = 2;
+/// Number of the rounds of requests, before, during and after the absence.
+const ROUNDS: u32 = 20;
+
+/// The servers that talk with other servers.
+fn members(lists: &[Listed]) -> BTreeSet<NodeId> {
+    let steps = || lists.iter().flat_map(|it| &it.steps).filter(|it| it.actor == Actor::Server);
+    let servers = BTreeSet::from_iter(steps().map(|it| it.id.node));
+    let peers = steps().filter_map(|it| Some([it.id.node, it.action.passage()?.peer]));
+    peers.filter(|[node, peer]| node != peer && servers.contains(peer)).flatten().collect()
+}
+
+/// For each member, one run in which it is partitioned, and one in which it is down.
+pub(super) fn runs(system: &System, lists: &[Listed], targets: &mut Targets) -> Vec<Planned> {
+    let extension = system.extension_until(system.warm_up + system.phase() * PHASES);
+    let (phase, members) = (system.phase() + extension, members(lists));
+    let leaves = system.warm_up + whole_millis(phase / LEAD);
+    let lasts = whole_millis(system.strategy.room(leaves, system.warm_up + phase) * 4 / 5);
+
+    let requests = (0..ROUNDS).flat_map(|round| {
+        let (client, at) = (
+            round % system.workload.clients.max(1),
+            system.warm_up + whole_millis(phase * round / ROUNDS),
+        );
+        (0..system.types()).map(move |kind| Ask::Request(Example { kind, round, client, at }))
+    });
+    let operators =
+        system.plain_operators().map(|it| system.start_of(it, leaves + whole_millis(lasts / 2)));
+    let asks = (!system.workload.is_drawn).then(|| Vec::from_iter(requests.chain(operators)));
+
+    let (target, mut runs) =
+        (targets.add("a member stays away while the others restart"), Vec::new());
+    for &absent in &members {
+        // The restarts share the last third of the absence.
+        let restart = |(node, nth): (&NodeId, u32)| {
+            let after = lasts * 2 / 3 + lasts / 3 * nth / (members.len() as u32 - 1);
+            system.crash(*node, leaves + whole_millis(after), DOWN)
+        };
+        let restarts = members.iter().filter(|it| **it != absent).zip(0..).filter_map(restart);
+        let partition = Episode::Cut(Cut { shape: Shape::Split(vec![absent]), at: leaves, lasts });
+        for absence in
+            system.allowed(partition).into_iter().chain(system.crash(absent, leaves, lasts))
+        {
+            let episodes = [absence].into_iter().chain(restarts.clone()).collect();
+            let schedule =
+                Schedule { asks: asks.clone(), episodes, extension, ..Schedule::default() };
+            runs.push(Planned::of_schedule(schedule, target.clone()));
+        }
+    }
+    runs
+}

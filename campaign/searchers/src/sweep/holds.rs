@@ -1,0 +1,184 @@
+//! Holds a thread at each lock, clock and file that a request or an operator passes, while other requests and operators go on.
+//!
+//! A node with files also loses its power, in one run during the hold, and in another one after it. A large server passes
+//! thousands of locks, so these runs are samples, and each place gets one before any gets its second.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use stormglass_machine::NodeId;
+use stormglass_simulator::internal::execution::{Observed, RunSpec};
+use stormglass_simulator::internal::steps::{Actor, Listing, Step, StepFault, Way};
+
+use super::faults::{Breaker, DOWN};
+use super::general::operators;
+use super::lists::Listed;
+use super::reduced::has_stock_database;
+use super::trial::{Sequel, Trial};
+use super::waves::Targets;
+use crate::{Coverage, Depth, Proposal, Searcher, System};
+
+/// Of the equal calls of a request or an operator, so many are listed.
+const PASSES: u32 = 4;
+/// Most steps at one place that a request or an operator has held. All callers of a shared function of locks meet in one place.
+const MOST_CALLERS: usize = 32;
+/// A campaign makes one of its runs for so many runs of the sweep.
+const SWEPT_RUNS: u64 = 5;
+
+#[derive(Clone, Copy)]
+enum Wave {
+    /// A cheap run shows whether the system is an application, whose databases need no test.
+    Probe,
+    Lists,
+    Holds,
+}
+
+struct Holds {
+    system: System,
+    wave: Option<Wave>,
+    /// The runs without faults, with the steps that get holds.
+    subjects: Vec<(Trial, Listed)>,
+    /// The servers that work for requests, each with true if it changes files.
+    servers: BTreeMap<NodeId, bool>,
+    /// The keys of the listed steps.
+    known: BTreeSet<u64>,
+}
+
+pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
+    (system.depth == Depth::Open && !system.workload.is_self_contained).then_some(())?;
+    let (wave, subjects, servers, known) = Default::default();
+    Some(Box::new(Holds { system: system.clone(), wave, subjects, servers, known }))
+}
+
+fn hold_at(step: &Step) -> Option<StepFault> {
+    step.faults().find(|it| matches!(it.way, Way::Hold(_)) || it.way.is_preemption())
+}
+
+fn is_in_code(step: &Step) -> bool {
+    matches!(step.ways[..], [Way::HoldInCode { .. }])
+}
+
+fn listing(system: &System, trial: &Trial) -> RunSpec {
+    let spec = trial.listing(system);
+    let with_code = |it| Listing { first: PASSES, last: false, holds: true, code: true, ..it };
+    RunSpec { listing: spec.listing.map(with_code), ..spec }
+}
+
+impl Holds {
+    fn choose_subjects(&mut self) {
+        let types = self.system.types();
+        let requests = (0..types).map(Some).chain((types == 0).then_some(None));
+        let trials = requests.map(|request| Trial { request, ..Trial::default() });
+        let all = trials.chain(operators::trials(&self.system));
+        self.subjects = all.map(|it| (it, Listed::default())).collect();
+    }
+
+    /// Keeps the steps of a list that get holds.
+    fn add_list(&mut self, position: usize, observed: &mut Observed) {
+        let Holds { system, subjects, servers, known, .. } = self;
+        let (trial, listed) = &mut subjects[position];
+        let (is_operator, mut callers) = (trial.operator.is_some(), BTreeMap::<u64, usize>::new());
+        let whole = Listed::of(system, (trial, &listing(system, trial)), observed);
+        let mut steps = whole.steps.clone();
+        steps.retain(|it| it.actor == Actor::Server && it.at < system.settings.storm);
+        steps.retain(|it| !is_operator || it.at >= system.after_requests());
+        for step in steps.iter().filter(|it| !is_operator || it.action.is_on_file()) {
+            *servers.entry(step.id.node).or_default() |= step.action.is_on_file();
+        }
+        steps.retain(|it| {
+            // The key of a call does not tell the work of an operator from that of a request.
+            let is_own = is_operator && whole.awaits(it) && !is_in_code(it);
+            servers.contains_key(&it.id.node)
+                && hold_at(it).is_some()
+                && (known.insert(it.id.key) || is_own)
+                && *callers.entry(it.place).and_modify(|it| *it += 1).or_default() < MOST_CALLERS
+        });
+        *listed = Listed { steps, ..whole };
+    }
+
+    /// The time in which the requests and the operators beside a hold can end.
+    fn time_of_others(&self) -> Option<Duration> {
+        self.subjects.iter().map(|it| Some(it.1.took()? * 2)).sum()
+    }
+
+    /// The trials that hold a step: without a crash, with one during the hold, and with one after it.
+    fn trials(&self, (plain, listed): &(Trial, Listed), step: &Step) -> Vec<Trial> {
+        let breaker = Breaker { system: &self.system, lists: &[], step, awaiting: None };
+        let Some(hold) = hold_at(step).map(|it| breaker.longest_hold(it)) else { return vec![] };
+        let trial = |sequel| Trial { faults: vec![hold], sequel, ..plain.clone() };
+        let end = hold.lasts + listed.took().unwrap_or_default() + DOWN;
+        let crashes = [
+            Sequel::crash_within(hold.lasts, self.time_of_others().unwrap_or(hold.lasts)),
+            Sequel::Overlap { crash: Some(end) },
+        ];
+        let matters =
+            |it: &Trial| self.servers[&step.id.node] && it.episode(&self.system).is_some();
+        let alone = trial(Sequel::Overlap { crash: None });
+        [alone].into_iter().chain(crashes.map(trial).into_iter().filter(matters)).collect()
+    }
+
+    /// All runs. The calls and the instructions of each subject take turns.
+    fn runs(&self) -> Vec<Proposal> {
+        let (mut targets, mut all) = (Targets::default(), Vec::new());
+        for (subject, in_code) in self.subjects.iter().flat_map(|it| [(it, false), (it, true)]) {
+            let (mut turns, mut queue) = (BTreeMap::<u64, usize>::new(), Vec::new());
+            for step in subject.1.steps.iter().filter(|it| is_in_code(it) == in_code) {
+                let (target, turn) =
+                    (targets.add(&step.name), turns.entry(step.place).or_default());
+                for trial in self.trials(subject, step) {
+                    *turn += 1;
+                    queue.push((*turn, Proposal::new(trial.spec(&self.system), target.clone())));
+                }
+            }
+            queue.sort_by_key(|(turn, _)| *turn);
+            all.extend(queue.into_iter().map(|(_, run)| run).enumerate());
+        }
+        all.sort_by_key(|(turn, _)| *turn);
+        all.into_iter().map(|(_, run)| run).collect()
+    }
+}
+
+impl Searcher for Holds {
+    fn propose(&mut self) -> Vec<Proposal> {
+        let system = &self.system;
+        let (wave, runs) = match self.wave {
+            None => {
+                let listing = Some(Listing { first: PASSES, ..Listing::default() });
+                let spec = RunSpec { listing, ..Trial::of_all_types(system).spec(system) };
+                (Wave::Probe, vec![Proposal::new(spec, None)])
+            }
+            Some(Wave::Probe) => {
+                let specs = self.subjects.iter().map(|it| listing(system, &it.0));
+                (Wave::Lists, specs.map(|it| Proposal::new(it, None)).collect())
+            }
+            Some(Wave::Lists) => (Wave::Holds, self.runs()),
+            Some(Wave::Holds) => return Vec::new(),
+        };
+        self.wave = Some(wave);
+        runs.into_iter().map(|it| Proposal { is_sample: true, ..it }).collect()
+    }
+
+    fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
+        match self.wave {
+            _ if has_failed => observed.steps.clear(),
+            Some(Wave::Probe) if self.system.types() > 0 && has_stock_database(&observed.steps) => {
+            }
+            Some(Wave::Probe) => self.choose_subjects(),
+            Some(Wave::Lists) => self.add_list(position, observed),
+            _ => observed.requests.clear(),
+        }
+    }
+
+    fn coverage(&self) -> Coverage {
+        let held = self.subjects.iter().map(|it| it.1.steps.len() as u64).sum();
+        Coverage { held, ..Coverage::default() }
+    }
+
+    fn cost_factor(&self) -> u64 {
+        2
+    }
+
+    fn most_runs(&self, of_sweep: u64) -> u64 {
+        of_sweep / SWEPT_RUNS
+    }
+}
