@@ -129,3 +129,14 @@ fn later_faults_do_not_occur_and_a_crashed_node_returns() {
     assert!(all.contains(&"x0".to_owned()) && all.ends_with(&["xx0".to_owned()]), "{all:?}");
     assert!(all.iter().any(|it| it.contains("the node is down") && it.ends_with("xx0")), "{all:?}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn a_command_continues_a_run_that_now_passes_and_ends_early() {
+    let ticks = "while sleep 0.7; do echo tick >data; done";
+    let keys = "faults = { only = [], lasts = '1s', recovery = '1s' }\nchecks.finally = 'grep -q mended db.sh'";
+    let Failed(project, log) = Failed::new(keys, ticks);
+    let mended = Failed(project.with("db.sh", format!("{ticks} # mended")), log);
+    let output = mended.at_end("db-0", "sh -c 'rm data; sleep 1; cat data'");
+    assert!(output.ends_with("tick\n0") && !output.contains("meanwhile"), "{output}");
+}

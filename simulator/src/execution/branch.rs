@@ -39,6 +39,11 @@ impl<'s, S: Scenario> Branch<'s, S> {
         world.run_until(&mut run, Some(&mut Inputs(&seen)), &|world| {
             seen.get() >= inputs && world.cluster.queue.next_time() > time
         });
+        // The check that ends a run has already looked at the next event.
+        let next = world.cluster.queue.latest_taken();
+        if next > world.cluster.now {
+            world.advance_to(next);
+        }
         world.always.clear();
         world.cluster.paced = Default::default();
         world.most_events = u64::MAX;

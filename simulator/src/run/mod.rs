@@ -117,6 +117,11 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         let Some((time, event)) = self.world.cluster.queue.pop() else { return false };
         if time > self.cluster.now {
             if !self.check_liveness(time, &event) {
+                // A branch may continue a run that has ended early.
+                if self.failure.is_none() {
+                    let queue = &mut self.world.cluster.queue;
+                    queue.push(queue.latest_taken(), event);
+                }
                 return false;
             }
             self.world.advance_to(time);

@@ -103,6 +103,11 @@ impl<T> EventQueue<T> {
         first.into_iter().chain(self.heap.next_time()).min()
     }
 
+    /// The time of the latest item that was taken out.
+    pub(crate) fn latest_taken(&self) -> Time {
+        self.last
+    }
+
     /// True if an item has this time. Reads all of them.
     pub(crate) fn has(&self, time: Time) -> bool {
         self.heap.has(time) || self.ring.iter().any(|(other, _)| other == time)
