@@ -11,13 +11,17 @@ use crate::Project;
 const ADDS: &str = "clients.requests = [{ type = 'add', number = '{number}' }]";
 
 fn project(server: &str, fault: &str, keys: &str) -> Project {
+    with_clients(2, server, fault, keys)
+}
+
+fn with_clients(count: u32, server: &str, fault: &str, keys: &str) -> Project {
     Project::new(&format!(
         "name = 'shapes'
         warm_up = '1s'
         nodes.db.run = '/usr/bin/python3 -S shapes.py {server}'
         faults = {{ only = [{fault}], lasts = '2s', latency = '1ms' }}
         clients.run = '/usr/bin/python3 -S shapes.py client none'
-        clients.count = 2
+        clients.count = {count}
         {keys}"
     ))
     .with("shapes.py", include_str!("shapes.py"))
@@ -89,9 +93,10 @@ fn the_buffers_of_sockets_are_full() {
 #[test]
 #[ignore = "slow"]
 fn the_power_fails_during_a_slow_sync() {
-    let counter =
-        |flaw: &str| project(&format!("counter {flaw}"), "'power failure', 'slow sync'", ADDS);
-    assert_finds(counter, "early", 10, &["100 ms", "\"crash\""]);
+    let counter = |flaw: &str| {
+        with_clients(1, &format!("counter {flaw}"), "'power failure', 'slow sync'", ADDS)
+    };
+    assert_finds(counter, "early", 3, &["100 ms", "\"crash\""]);
 }
 
 #[test]
@@ -114,7 +119,19 @@ fn the_power_fails_after_all_operators() {
         );
         project("counter none", "'power failure', 'slow sync'", &keys)
     };
-    assert_finds(store, "unsynced", 8, &["load", "mark", "\"crash\""]);
+    assert_finds(store, "unsynced", 10, &["load", "mark", "\"crash\""]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn requests_arrive_during_an_operator() {
+    let store = |flaw: &str| {
+        let copy = if flaw == "none" { "ln" } else { "cp" };
+        let run = format!("sh -c '{copy} /count /copy; sleep 0.02; mv /copy /count; rm -f /copy'");
+        let keys = format!("{ADDS}\noperators.rewrite = {{ in = 'db', run = \"{run}\" }}");
+        project("counter none", "'slow sync', 'partition'", &keys)
+    };
+    assert_finds(store, "copies", 4, &["rewrite"]);
 }
 
 /// The report of the searchers of a long campaign, beside only one seed.

@@ -42,12 +42,14 @@ struct Holds {
     servers: BTreeMap<NodeId, bool>,
     /// The keys of the listed steps.
     known: BTreeSet<u64>,
+    /// The longest time that the requests and the operator of one list have taken together.
+    work: Option<Duration>,
 }
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
     (system.depth == Depth::Open && !system.workload.is_self_contained).then_some(())?;
-    let (wave, subjects, servers, known) = Default::default();
-    Some(Box::new(Holds { system: system.clone(), wave, subjects, servers, known }))
+    let (wave, subjects, servers, known, work) = Default::default();
+    Some(Box::new(Holds { system: system.clone(), wave, subjects, servers, known, work }))
 }
 
 fn hold_at(step: &Step) -> Option<StepFault> {
@@ -59,26 +61,41 @@ fn is_in_code(step: &Step) -> bool {
 }
 
 fn listing(system: &System, trial: &Trial) -> RunSpec {
-    let spec = trial.listing(system);
-    let with_code = |it| Listing { first: PASSES, last: false, holds: true, code: true, ..it };
-    RunSpec { listing: spec.listing.map(with_code), ..spec }
+    let listing = Listing {
+        // The list of an operator begins after the requests. One list has all requests, since it is expensive.
+        after_requests: if trial.operator.is_some() {
+            system.types()
+        } else {
+            system.types().min(1)
+        },
+        first: PASSES,
+        holds: true,
+        code: true,
+        ..Listing::default()
+    };
+    RunSpec { listing: Some(listing), ..trial.spec(system) }
 }
 
 impl Holds {
     fn choose_subjects(&mut self) {
-        let types = self.system.types();
-        let requests = (0..types).map(Some).chain((types == 0).then_some(None));
-        let trials = requests.map(|request| Trial { request, ..Trial::default() });
-        let all = trials.chain(operators::trials(&self.system));
+        let all =
+            [Trial::of_all_types(&self.system)].into_iter().chain(operators::trials(&self.system));
         self.subjects = all.map(|it| (it, Listed::default())).collect();
     }
 
     /// Keeps the steps of a list that get holds.
-    fn add_list(&mut self, position: usize, observed: &mut Observed) {
-        let Holds { system, subjects, servers, known, .. } = self;
+    fn add_list(&mut self, position: usize, observed: &Observed) {
+        let Holds { system, subjects, servers, known, work, .. } = self;
         let (trial, listed) = &mut subjects[position];
         let (is_operator, mut callers) = (trial.operator.is_some(), BTreeMap::<u64, usize>::new());
         let whole = Listed::of(system, (trial, &listing(system, trial)), observed);
+        *work = observed
+            .requests
+            .iter()
+            .filter(|it| it.end <= system.settings.storm)
+            .map(|it| it.end - it.start)
+            .reduce(Duration::saturating_add)
+            .max(*work);
         let mut steps = whole.steps.clone();
         steps.retain(|it| it.actor == Actor::Server && it.at < system.settings.storm);
         steps.retain(|it| !is_operator || it.at >= system.after_requests());
@@ -96,21 +113,15 @@ impl Holds {
         *listed = Listed { steps, ..whole };
     }
 
-    /// The time in which the requests and the operators beside a hold can end.
-    fn time_of_others(&self) -> Option<Duration> {
-        self.subjects.iter().map(|it| Some(it.1.took()? * 2)).sum()
-    }
-
     /// The trials that hold a step: without a crash, with one during the hold, and with one after it.
-    fn trials(&self, (plain, listed): &(Trial, Listed), step: &Step) -> Vec<Trial> {
+    fn trials(&self, plain: &Trial, step: &Step) -> Vec<Trial> {
         let breaker = Breaker { system: &self.system, lists: &[], step, awaiting: None };
         let Some(hold) = hold_at(step).map(|it| breaker.longest_hold(it)) else { return vec![] };
         let trial = |sequel| Trial { faults: vec![hold], sequel, ..plain.clone() };
-        let end = hold.lasts + listed.took().unwrap_or_default() + DOWN;
-        let crashes = [
-            Sequel::crash_within(hold.lasts, self.time_of_others().unwrap_or(hold.lasts)),
-            Sequel::Overlap { crash: Some(end) },
-        ];
+        let work = self.work.map_or(hold.lasts, |it| it * 2);
+        let end = hold.lasts + work + DOWN;
+        let crashes =
+            [Sequel::crash_within(hold.lasts, work), Sequel::Overlap { crash: Some(end) }];
         let matters =
             |it: &Trial| self.servers[&step.id.node] && it.episode(&self.system).is_some();
         let alone = trial(Sequel::Overlap { crash: None });
@@ -125,7 +136,7 @@ impl Holds {
             for step in subject.1.steps.iter().filter(|it| is_in_code(it) == in_code) {
                 let (target, turn) =
                     (targets.add(&step.name), turns.entry(step.place).or_default());
-                for trial in self.trials(subject, step) {
+                for trial in self.trials(&subject.0, step) {
                     *turn += 1;
                     queue.push((*turn, Proposal::new(trial.spec(&self.system), target.clone())));
                 }

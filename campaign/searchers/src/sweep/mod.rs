@@ -1,7 +1,7 @@
 //! The sweep: runs each type of request alone, and breaks its steps one at a time.
 //!
 //! Most bugs of applications need one or two requests and one fault. Random seeds find them among hundreds of other
-//! deviations, which an expensive system cannot shrink in time. The sweep tries the small runs in order instead. All of them
+//! deviations, which an expensive system cannot shrink in time. The sweep tries the small runs in order instead. Nearly all of them
 //! have the random numbers of seed 0, and share their start.
 //!
 //! | module | job |

@@ -60,7 +60,7 @@ pub(super) enum Sequel {
     Repetition(Duration),
     /// A client sends one request of each type, while an operator is held.
     Round,
-    /// The operator, which takes so long, runs again when the system has recovered.
+    /// When the system has recovered, a client sends each type of request. The operator, which takes so long, then runs again.
     Rerun(Duration),
     /// The link of a late message is clogged, while all clients send requests. So buffers fill, and callers wait for pools.
     Backlog,
@@ -169,7 +169,11 @@ impl Trial {
         let Some(fault) = self.faults.first() else { return Some(asks) };
         let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
-            Sequel::Nothing | Sequel::Rerun(_) => {}
+            Sequel::Nothing => {}
+            Sequel::Rerun(_) => {
+                let at = self.rerun(system)?.start.saturating_sub(INTERVAL).max(after);
+                asks.extend((0..=own).map(|kind| Ask::Request(example(0, (1, kind), at))));
+            }
             Sequel::Round => {
                 asks.extend((0..=own).map(|kind| Ask::Request(example(0, (1, kind), after))));
             }

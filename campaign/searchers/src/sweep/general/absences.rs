@@ -21,6 +21,8 @@ use crate::sweep::waves::{Planned, Targets};
 const PHASES: u32 = 2;
 /// Number of the rounds of requests, before, during and after the absence.
 const ROUNDS: u32 = 20;
+/// Each run has a start of its own, with other `[settings]`. Those often decide when a server compacts its log.
+const SEEDS_APART: u64 = 1_200;
 
 /// The servers that talk with other servers.
 fn members(lists: &[Listed]) -> BTreeSet<NodeId> {
@@ -64,7 +66,9 @@ pub(super) fn runs(system: &System, lists: &[Listed], targets: &mut Targets) -> 
             let episodes = [absence].into_iter().chain(restarts.clone()).collect();
             let schedule =
                 Schedule { asks: asks.clone(), episodes, extension, ..Schedule::default() };
-            runs.push(Planned::of_schedule(schedule, target.clone()));
+            let mut run = Planned::of_schedule(schedule, target.clone());
+            run.spec.seed = runs.len() as u64 * SEEDS_APART;
+            runs.push(run);
         }
     }
     runs

@@ -2,6 +2,7 @@
 
 mod absences;
 mod convoys;
+mod maintenance;
 pub(super) mod operators;
 mod order;
 #[cfg(test)]
@@ -12,6 +13,7 @@ use std::collections::BTreeSet;
 use stormglass_simulator::internal::execution::{Observed, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, Listing, Step, StepFault, Way};
 
+use self::maintenance::Maintenance;
 use self::order::{Tactic, Turns, distance, in_order};
 use super::faults::{Breaker, DOWN, fitting};
 use super::lists::{Listed, sampled};
@@ -186,19 +188,24 @@ impl General {
         // The requests come before the idle system.
         let requests = (0..system.types()).map(Some).chain([None]);
         let is_store = is_store(system, &lists);
-        let mut steps = Vec::from_iter(
-            requests.flat_map(|it| first_faults_of((system, is_store), &lists, it, targets)),
-        );
+        let (mut steps, turns) = (Vec::new(), &mut Turns::default());
+        for request in requests {
+            steps.extend(first_faults_of((system, is_store), &lists, request, turns, targets));
+        }
         let convoys = lists.get(1).and_then(|it| convoys::runs(system, it, targets));
         let mut shapes = vec![convoys.unwrap_or_default(), congestions(system, targets)];
         if is_store {
             shapes.push(absences::runs(system, &lists, targets));
-            shapes.push(operators::series(system, &self.operators, targets));
+            let maintenance = Maintenance::new(system, &lists, &self.operators);
+            shapes.push(maintenance.series(targets));
+            shapes.extend(
+                [false, true].map(|has_blackout| maintenance.overlaps(has_blackout, targets)),
+            );
         }
         let ranked = |runs: Vec<Planned>| (0..).map(|nth| (Tactic::Shape, nth)).zip(runs);
         steps.extend(shapes.into_iter().flat_map(ranked));
         for (trial, listed) in &self.operators {
-            steps.extend(operators::runs(system, &lists, (trial, listed), targets));
+            steps.extend(operators::runs(system, &lists, (trial, listed), turns, targets));
         }
         let steps = in_order(steps, system.workload.is_self_contained);
         early.into_iter().chain(steps).chain(late).collect()
@@ -235,10 +242,11 @@ fn first_faults_of(
     (system, is_store): (&System, bool),
     lists: &[Listed],
     request: Option<u32>,
+    turns: &mut Turns,
     targets: &mut Targets,
 ) -> Vec<((Tactic, usize), Planned)> {
     let own = &lists[request.map_or(0, |it| it as usize + 1)];
-    let (mut silenced, mut runs, mut turns) = (BTreeSet::new(), Vec::new(), Turns::default());
+    let (mut silenced, mut runs) = (BTreeSet::new(), Vec::new());
     for (nth, step) in own.steps.iter().enumerate() {
         if is_housekeeping(system, step, request.map(|_| own), &lists[0]) {
             continue;
@@ -261,8 +269,10 @@ fn first_faults_of(
                 .then_some(Listing { first: 1, ..Listing::default() });
             let spec = RunSpec { listing, ..trial.spec(system) };
             let rank = match tactic {
-                Tactic::Restart if is_store && step.action.is_on_file() => turns.next(step),
-                Tactic::Durability => turns.next(step),
+                Tactic::Restart if is_store && step.action.is_on_file() => {
+                    turns.next(Tactic::Durability, step)
+                }
+                Tactic::Durability | Tactic::Backlog => turns.next(tactic, step),
                 _ => (tactic, distance(tactic, &own.steps, nth)),
             };
             (rank, Planned { trial, spec, target: target.clone() })

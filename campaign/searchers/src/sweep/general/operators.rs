@@ -1,24 +1,24 @@
 //! The runs that break the work of an operator on the disks, such as a compaction or a checkpoint.
 //!
-//! An interrupted operator often leaves files that only harm its next start. So it runs again after each crash or error.
+//! An interrupted operator often leaves files that only harm its next start. So after each crash or error, requests change the
+//! data, and the operator runs again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stormglass_simulator::internal::execution::Schedule;
 use stormglass_simulator::internal::steps::{Actor, Step, Way};
-use stormglass_simulator::internal::strategy::whole_millis;
 
 use super::faults_of;
 use super::order::{Tactic, Turns};
 use crate::System;
-use crate::sweep::faults::{Breaker, DOWN};
+use crate::sweep::faults::Breaker;
 use crate::sweep::lists::{Listed, samples};
-use crate::sweep::procedures::followed_by;
 use crate::sweep::trial::{Sequel, Trial};
 use crate::sweep::waves::{Planned, Targets};
 
 /// Of the equal calls of an operator, so many fail. A checkpoint syncs many files whose names differ only in their numbers.
 const FAILING_PASSES: u32 = 32;
+/// A place that no request passes gets so many runs in each turn, since seeds seldom hit it.
+const OWN_TURNS: usize = 2;
 
 /// One run without faults for each operator. Requests come first, so that it has data.
 pub(in crate::sweep) fn trials(system: &System) -> impl Iterator<Item = Trial> {
@@ -47,54 +47,27 @@ pub(super) fn runs(
     system: &System,
     lists: &[Listed],
     (plain, own): (&Trial, &Listed),
+    turns: &mut Turns,
     targets: &mut Targets,
 ) -> Vec<((Tactic, usize), Planned)> {
-    let (rerun, mut turns, mut runs) =
-        (Sequel::Rerun(own.took().unwrap_or_default()), Turns::default(), Vec::new());
+    let (rerun, mut runs) = (Sequel::Rerun(own.took().unwrap_or_default()), Vec::new());
+    let usual = BTreeSet::from_iter(lists.iter().flat_map(|it| &it.steps).map(|it| it.place));
     for step in work(system, lists, own) {
         let (target, breaker) =
             (targets.add(&step.name), Breaker { system, lists, step, awaiting: None });
         for fault in faults_of(step) {
-            let (rank, fault, sequel) = match fault.way {
+            let ((tactic, turn), fault, sequel) = match fault.way {
                 Way::Hold(_) | Way::HoldBefore { .. } if system.types() == 0 => continue,
                 Way::Hold(_) | Way::HoldBefore { .. } => {
                     ((Tactic::BesideCopy, 0), breaker.held_for_round(fault), Sequel::Round)
                 }
-                _ => (turns.next(step), fault, rerun),
+                Way::Error => (turns.next(Tactic::FailedOperator, step), fault, rerun),
+                _ => (turns.next(Tactic::Durability, step), fault, rerun),
             };
+            let rank = (tactic, if usual.contains(&step.place) { turn } else { turn / OWN_TURNS });
             let trial = Trial { faults: vec![fault], sequel, ..plain.clone() };
             runs.push((rank, Planned { spec: trial.spec(system), trial, target: target.clone() }));
         }
     }
     runs
-}
-
-/// For each operator, a run in which it and then the others work in turn. The nodes that have written then lose their power.
-///
-/// One operator often discards the log that covers the unsynced work of another.
-pub(super) fn series(
-    system: &System,
-    lists: &[(Trial, Listed)],
-    targets: &mut Targets,
-) -> Vec<Planned> {
-    let listed = |nth| Some((nth, &lists.iter().find(|it| it.0.operator == Some(nth))?.1));
-    let all = Vec::from_iter(system.plain_operators().filter_map(listed));
-    let steps = all.iter().flat_map(|it| &it.1.steps);
-    let writes = steps.filter(|it| it.actor == Actor::Server && it.action.is_on_file());
-    let writers = BTreeSet::from_iter(writes.map(|it| it.id.node));
-    let target = targets.add("the power fails after all operators");
-    let planned = |first| {
-        let (mut starts, mut at) = (Vec::new(), system.after_requests());
-        for (operator, listed) in all.iter().cycle().skip(first).take(all.len()) {
-            starts.push(system.start_of(*operator, at));
-            at += whole_millis(listed.took()?) + DOWN;
-        }
-        let episodes = Vec::from_iter(writers.iter().filter_map(|it| system.crash(*it, at, DOWN)));
-        (!episodes.is_empty() && at < system.latest()).then_some(())?;
-        let plain = followed_by(system, &Trial::of_all_types(system), starts);
-        let extension = plain.extension.max(system.extension_until(at + DOWN));
-        let schedule = system.with_lossy_episodes(Schedule { extension, ..plain }, episodes);
-        Some(Planned::of_schedule(schedule, target.clone()))
-    };
-    (0..all.len()).filter_map(planned).collect()
 }

@@ -7,8 +7,10 @@ use stormglass_simulator::internal::steps::{Action, Change, Step, Way};
 /// The uses of a fault at one step, in their order. A restart costs as much as many requests.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Tactic {
-    /// A store crashes at a change of a file, or an operator meets a crash or an error of the disk.
+    /// A store or an operator crashes at a change of a file.
     Durability,
+    /// An operator meets an error of the disk.
+    FailedOperator,
     /// A whole run has a shape that random times seldom give, such as a convoy or an absent member.
     Shape,
     /// Requests pile up behind a clogged link. Each request has only one for each link.
@@ -43,7 +45,7 @@ impl Tactic {
     fn period(self) -> usize {
         match self {
             Tactic::Reset | Tactic::BesideCopy | Tactic::DoubleClick => 1,
-            Tactic::FailedCall | Tactic::Restart | Tactic::Durability => 2,
+            Tactic::FailedCall | Tactic::Restart | Tactic::Durability | Tactic::FailedOperator => 2,
             Tactic::Delay
             | Tactic::Silence
             | Tactic::BesideOther
@@ -57,13 +59,13 @@ impl Tactic {
     }
 }
 
-/// Ranks the runs of [`Tactic::Durability`], so that each place gets one before any gets its second.
+/// Ranks the runs of a tactic, so that each place gets one before any gets its second. Most requests of a store share their places.
 #[derive(Default)]
-pub(super) struct Turns(BTreeMap<u64, usize>);
+pub(super) struct Turns(BTreeMap<(Tactic, u64), usize>);
 
 impl Turns {
-    pub(super) fn next(&mut self, step: &Step) -> (Tactic, usize) {
-        (Tactic::Durability, *self.0.entry(step.place).and_modify(|it| *it += 1).or_default())
+    pub(super) fn next(&mut self, tactic: Tactic, step: &Step) -> (Tactic, usize) {
+        (tactic, *self.0.entry((tactic, step.place)).and_modify(|it| *it += 1).or_default())
     }
 }
 
@@ -96,7 +98,7 @@ pub(super) fn distance(tactic: Tactic, steps: &[Step], nth: usize) -> usize {
 }
 
 /// Orders runs by their tactics and distances. The tactics of flows take turns, since each has hundreds of runs.
-/// The crashes of a store, the shapes and the backlogs take turns with all other runs, or they would delay a cheap reset by minutes.
+/// The crashes of a store, the errors of operators and the shapes take turns with all other runs, or they would delay a cheap reset by minutes.
 pub(super) fn in_order<T>(
     mut runs: Vec<((Tactic, usize), T)>,
     has_flows: bool,
@@ -104,7 +106,9 @@ pub(super) fn in_order<T>(
     runs.sort_by_key(|(rank, _)| *rank);
     let mut rounds = BTreeMap::<Option<Tactic>, usize>::new();
     for ((tactic, round), _) in &mut runs {
-        let queue = (has_flows || *tactic < Tactic::Reset).then_some(*tactic);
+        // A backlog is a further shape, and must not take more turns from the crashes.
+        let own = if *tactic == Tactic::Backlog { Tactic::Shape } else { *tactic };
+        let queue = (has_flows || own < Tactic::Reset).then_some(own);
         let latest = rounds.entry(queue).or_default();
         *latest += if has_flows { tactic.period() } else { 1 };
         *round = *latest;
