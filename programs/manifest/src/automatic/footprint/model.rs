@@ -188,6 +188,11 @@ impl Footprints {
         self.measures.iter().any(|it| it.rule == Rule::Exact && it.effect(step).first != 0)
     }
 
+    /// True if only one step of all flows writes to a table.
+    pub(crate) fn has_one_writer(&self, table: &str) -> bool {
+        self.works.iter().filter(|it| it.1.tables.contains(table)).count() == 1
+    }
+
     pub(crate) fn is_exact(&self, quantity: &Quantity) -> bool {
         self.measures.iter().any(|it| it.rule == Rule::Exact && it.quantity == *quantity)
     }

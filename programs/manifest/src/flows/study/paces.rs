@@ -6,6 +6,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use stormglass_machine::NodeId;
+
 use super::Studied;
 use super::student::Student;
 use crate::automatic::footprint::census::Quantity;
@@ -16,56 +18,58 @@ const DELAY: Duration = Duration::from_millis(100);
 
 impl Student<'_, '_> {
     pub(super) fn vary_pace(&mut self, flow: usize, studied: &mut Studied) -> Result<(), String> {
-        if self.bench.services_and_workers().1.is_empty() {
+        let (services, workers) = self.bench.services_and_workers();
+        if workers.is_empty() {
             return Ok(());
         }
-        let tables = self.differing_tables(flow, studied)?;
-        if !tables.is_empty() && tables.is_subset(&self.own_tables(flow)?) {
+        let tables = self.skipped_tables(flow, &services, studied)?.unwrap_or_default();
+        // The rows must return if the workers are slow, too. Otherwise a timeout has lost them.
+        let are_optional = !tables.is_empty()
+            && tables.iter().all(|it| studied.footprints.has_one_writer(it))
+            && tables.is_subset(&self.own_tables(flow, &workers)?)
+            && self
+                .skipped_tables(flow, &[services, workers].concat(), studied)?
+                .is_some_and(|it| it.is_empty());
+        if are_optional {
             studied.footprints.measures.retain(|it| !tables.contains(it.quantity.owner()));
-            studied
-                .values
-                .kept
-                .iter_mut()
-                .for_each(|it| it.retain(|it| !tables.contains(&it.1.table)));
+            for places in &mut studied.values.kept {
+                places.retain(|it| !tables.contains(&it.1.table));
+            }
             studied.extent.leave_out_optional(tables);
         }
         Ok(())
     }
 
-    /// The tables that get no rows if the workers overtake the writes of a flow. There are none if any other data differ.
-    fn differing_tables(
+    /// The tables that get no rows if some nodes are slow during the writes of a flow. `None` if a step fails, or other data differ.
+    fn skipped_tables(
         &mut self,
         flow: usize,
+        slow: &[NodeId],
         studied: &Studied,
-    ) -> Result<BTreeSet<String>, String> {
-        let ((services, _), mut replay) = (self.bench.services_and_workers(), self.replay(flow));
+    ) -> Result<Option<BTreeSet<String>>, String> {
+        let mut replay = self.replay(flow);
         self.bench.settle(true)?;
         for step in self.steps(flow) {
             let delay = DELAY * u32::from(!self.is_read(step));
-            if !self.bench.slow_step(&mut replay, &services, delay)? {
-                return Ok(BTreeSet::new());
+            if !self.bench.slow_step(&mut replay, slow, delay)? {
+                return self.bench.settle(true).map(|_| None);
             }
         }
         let amounts = self.bench.settle(true)?.amounts;
         let surplus = studied.footprints.surplus(&Ledger::of_answered(self.steps(flow)), &amounts);
-        let tables =
-            BTreeSet::from_iter(surplus.iter().filter_map(|(quantity, amount)| match quantity {
-                Quantity::Rows(table) if *amount < 0 && amounts.amount(quantity) == 0 => {
-                    Some(table.clone())
-                }
-                _ => None,
-            }));
-        let is_rest_usual = surplus.iter().all(|it| tables.contains(it.0.owner()));
-        Ok(if is_rest_usual { tables } else { BTreeSet::new() })
+        let skipped = surplus.iter().filter(|(quantity, amount)| {
+            matches!(quantity, Quantity::Rows(_)) && *amount < 0 && amounts.amount(quantity) == 0
+        });
+        let tables = BTreeSet::from_iter(skipped.map(|it| it.0.owner().to_owned()));
+        Ok(surplus.iter().all(|it| tables.contains(it.0.owner())).then_some(tables))
     }
 
     /// The tables to which the writes of a flow add rows before a slow worker can.
-    fn own_tables(&mut self, flow: usize) -> Result<BTreeSet<String>, String> {
-        let ((_, workers), mut replay) = (self.bench.services_and_workers(), self.replay(flow));
-        let mut tables = BTreeSet::new();
+    fn own_tables(&mut self, flow: usize, workers: &[NodeId]) -> Result<BTreeSet<String>, String> {
+        let (mut replay, mut tables) = (self.replay(flow), BTreeSet::new());
         for step in self.steps(flow) {
             let is_write = !self.is_read(step);
-            if !self.bench.slow_step(&mut replay, &workers, 10 * DELAY * is_write.into())? {
+            if !self.bench.slow_step(&mut replay, workers, 10 * DELAY * is_write.into())? {
                 break;
             }
             let rows = self.bench.measure()?.written.into_iter();
