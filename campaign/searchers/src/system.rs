@@ -100,10 +100,26 @@ impl System {
         self.allowed(Episode::Clog(Clog { shape: Shape::Links(vec![link]), at, lasts }))
     }
 
+    /// A crash that loses so many unflushed records, if the scenario allows it.
+    pub(crate) fn crash_losing(
+        &self,
+        lose: u32,
+        node: NodeId,
+        at: Duration,
+        down: Duration,
+    ) -> Option<Episode> {
+        self.allowed(Episode::Crash(Crash {
+            nodes: vec![node],
+            at,
+            after_effects: None,
+            down,
+            lose,
+        }))
+    }
+
     /// A power failure of a node, or else a kill, as far as the scenario allows them.
     pub(crate) fn crash(&self, node: NodeId, at: Duration, down: Duration) -> Option<Episode> {
-        let crash = |lose| Crash { nodes: vec![node], at, after_effects: None, down, lose };
-        [ALL_RECORDS, 0].into_iter().find_map(|it| self.allowed(Episode::Crash(crash(it))))
+        [ALL_RECORDS, 0].into_iter().find_map(|it| self.crash_losing(it, node, at, down))
     }
 
     /// Adds episodes to a schedule. If the power fails in one, no change of a file reaches the disk before its own sync.

@@ -23,7 +23,7 @@ pub use self::sources::{Moment, Sources};
 pub(crate) use self::stamps::{hash_of_content, key_of_link, stamp};
 
 /// Version of the stored data. All builds of a test share their cache.
-const FORMAT: u32 = 5;
+const FORMAT: u32 = 6;
 
 /// The pause between two tries to take a lock.
 const LOCK_PAUSE: Duration = Duration::from_millis(10);

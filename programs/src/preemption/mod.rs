@@ -182,7 +182,7 @@ impl Preemptor {
         let tables = self.tables.clone();
         if notes_callers {
             plan.breakpoints = Some(Box::new(move |path: &Path| tables.of(path).locks().collect()));
-        } else if !places.is_empty() {
+        } else if !places.is_empty() || plan.traps_clocks {
             plan.breakpoints = Some(Box::new(move |path: &Path| {
                 let sites = tables.of(path);
                 places.iter().flat_map(|place| sites.at(*place)).chain(sites.pauses()).collect()

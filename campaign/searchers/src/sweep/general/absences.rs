@@ -53,13 +53,17 @@ pub(super) fn runs(system: &System, lists: &[Listed], targets: &mut Targets) -> 
     let (target, mut runs) =
         (targets.add("a member stays away while the others restart"), Vec::new());
     for &absent in &members {
-        // The restarts share the last third of the absence.
+        // The restarts share the last third of the absence. They are kills, since a manifest may allow only one power failure at a time.
         let restart = |(node, nth): (&NodeId, u32)| {
             let after = lasts * 2 / 3 + lasts / 3 * nth / (members.len() as u32 - 1);
-            system.crash(*node, leaves + whole_millis(after), DOWN)
+            system.crash_losing(0, *node, leaves + whole_millis(after), DOWN)
         };
         let restarts = members.iter().filter(|it| **it != absent).zip(0..).filter_map(restart);
-        let partition = Episode::Cut(Cut { shape: Shape::Split(vec![absent]), at: leaves, lasts });
+        // The clients still reach it, so it may give stale answers.
+        let peers = members.iter().filter(|it| **it != absent);
+        let links = BTreeSet::from_iter(peers.flat_map(|it| [(absent, *it), (*it, absent)]));
+        let partition =
+            Episode::Cut(Cut { shape: Shape::Links(Vec::from_iter(links)), at: leaves, lasts });
         for absence in
             system.allowed(partition).into_iter().chain(system.crash(absent, leaves, lasts))
         {
