@@ -7,25 +7,17 @@ A link to /dev/full stands for that disk, and SIGSTOP makes its server late. In 
 import json
 import random
 import signal
-import socket
 import subprocess
 import sys
 import time
 from contextlib import ExitStack
 from pathlib import Path
-from typing import Any
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "confirm"))
 import confirm
+from nats_requests import call
 
 PORT = random.randrange(20000, 30000)
-
-
-def call(server: int, subject: str, **fields: Any) -> Any:
-    inbox, body = f"_INBOX.{random.getrandbits(64)}", json.dumps(fields)
-    with socket.create_connection(("127.0.0.1", PORT + server), timeout=2) as connection:
-        connection.sendall(f"CONNECT {{}}\r\nSUB {inbox} 1\r\nPUB {subject} {inbox} {len(body)}\r\n{body}\r\n".encode())
-        return json.loads(next(line for line in connection.makefile() if line.startswith("{")))
 
 
 def start(directory: Path, server: int) -> subprocess.Popen[bytes]:
@@ -66,8 +58,8 @@ def trial(directory: Path, fault: bool) -> bool:
                 files.mkdir(parents=True)
                 (files / "meta.inf.tmp").symlink_to("/dev/full")
             try:
-                call(leader, f"$JS.API.STREAM.CREATE.{name}", name=name, num_replicas=3)
-                acknowledged = [call(leader, name)["seq"] for _ in range(3)]
+                call(PORT + leader, f"$JS.API.STREAM.CREATE.{name}", name=name, num_replicas=3)
+                acknowledged = [call(PORT + leader, name)["seq"] for _ in range(3)]
             except TimeoutError:
                 # The late server was chosen to lead this stream.
                 continue
@@ -75,7 +67,7 @@ def trial(directory: Path, fault: bool) -> bool:
                 servers[late].send_signal(signal.SIGCONT)
 
             time.sleep(3)
-            stream = call(leader, f"$JS.API.STREAM.INFO.{name}")
+            stream = call(PORT + leader, f"$JS.API.STREAM.INFO.{name}")
             copies = list(directory.glob(f"*/jetstream/$G/streams/{name}/msgs/*.blk"))
             print(f"acknowledged: {acknowledged}; copies on disk: {len(copies)}; error: {stream.get('error')}")
             return bool(copies) and stream["state"]["messages"] == len(acknowledged)
