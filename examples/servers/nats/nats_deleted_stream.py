@@ -15,7 +15,7 @@ from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "confirm"))
 import confirm
-from nats_requests import call
+from nats_local import call
 
 PORT = random.randrange(20000, 30000)
 

@@ -5,28 +5,15 @@ strace kills the server when it creates the new checksum. In the control, the ki
 """
 
 import random
-import subprocess
 import sys
-import time
-from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import suppress
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "confirm"))
 import confirm
-from nats_requests import call
+from nats_local import call, server
 
 PORT = random.randrange(20000, 30000)
-
-
-@contextmanager
-def server(directory: Path, *wrapper: str) -> Iterator[None]:
-    with subprocess.Popen([*wrapper, "nats-server", "--config", "nats.conf", "--log", "nats.log"], cwd=directory) as process:
-        try:
-            time.sleep(3)
-            yield
-        finally:
-            process.kill()
 
 
 def trial(directory: Path, fault: bool) -> bool:
@@ -36,8 +23,7 @@ def trial(directory: Path, fault: bool) -> bool:
         acknowledged = [call(PORT, "A")["seq"] for _ in range(3)]
 
     checksum = directory / "jetstream/$G/streams/A/meta.sum.tmp"
-    killer = ["strace", "-Df", "-o", "/dev/null", "-P", str(checksum), "-e", "inject=openat:signal=KILL"]
-    with server(directory, *killer if fault else []):
+    with server(directory, dies_at=checksum if fault else None):
         call(PORT, "$JS.API.STREAM.INFO.A")
         with suppress(OSError, StopIteration):
             call(PORT, "$JS.API.STREAM.UPDATE.A", name="A", description="orders")
