@@ -233,6 +233,6 @@ fn a_report_counts_the_runs_that_are_left() {
     let folder = counter("none");
     let ran = stormglass(folder.path(), "campaign stormglass.toml --seeds 1 --sweep 5");
     assert_eq!(ran.code, 0, "{ran:?}");
-    assert!(ran.out.contains("sweep: 0 of ") && ran.out.contains("5 runs; "), "{ran:?}");
+    assert!(ran.out.contains("sweep: 1 of ") && ran.out.contains("5 runs; "), "{ran:?}");
     stormglass(folder.path(), "campaign stormglass.toml --sweep some").assert_refused(&["or all"]);
 }

@@ -259,5 +259,6 @@ fn a_quick_worker_may_spare_its_request_a_row_but_must_do_its_own_work() {
     let is_named = report.whole_scope().contains("only while a worker is still busy");
     assert!(report.passed && is_named, "{report}");
     service("early").assert_swept(&["[rows: done:*"]);
-    service("deadline").assert_swept(&["[rows: waiting:*"]);
+    let late = service("deadline").report(1).whole_scope();
+    assert!(late.contains("order:* (string), waiting:* (set)"), "{late}");
 }

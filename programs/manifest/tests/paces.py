@@ -30,6 +30,6 @@ while True:
         for write in reversed(writes) if FLAW == "early" else writes:
             ask(write)
         is_open = ask(f"EXISTS done:{job}") == "0"
-        if time.time_ns() < job + 30e6 if FLAW == "deadline" else is_open:
+        if time.time_ns() < job + 250e6 if FLAW == "deadline" else is_open:
             ask(f"SADD waiting:{job} mail")
         client.sendall(b"HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n")

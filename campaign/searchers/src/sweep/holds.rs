@@ -14,7 +14,7 @@ use super::faults::{Breaker, DOWN};
 use super::general::operators;
 use super::lists::Listed;
 use super::reduced::has_stock_database;
-use super::trial::{Sequel, Trial};
+use super::trial::{Sequel, Trial, crash_within};
 use super::waves::Targets;
 use crate::{Coverage, Depth, Proposal, Searcher, System};
 
@@ -117,15 +117,16 @@ impl Holds {
     fn trials(&self, plain: &Trial, step: &Step) -> Vec<Trial> {
         let breaker = Breaker { system: &self.system, lists: &[], step, awaiting: None };
         let Some(hold) = hold_at(step).map(|it| breaker.longest_hold(it)) else { return vec![] };
-        let trial = |sequel| Trial { faults: vec![hold], sequel, ..plain.clone() };
+        let trial = |crash| Trial {
+            faults: vec![hold],
+            sequel: Sequel::Overlap { crash },
+            ..plain.clone()
+        };
         let work = self.work.map_or(hold.lasts, |it| it * 2);
-        let end = hold.lasts + work + DOWN;
-        let crashes =
-            [Sequel::crash_within(hold.lasts, work), Sequel::Overlap { crash: Some(end) }];
+        let crashes = [crash_within(hold.lasts, work), hold.lasts + work + DOWN].map(Some);
         let matters =
             |it: &Trial| self.servers[&step.id.node] && it.episode(&self.system).is_some();
-        let alone = trial(Sequel::Overlap { crash: None });
-        [alone].into_iter().chain(crashes.map(trial).into_iter().filter(matters)).collect()
+        [trial(None)].into_iter().chain(crashes.map(trial).into_iter().filter(matters)).collect()
     }
 
     /// All runs. The calls and the instructions of each subject take turns.

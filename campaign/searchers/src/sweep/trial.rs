@@ -64,22 +64,33 @@ pub(super) enum Sequel {
     Rerun(Duration),
     /// The link of a late message is clogged, while all clients send requests. So buffers fill, and callers wait for pools.
     Backlog,
+    /// The node crashes so long after the beginning of a hold.
+    Crash(Duration),
     /// A client sends each type of request and the other operators start, while a thread is held. The node may crash so long after
     /// the beginning of the hold.
     Overlap { crash: Option<Duration> },
 }
 
 impl Sequel {
-    /// An overlap with a crash within a hold, just after some work. By a later time, a periodic sync may have hidden the loss.
-    pub(super) fn crash_within(hold: Duration, work: Duration) -> Sequel {
-        Sequel::Overlap { crash: Some(work.min(hold * 9 / 10)) }
+    /// The time from the beginning of the hold until its crash, if it has one.
+    fn crash(self) -> Option<Duration> {
+        match self {
+            Sequel::Crash(after) => Some(after),
+            Sequel::Overlap { crash } => crash,
+            _ => None,
+        }
     }
+}
+
+/// The time of a crash within a hold, just after some work. By a later time, a periodic sync may have hidden the loss.
+pub(super) fn crash_within(hold: Duration, work: Duration) -> Duration {
+    work.min(hold * 9 / 10)
 }
 
 impl Trial {
     /// True if a second request overlaps with the one that it stalls.
     pub(super) fn is_race(&self) -> bool {
-        !matches!(self.sequel, Sequel::Nothing | Sequel::Repetition(_))
+        !matches!(self.sequel, Sequel::Nothing | Sequel::Crash(_) | Sequel::Repetition(_))
             && self.faults.iter().any(|it| it.way.is_stall())
     }
 
@@ -141,11 +152,11 @@ impl Trial {
         let after = whole_millis(at) + MILLISECOND;
         match (self.sequel, way) {
             (Sequel::Backlog, Way::Delay(to)) => system.clog((step.node, to), after, lasts),
-            (Sequel::Overlap { crash }, _) => {
-                let at = Some(after + whole_millis(crash?)).filter(|it| *it < system.latest())?;
+            (sequel, _) => {
+                let at = Some(after + whole_millis(sequel.crash()?))
+                    .filter(|it| *it < system.latest())?;
                 system.crash(step.node, at, DOWN)
             }
-            _ => None,
         }
     }
 
@@ -169,7 +180,7 @@ impl Trial {
         let Some(fault) = self.faults.first() else { return Some(asks) };
         let after = whole_millis(fault.at) + MILLISECOND;
         match self.sequel {
-            Sequel::Nothing => {}
+            Sequel::Nothing | Sequel::Crash(_) => {}
             Sequel::Rerun(_) => {
                 let at = self.rerun(system)?.start.saturating_sub(INTERVAL).max(after);
                 asks.extend((0..=own).map(|kind| Ask::Request(example(0, (1, kind), at))));
@@ -236,7 +247,7 @@ impl Trial {
             // The faults also hit the retries of the system, whose back-off then grows as in one long outage.
             (_, Some(it)) => fault.at + strategy.span_of_outage(it.within + fault.lasts),
             (way, _) if way == Way::Stop || way.is_crash() => recovered(system, fault),
-            _ if let Sequel::Overlap { crash: Some(lasts) } = self.sequel => {
+            _ if let Some(lasts) = self.sequel.crash() => {
                 recovered(system, &StepFault { lasts, ..*fault })
             }
             _ => fault.at + strategy.span_of_outage(fault.lasts),

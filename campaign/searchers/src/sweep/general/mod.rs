@@ -18,7 +18,7 @@ use self::order::{Tactic, Turns, distance, in_order};
 use super::faults::{Breaker, DOWN, fitting};
 use super::lists::{Listed, sampled};
 use super::procedures::{congestions, procedures};
-use super::trial::{Sequel, Trial};
+use super::trial::{Sequel, Trial, crash_within};
 use super::waves::{Planned, Targets};
 use crate::System;
 
@@ -137,13 +137,8 @@ fn interrupted_sync(
     system.crash(step.id.node, step.at, DOWN)?;
     step.faults().find_map(|fault| {
         let Way::Hold(lasts) = fault.way else { return None };
-        Some((
-            Tactic::Durability,
-            (
-                StepFault { lasts, ..fault },
-                Sequel::crash_within(lasts, own.took().unwrap_or(lasts)),
-            ),
-        ))
+        let crash = Sequel::Crash(crash_within(lasts, own.took().unwrap_or(lasts)));
+        Some((Tactic::Durability, (StepFault { lasts, ..fault }, crash)))
     })
 }
 
