@@ -7,9 +7,9 @@ use crate::files::{Edit, Ino};
 #[non_exhaustive]
 pub enum CrashModel {
     /// A sector of 512 bytes is written whole. Changes of names stay in order, also with an earlier `ftruncate`, and a sync
-    /// of any folder makes all of them durable. Unlike on ext4, a sync of a new file does not save its name:
-    /// `fsync(2)` does not promise that. A file that replaces another one by a rename has its data first. Writes with
-    /// `O_DIRECT` stay in order, and any sync saves them.
+    /// of any folder makes all of them durable. A sync of a new file saves its first name, and the earlier changes of names.
+    /// A file that replaces another one by a rename has its data first. Writes with `O_DIRECT` stay in order, and any sync
+    /// saves them.
     #[default]
     Ext4,
     /// A write may be torn at any byte, and may overtake any change of the length. Changes of names overtake

@@ -15,7 +15,7 @@ use stormglass_machine::internal::Point;
 
 use super::cache::{Cache, Hold, Left, Pending};
 use super::expiry::{Ages, DiskTime};
-use super::order::{CrashModel, Scope};
+use super::order::{CrashModel, Scope, created};
 use super::parts;
 use super::unwritten::Unwritten;
 use super::written::{Serial, Written};
@@ -188,7 +188,7 @@ impl Step<'_, '_> {
                     }
                     Event::Synced(scope, thread) => self.sync(scope, thread),
                     Event::SyncFails(inode) => self.fail(inode),
-                    Event::Commit => self.commit(),
+                    Event::Commit => self.commit(Serial::MAX),
                     Event::Restart => keeps_cache = self.restart(),
                 }
                 events = rest;
@@ -374,7 +374,10 @@ impl Step<'_, '_> {
         self.write_out_on_ext4(|pending| pending.is_direct && pending.serial <= last);
         self.write_out(scope, last + 1);
         let file = match scope {
-            Scope::File(file) => Some(file),
+            Scope::File(file) => {
+                self.commit_creation(file);
+                Some(file)
+            }
             Scope::All => None,
             Scope::Folder(_) | Scope::Names => return,
         };
@@ -382,9 +385,19 @@ impl Step<'_, '_> {
         *synced = last.max(*synced);
     }
 
-    fn commit(&mut self) {
+    /// Writes the journal of ext4, with the changes of names before `end`.
+    fn commit(&mut self, end: Serial) {
         if self.state.cache.model == CrashModel::Ext4 {
-            self.write_out(Scope::Names, Serial::MAX);
+            self.write_out(Scope::Names, end);
+        }
+    }
+
+    /// `ext4_sync_file` commits the transaction that has created the file. Without a journal, it syncs the new directories
+    /// above the file.
+    fn commit_creation(&mut self, file: Ino) {
+        let creation = self.state.cache.waiting().find(|it| created(it.edit()) == Some(file));
+        if let Some(end) = creation.map(|it| it.serial + 1) {
+            self.commit(end);
         }
     }
 

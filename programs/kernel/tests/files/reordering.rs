@@ -128,8 +128,22 @@ fn a_failed_sync_loses_no_write_of_the_warm_up() {
 }
 
 #[test]
-fn a_synced_file_has_no_name_until_its_folder_is_synced() {
+fn on_ext4_a_sync_of_a_new_file_saves_its_first_name_and_the_earlier_ones() {
     let (mut kernel, mut disk) = (kernel(), empty());
+    write(&mut kernel, "earlier", "");
+    let file = write(&mut kernel, "log", "text");
+    write(&mut kernel, "later", "");
+    kernel.files(|files| rename(files, "log", "renamed")).unwrap();
+    kernel.sync_file(file).unwrap();
+    end_step(&mut kernel, "a change of a folder", &mut disk);
+    assert_eq!(load(&mut disk, "log").as_deref(), Ok("text"));
+    let exists = ["earlier", "later", "renamed"].map(|it| load(&mut disk, it).is_ok());
+    assert_eq!(exists, [true, false, false]);
+}
+
+#[test]
+fn on_posix_a_synced_file_has_no_name_until_its_folder_is_synced() {
+    let (mut kernel, mut disk) = (boot(&empty(), CrashModel::Posix), empty());
     let file = write(&mut kernel, "log", "text");
     kernel.sync_file(file).unwrap();
     end_step(&mut kernel, "a change of a folder", &mut disk);
@@ -347,7 +361,7 @@ fn each_open_file_reports_a_failed_sync_once() {
 
 #[test]
 fn a_late_name_never_shows_a_synced_file_without_its_data() {
-    let (mut kernel, mut disk) = (kernel(), empty());
+    let (mut kernel, mut disk) = (boot(&empty(), CrashModel::Posix), empty());
     let file = write(&mut kernel, "log", "text");
     kernel.sync_file(file).unwrap();
     end_step(&mut kernel, "a change of a folder", &mut disk);

@@ -178,6 +178,8 @@ impl Model {
     pub fn end_sync(&mut self, file: Ino, covered: Oldest) {
         let oldest = self.durable.files.entry(file).or_default();
         *oldest = oldest.or_newer(covered);
+        let creation = self.journal.iter().position(|it| it.file == file).unwrap();
+        self.durable.moves.extend((0..=creation).filter(|_| self.is_ext4));
     }
 
     pub fn map(&mut self, file: Ino) {
