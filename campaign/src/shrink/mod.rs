@@ -4,7 +4,6 @@
 mod candidates;
 mod cuts;
 mod exhaust;
-mod guesses;
 mod helper;
 mod interim;
 mod item;
@@ -18,7 +17,6 @@ mod removal;
 mod runs;
 mod shrunk;
 mod smallest;
-mod suspicion;
 mod thin;
 
 pub(crate) use exhaust::exhaust;

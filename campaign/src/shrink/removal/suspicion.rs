@@ -16,6 +16,8 @@ pub(super) struct Suspicion {
     suspects: Vec<(usize, f64)>,
     /// Sets of which the failure needs at least one, the smallest first.
     needed: Vec<Vec<usize>>,
+    /// Number of the latest removals in a row with which the run has failed.
+    streak: i32,
 }
 
 impl Suspicion {
@@ -43,6 +45,12 @@ impl Suspicion {
     pub(super) fn passes_without(&mut self, set: Vec<usize>) {
         self.needed.push(set);
         self.needed.sort_by_key(Vec::len);
+        self.streak = 0;
+    }
+
+    /// Notes that the run fails without the latest removal.
+    pub(super) fn fails_without_some(&mut self) {
+        self.streak += 1;
     }
 
     /// The next deviations to remove. `None` if each is known to be needed.
@@ -68,6 +76,8 @@ impl Suspicion {
     fn chances(&self) -> Vec<(usize, f64)> {
         // A failure that needs many probably needs more.
         let scale = (self.needed.iter().filter(|set| set.len() == 1).count() as f64 / 2.0).max(1.0);
+        // If several removals in a row succeed, the first probabilities were too high.
+        let scale = scale / 2.0_f64.powi((self.streak - 1).max(0));
         let mut all = Vec::from_iter(
             self.suspects.iter().map(|&(it, chance)| (it, (chance * scale).min(HIGHEST))),
         );
@@ -77,5 +87,22 @@ impl Suspicion {
         }
         all.sort_by(|one, other| one.1.total_cmp(&other.1));
         all
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn removals_grow_while_they_succeed() {
+        let (mut suspicion, mut sizes) = (Suspicion::default(), Vec::new());
+        suspicion.add(&Vec::from_iter(0..20), 10.0);
+        while let Some(removal) = suspicion.next_removal() {
+            suspicion.retain(|it| !removal.contains(&it));
+            suspicion.fails_without_some();
+            sizes.push(removal.len());
+        }
+        assert_eq!(sizes, [1, 1, 2, 4, 8, 4]);
     }
 }

@@ -5,6 +5,10 @@
 //!
 //! Counted faults follow their [anchors](stormglass_simulator::internal::Anchor), so that a removal does not move them.
 
+mod guesses;
+mod moment;
+mod suspicion;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::{empty, from_fn};
 use std::time::Duration;
@@ -14,13 +18,13 @@ use stormglass_shrinker::Budget;
 use stormglass_simulator::Deviation;
 use stormglass_simulator::internal::Anchors;
 
+use self::guesses::{Item, List, cores, guesses, touched_by};
+use self::suspicion::Suspicion;
 use super::candidates::Failing;
-use super::guesses::{Item, List, cores, guesses, touched_by};
 use super::helper::{Made, Mode};
 use super::observer::Observer;
 use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
-use super::suspicion::Suspicion;
 use crate::clock::Stopwatch;
 use crate::needs::Severity;
 use crate::tested::Tested;
@@ -110,8 +114,7 @@ impl Removal<'_> {
     fn run(&mut self) {
         // A forgotten connection that stayed could replace the cause of this failure.
         self.remove(&self.positions(|it| it.severity == Severity::Forgotten));
-        let mut cores = cores(&without(&self.best, &self.unused), self.end_of_faults()).into_iter();
-        if !cores.any(|it| it.len() <= LARGEST_CORE && self.adopt(it, &mut empty())) {
+        if !self.keep_core() {
             self.remove_in_groups();
         }
         if self.best.len() <= FEW {
@@ -121,12 +124,23 @@ impl Removal<'_> {
         }
     }
 
+    /// Adopts the first of the [cores] that fails.
+    fn keep_core(&mut self) -> bool {
+        let mut cores = cores(&without(&self.best, &self.unused), self.end_of_faults()).into_iter();
+        cores.any(|it| it.len() <= LARGEST_CORE && self.adopt(it, &mut empty()))
+    }
+
     /// Faults come before requests, since the needed faults show which requests matter.
     fn remove_in_groups(&mut self) {
         self.guess();
+        let decisive = self.keep_lost_moment();
         self.loosen_crashes();
-        self.remove_faults();
+        self.remove_faults(decisive);
+        if self.keep_core() {
+            return;
+        }
         self.loosen_crashes();
+        self.remove_earlier_requests();
         self.remove_requests();
         self.remove(&self.positions(|it| matches!(it.deviation, Deviation::Clock(_))));
         while self.best.len() > FEW && self.remove_each() {}
@@ -172,15 +186,21 @@ impl Removal<'_> {
         self.adopt(list, &mut empty());
     }
 
-    /// Each kind of fault is as suspect as any other, so that hundreds of late packets count as much as one crash.
-    fn remove_faults(&mut self) {
+    /// The faults by their kinds. Each kind is as suspect as any other, so that hundreds of late packets count as much as one crash.
+    fn kinds_of_faults(&self) -> Vec<Vec<usize>> {
         let mut kinds = BTreeMap::<_, Vec<_>>::new();
         for position in self.positions(|it| !it.is_request() && !it.is_setting()) {
             let Item { deviation, severity, .. } = &self.best[&position];
             kinds.entry((deviation.variant(), *severity)).or_default().push(position);
         }
-        let mut suspicion = Suspicion::default();
-        kinds.values().for_each(|kind| suspicion.add(kind, 1.0 / kinds.len() as f64));
+        kinds.into_values().collect()
+    }
+
+    /// Removes the needless faults, apart from the one with which the run is lost.
+    fn remove_faults(&mut self, decisive: Option<usize>) {
+        let (kinds, mut suspicion) = (self.kinds_of_faults(), Suspicion::default());
+        kinds.iter().for_each(|kind| suspicion.add(kind, 1.0 / kinds.len() as f64));
+        suspicion.retain(|it| Some(it) != decisive);
         if !self.remove_by(&mut suspicion, STALLED) {
             // A race may need most of its faults. The requests far from them are then the easier gain.
             let mut bystanders = Suspicion::default();
@@ -237,6 +257,7 @@ impl Removal<'_> {
                 Some(list)
             });
             if self.adopt(without(&best, &removal), ahead) {
+                suspicion.fails_without_some();
                 passed = 0;
             } else {
                 suspicion.passes_without(removal);
@@ -269,6 +290,16 @@ impl Removal<'_> {
 
     /// Makes a list the best one if it fails in the same way. The lists `ahead` are probably tried if it passes.
     fn adopt(&mut self, list: List, ahead: &mut dyn Iterator<Item = List>) -> bool {
+        self.adopt_in(mode_of, list, ahead)
+    }
+
+    /// The same with another way to find the counted faults.
+    fn adopt_in(
+        &mut self,
+        mode_of: fn(&List) -> Mode,
+        list: List,
+        ahead: &mut dyn Iterator<Item = List>,
+    ) -> bool {
         if list == self.best || self.passing.contains(&list) || !self.budget.allows(self.attempts) {
             return false;
         }
