@@ -29,7 +29,7 @@ SEARCH = [*CAMPAIGN, "--shrink-runs", "1"]
 FIRST_LOG = re.compile(r"VIOLATED in (?:seed (?P<seed>\d+)|the sweep): (?P<signature>.*): (?P<log>\S+), not yet shrunk")
 SWEEPS = re.compile(r": sweeps \d+ step")
 # The most deviations of a summary that counts as short.
-SHORT = 6
+SHORT = 8
 # About as many runs as a campaign takes to remove deviations. The command `shrink` would simplify them for hundreds more.
 REMOVAL_RUNS = 30
 # A replay that passes tries variants of its log for minutes.
@@ -64,6 +64,8 @@ class Bug:
     """Matches the full story, which has the output of the nodes."""
     without: str = ""
     """The log must still fail without the deviations that have this text."""
+    message: str = ""
+    """A text that its violation has. The searches for the other bugs of its application list it as a known defect."""
     minimum: int = 0
     """The fewest deviations that are known to show the bug. Only a number above `SHORT` has an effect."""
 
@@ -115,6 +117,16 @@ def read_bugs() -> list[Bug]:
     return [Bug(name, **keys) for name, keys in tomllib.loads((HERE / "bugs.toml").read_text()).items()]
 
 
+def siblings(bug: Bug) -> list[Bug]:
+    """The other bugs of an application that fail the same check. A campaign writes only one log for them all."""
+    return [it for it in read_bugs() if it.message and it.name != bug.name and (it.application, it.signature) == (bug.application, bug.signature)]
+
+
+def known_defect(bug: Bug) -> str:
+    keys = {"name": bug.name, "failure": bug.signature, "output": bug.message}
+    return "\n[[known]]\n" + "".join(f"{key} = {json.dumps(text)}\n" for key, text in keys.items())
+
+
 def install(folders: list[Path], release: str) -> Path:
     """Installs a release of the last folder that has a file `releases`. Returns the folder of the installation."""
     releases = next(it for it in reversed(folders) if (it / "releases").exists())
@@ -155,6 +167,9 @@ class Project:
         self.folder = parent / "project"
         self.env = assemble(self.folder, bug.folders, prefix)
         self.campaigns = 0
+        if release == bug.bad:
+            with (self.folder / "stormglass.toml").open("a") as manifest:
+                manifest.writelines(map(known_defect, siblings(bug)))
 
     def run(self, words: list[str], limit: float, until: Callable[[str], object] = lambda _: False) -> metered.Ran:
         ran = metered.run([self.command, *words], self.folder, self.env, limit, until)
