@@ -156,6 +156,16 @@ where
         false
     }
 
+    /// Most starts of such a command in a seed.
+    fn most_starts(&self, _operator: &Q) -> u32 {
+        1
+    }
+
+    /// The further clients with which the nodes of clients have several requests in flight. The nodes take turns.
+    fn further_clients(&self) -> std::ops::Range<u32> {
+        0..0
+    }
+
     /// Adds to the counters at the end of a run.
     fn count(&self, ghost: &C, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters);
 

@@ -1,4 +1,4 @@
-//! The systematic searches of a campaign, and the scheduler that shares its work between them and the seeds.
+//! The searches of a campaign beside its seeds, and the scheduler that shares the work between all of them.
 //!
 //! A [`Searcher`] proposes runs and observes their results. It does no I/O, and knows no type of a scenario. So the same
 //! searcher serves threads, parts and exchanges, and its tests take milliseconds. A new one is a module here, and a line in
@@ -27,4 +27,4 @@ pub use self::{
 /// The searchers of each campaign.
 #[doc(hidden)]
 pub const SEARCHERS: &[NewSearcher] =
-    &[sweep::searcher, sweep::discovery::searcher, sweep::holds::searcher];
+    &[sweep::searcher, sweep::discovery::searcher, sweep::holds::searcher, sweep::stress::searcher];

@@ -236,11 +236,11 @@ impl Account {
         (self.observed..end).find(|it| self.runs[*it].1 == state)
     }
 
-    /// Its cost beyond its head start.
+    /// The cost that the seeds may have for its cost beyond its head start.
     fn debt(&self, rules: &Rules) -> i128 {
         let whole = self.searcher.head_start();
         let head_start = if rules.is_timed { LONGEST_HEAD_START.min(whole / HASTE) } else { whole };
-        (i128::from(self.cost) - i128::from(head_start)) * i128::from(self.searcher.cost_factor())
+        (i128::from(self.cost) - i128::from(head_start)) * 100 / i128::from(self.searcher.share())
     }
 }
 
@@ -299,11 +299,18 @@ impl Scheduler {
         Run { searcher, position: position as u64, proposal }
     }
 
-    /// Takes the result of a run.
+    /// Takes the result of a run. Searchers that wait to explore with the same run get it, too.
     pub fn add(&mut self, run: &Run, made: Made) {
-        self.accounts[run.searcher].count(run.position as usize, &made, &self.rules);
-        self.results.add(&run.proposal.spec, made);
-        self.accounts[run.searcher].advance(&self.rules, &mut self.results);
+        let Scheduler { accounts, rules, results, .. } = self;
+        accounts[run.searcher].count(run.position as usize, &made, rules);
+        for account in accounts.iter_mut().filter(|_| run.proposal.target.is_none()) {
+            let next = account.first(State::Waiting, rules);
+            if let Some(same) = next.filter(|it| account.runs[*it].0.spec == run.proposal.spec) {
+                account.count(same, &made, rules);
+            }
+        }
+        results.add(&run.proposal.spec, made);
+        accounts.iter_mut().for_each(|it| it.advance(rules, results));
     }
 
     /// Takes a run back that was cancelled.
@@ -375,12 +382,20 @@ impl Scheduler {
     pub fn progress(&self) -> Progress {
         let mut all = Progress::default();
         for it in &self.accounts {
-            let Coverage { requests, unlisted, weight_to_come, discovered, held, claims } =
-                it.searcher.coverage();
+            let Coverage {
+                requests,
+                unlisted,
+                weight_to_come,
+                discovered,
+                held,
+                stress_tests,
+                claims,
+            } = it.searcher.coverage();
             all.coverage.requests = all.coverage.requests.max(requests);
             all.coverage.unlisted += unlisted;
             all.coverage.discovered += discovered;
             all.coverage.held += held;
+            all.coverage.stress_tests += stress_tests;
             claims
                 .iter()
                 .for_each(|it| all.unsettled.entry(it.request).or_default()[0] += it.to_come);

@@ -32,9 +32,9 @@ pub trait Searcher: Send {
         0
     }
 
-    /// The cost of its runs counts so many times, which lowers its share of a campaign.
-    fn cost_factor(&self) -> u64 {
-        1
+    /// The cost of its runs, in percent of the cost of the seeds.
+    fn share(&self) -> u64 {
+        100
     }
 
     /// The limit of its runs in a campaign that allows so many swept runs.
@@ -151,6 +151,9 @@ pub struct Coverage {
     pub discovered: u64,
     /// Number of the steps at which samples hold a thread.
     pub held: u64,
+    /// Number of the stress tests that have a result.
+    #[serde(default)]
+    pub stress_tests: u64,
     /// The types of requests whose sweep is reduced.
     pub claims: Vec<Claim>,
 }

@@ -6,13 +6,11 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
 use stormglass_simulator::internal::execution::{Ask, Episode, Schedule};
+use stormglass_simulator::internal::strategy::places::Harm;
 use stormglass_simulator::internal::strategy::{
     Profile, Strategy, Workload, affordable_extension, whole_millis,
 };
 use stormglass_simulator::{Clog, Crash, Settings, Shape};
-
-/// A power failure loses so many unflushed records.
-const ALL_RECORDS: u32 = 1_000;
 
 /// The facts of a scenario that searchers know.
 #[derive(Clone, Debug)]
@@ -39,7 +37,7 @@ pub enum Depth {
     Reduced,
     /// The same, and then the runs that it omits.
     Checked,
-    /// The same, the steps that only seeds reach, and the holds of threads under load.
+    /// The same, the steps that only seeds reach, the holds of threads under load, and stress tests.
     Open,
     /// Each fault at each step.
     Unreduced,
@@ -119,7 +117,7 @@ impl System {
 
     /// A power failure of a node, or else a kill, as far as the scenario allows them.
     pub(crate) fn crash(&self, node: NodeId, at: Duration, down: Duration) -> Option<Episode> {
-        [ALL_RECORDS, 0].into_iter().find_map(|it| self.crash_losing(it, node, at, down))
+        [Harm::ALL_RECORDS, 0].into_iter().find_map(|it| self.crash_losing(it, node, at, down))
     }
 
     /// Adds episodes to a schedule. If the power fails in one, no change of a file reaches the disk before its own sync.

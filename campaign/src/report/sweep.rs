@@ -106,6 +106,13 @@ impl Report {
                 "    some runs hold a thread under load, at a sample of {steps} on locks, clocks and files"
             )?;
         }
+        if let tests @ 1.. = self.of_sweep(SweptPart::STRESS_TESTS).total {
+            let tests = counted(tests, "stress test");
+            writeln!(
+                out,
+                "    these runs include {tests}, with random requests, operators and faults"
+            )?;
+        }
         Ok(())
     }
 }

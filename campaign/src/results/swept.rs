@@ -59,6 +59,8 @@ impl SweptPart {
     pub(crate) const DISCOVERED: &str = "discovered steps";
     /// The same for the steps at which samples hold a thread.
     pub(crate) const HELD: &str = "steps for holds";
+    /// The same for the stress tests.
+    pub(crate) const STRESS_TESTS: &str = "stress tests";
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
     /// The figures of each of its types of requests. The name of the type follows `of`.
@@ -116,7 +118,11 @@ impl SweptPart {
             self.earlier_runs,
         ];
         let figures = Self::FIGURES.map(str::to_owned).into_iter().zip(values);
-        let sampled = [(Self::DISCOVERED, it.coverage.discovered), (Self::HELD, it.coverage.held)];
+        let sampled = [
+            (Self::DISCOVERED, it.coverage.discovered),
+            (Self::HELD, it.coverage.held),
+            (Self::STRESS_TESTS, it.coverage.stress_tests),
+        ];
         let sampled = sampled.into_iter().filter(|it| it.1 > 0).map(|it| (it.0.to_owned(), it.1));
         let missed = self.missed.iter().map(|it| (format!("{}{it}", Self::MISSED), 1));
         let figures = figures.chain(sampled).chain(missed).chain(self.figures_of_reduction());

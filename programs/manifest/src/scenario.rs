@@ -443,8 +443,15 @@ impl Driver<Request, Answer, Checkers> for Manifest {
     }
 
     fn affects_server(&self, operator: &Request) -> bool {
-        let Request::Operator(name) = operator else { return false };
-        self.operators.all.iter().any(|it| it.name == name.0 && it.effect.is_some())
+        self.operators.started_by(operator).is_some_and(|it| it.effect.is_some())
+    }
+
+    fn most_starts(&self, operator: &Request) -> u32 {
+        self.operators.started_by(operator).map_or(1, |it| it.times)
+    }
+
+    fn further_clients(&self) -> std::ops::Range<u32> {
+        self.concurrent_clients()
     }
 
     fn count(

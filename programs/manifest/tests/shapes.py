@@ -145,6 +145,16 @@ def greeter(_, state):
         os.abort()
 
 
+def scan():
+    """An operator that scans the file of `counter`. The flaw copes with only one change of the file during a scan."""
+    sizes = set()
+    for _ in range(100):
+        with open("/count", "rb") as file:
+            sizes.add(len(file.read()))
+    if FLAW == "once" and len(sizes) > 2:
+        os.truncate("/count", 0)
+
+
 def client():
     link, highest = None, 0
     for request in map(json.loads, sys.stdin):
@@ -169,4 +179,4 @@ if os.path.exists("/mark") and not os.path.getsize("/table"):
 if ROLE in ("counter", "primary"):
     open("/count", "a").close()
     os.sync()
-client() if ROLE == "client" else serve(globals()[ROLE])
+globals()[ROLE]() if ROLE in ("client", "scan") else serve(globals()[ROLE])

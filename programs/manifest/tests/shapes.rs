@@ -134,9 +134,13 @@ fn requests_arrive_during_an_operator() {
     assert_finds(store, "copies", 4, &["rewrite"]);
 }
 
+fn long_sweep() -> Extras<'static> {
+    SweepSize::default().extras(&Options::new(0..100))
+}
+
 /// The report of the searchers of a long campaign, beside only one seed.
 fn sampled(project: &Project) -> Report {
-    searched(project, SweepSize::default().extras(&Options::new(0..100)))
+    searched(project, long_sweep())
 }
 
 #[test]
@@ -167,6 +171,25 @@ fn a_thread_is_held_at_each_lock_of_a_stripped_program() {
     assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
 }
 
+/// No run with one hold shows the flaw. Its log begins with dozens of holds, of which it needs two.
+#[test]
+#[ignore = "slow"]
+fn a_stress_test_holds_an_operator_twice_between_requests() {
+    let [flawed, correct] = ["once", "none"].map(|flaw| {
+        let run = format!("/usr/bin/python3 -S shapes.py scan {flaw}");
+        let keys = format!("{ADDS}\noperators.scan = {{ in = 'db', run = '{run}' }}");
+        with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys)
+    });
+    let report = searched_with(&flawed, long_sweep(), 200);
+    assert_logged(&flawed, &report, &["scan", "is held for"]);
+    let log = std::fs::read_to_string(report.failures[0].log.as_ref().unwrap()).unwrap();
+    let size = report.failures[0].shrunk.expect("it is shrunk");
+    assert!(log.contains("\"seed\": 4800000") && size.before.deviations > 50, "{report}");
+    assert!(size.after.deviations <= 12, "{report}");
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn the_sweep_closes_a_connection_before_and_within_an_answer() {
@@ -189,9 +212,14 @@ fn two_transactions_pass_a_stalled_one() {
 
 /// The report of one seed and of the searchers.
 fn searched(project: &Project, extras: Extras<'_>) -> Report {
+    searched_with(project, extras, 0)
+}
+
+/// The same with so many runs for shrinking.
+fn searched_with(project: &Project, extras: Extras<'_>, shrink_attempts: u64) -> Report {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     let out = project.0.path().join("logs");
-    let options = Options { out, fail_fast: true, shrink_attempts: 0, ..Options::new(0..1) };
+    let options = Options { out, fail_fast: true, shrink_attempts, ..Options::new(0..1) };
     scenario.campaign_with(&options, extras)
 }
 

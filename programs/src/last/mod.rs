@@ -40,6 +40,12 @@ const NUMBERS_OF_ROUND: u64 = 12;
 /// The first round takes the numbers of the workload, and the others begin here. No last request reaches them.
 const FURTHER_ROUNDS: u64 = 120_000;
 
+/// See [`Workload::reorderings`].
+const REORDERINGS: [Family; 5] = {
+    use Family::*;
+    [OVERTAKEN_WRITE, OVERTAKEN_NAME, TORN_WRITE, SCATTERED_WRITE, EARLY_LENGTH]
+};
+
 /// The last requests of a workload.
 pub trait LastWorkload<Q: Kind, A>: Send + Sync {
     /// The reads of each client.
@@ -186,6 +192,20 @@ where
         servers..servers + clients
     }
 
+    /// The clients of the simulator that send the requests of the workload, each with its node.
+    fn senders(&self) -> impl Iterator<Item = (u32, NodeId)> {
+        let (nodes, further) =
+            (self.client_nodes(), self.driver.iter().flat_map(|it| it.further_clients()));
+        (0..nodes.len() as u32).chain(further).zip(nodes.map(NodeId).cycle())
+    }
+
+    /// The request of an example whose numbers begin at `first`.
+    fn numbered(&self, Example { kind, client, at, .. }: Example, first: u64) -> Option<Asked<Q>> {
+        let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
+        let (client, node) = self.senders().nth(client as usize)?;
+        Some(Asked { client, at, node, request })
+    }
+
     /// The highest number of all other requests.
     fn used_numbers(&self) -> u64 {
         let counts = [self.workload.times, self.workload.later.unwrap_or(0), self.last().driven];
@@ -205,6 +225,7 @@ where
         let operator = |start: (u32, NodeId, Q)| Operator {
             node: start.1,
             affects_server: self.driver.iter().any(|it| it.affects_server(&start.2)),
+            times: self.driver.as_ref().map_or(1, |it| it.most_starts(&start.2)),
             name: name(start),
         };
         let studying = self.driver.as_ref().and_then(|it| it.study());
@@ -221,6 +242,7 @@ where
                 .as_ref()
                 .and_then(|it| it.workload.keys_of_transactions()),
             clients,
+            senders: self.senders().count() as u32,
             timeout: self.timeout(),
             congestions: vec![
                 (position_of(Family::SHORT_WRITE), "the buffers of sockets are full".to_owned()),
@@ -230,6 +252,7 @@ where
                 ),
             ],
             late_write_backs: [Family::LATE_WRITE, Family::LATE_NAME].map(position_of).into(),
+            reorderings: REORDERINGS.map(position_of).into(),
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
             redundant_clients: needed.map_or(0..0, |it| it..clients),
             procedures: self.driver.iter().flat_map(|it| it.procedures()).map(name).collect(),
@@ -292,12 +315,15 @@ where
         workload.is_declined(answer) || may_fail()
     }
 
-    fn example(&self, Example { kind, round, client, at }: Example) -> Option<Asked<Q>> {
+    fn example(&self, example @ Example { round, .. }: Example) -> Option<Asked<Q>> {
         let has_room = round == 0 && self.used_numbers() >= NUMBERS_OF_ROUND;
         let first =
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
-        let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
-        Some(Asked { client, at, node: NodeId(self.client_nodes().nth(client as usize)?), request })
+        self.numbered(example, first)
+    }
+
+    fn fresh(&self, example: Example) -> Option<Asked<Q>> {
+        self.numbered(example, FURTHER_ROUNDS + (NUMBERS_OF_ROUND + 1) * u64::from(example.round))
     }
 
     fn rival(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {

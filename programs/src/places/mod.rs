@@ -37,7 +37,7 @@ use self::faults::{Act, Fault, fitting};
 use self::files::Databases;
 use self::kinds::{FileKind, MessageKind, Words, verb};
 pub use self::noted::NotedStep;
-pub(crate) use self::steps::tracker;
+pub(crate) use self::steps::{calls_on_files, tracker};
 use self::syncs::{Call, Syncs, is_constant};
 use crate::output::{without_colours, without_flood};
 use crate::running::Running;

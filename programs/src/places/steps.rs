@@ -51,6 +51,13 @@ const ON_NAMES: [&str; 13] = [
 const ON_CONTENTS: [&str; 7] =
     ["pwrite64", "ftruncate", "openat", "open", "write", "writev", "fcntl"];
 
+/// The numbers of the calls that can open, change or sync files.
+pub(crate) fn calls_on_files() -> impl Iterator<Item = u64> {
+    let of_contents = ON_CONTENTS.into_iter().filter(|it| *it != "fcntl");
+    let all = ON_NAMES.into_iter().chain(of_contents).chain(["fsync", "fdatasync"]);
+    all.filter_map(|name| Some(name.parse::<Sysno>().ok()?.id() as u64))
+}
+
 /// A step before it is counted.
 struct Occurrence<'o, D> {
     node: NodeId,

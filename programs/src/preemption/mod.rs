@@ -10,7 +10,9 @@ use std::time::Duration;
 
 use stormglass_kernel::Kernel;
 use stormglass_kernel::faults::{GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE};
-use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, PreemptionPoint};
+use stormglass_kernel::internal::preemption::{
+    Breakpoints, Odds, Plan, PreemptionPoint, RareCallers,
+};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
 use stormglass_simulator::internal::Anchor;
@@ -19,7 +21,7 @@ use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
 
 pub(crate) use self::tables::Tables;
-use crate::places::tracker;
+use crate::places::{calls_on_files, tracker};
 
 /// The families at calls and at instructions. Of each pair, the first gives way and the second holds.
 const FAMILIES: [[&Point; 2]; 2] = [
@@ -83,7 +85,8 @@ impl Preemptor {
             return;
         }
         let places = sites.aims().and_then(|aims| Some((aims.seed, aims.plan?)));
-        let seed = sites.seed().or(places.map(|(seed, _)| seed));
+        let of_schedule = sites.aims().and_then(|it| it.slow_motion.as_ref().map(|_| it.seed));
+        let seed = sites.seed().or(places.map(|(seed, _)| seed)).or(of_schedule);
         let (changes, named) = (Anchor::changes(sites), self.hold_at_step(sites));
         let has_changed = (self.changes, self.named) != (changes, named);
         (self.changes, self.named) = (changes, named);
@@ -95,12 +98,15 @@ impl Preemptor {
                     Plan { by_caller, at_calls: None, ..self.drawn(seed, sites) }
                 }
                 (None, Some(seed)) => self.drawn(seed, sites),
-                (None, None) => self.listed(sites, named),
+                (None, None) => {
+                    Plan { at_rare_callers: self.slow_motion(sites), ..self.listed(sites, named) }
+                }
             };
             let mut plan = Plan { helpers: self.limits.helpers, ..plan };
             plan.listed.extend(named);
-            let odds = plan.at_calls.or(plan.in_code).or(plan.by_caller);
-            let is_empty = plan.listed.is_empty() && odds.is_none() && !plan.notes_callers;
+            let is_random = plan.at_calls.or(plan.in_code).or(plan.by_caller).is_some()
+                || plan.at_rare_callers.is_some();
+            let is_empty = plan.listed.is_empty() && !is_random && !plan.notes_callers;
             self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
         }
         if let Some((_, Some(plan))) = &self.planned {
@@ -189,6 +195,18 @@ impl Preemptor {
             }));
         }
         plan
+    }
+
+    /// The holds that the schedule of the run has for this node.
+    fn slow_motion(&self, sites: &mut Sites) -> Option<RareCallers> {
+        let is_allowed = self.limits.holds[0] && sites.allows_on(self.node, HOLD_AT_CALL.point());
+        let aims = sites.aims().filter(|_| is_allowed)?;
+        let motion = aims.slow_motion.as_ref().filter(|it| it.nodes.contains(&self.node))?;
+        Some(RareCallers {
+            seed: Rng::new(aims.seed, "slow motion", self.node.0.into()).next_u64(),
+            one_in: motion.one_in,
+            calls: motion.only_files.then(|| calls_on_files().collect()),
+        })
     }
 
     /// Some seeds that try places hold threads at some of their callers.

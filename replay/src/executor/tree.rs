@@ -58,6 +58,8 @@ pub(super) struct Origin {
 pub(super) enum Purpose {
     Seed,
     StepsOfSeed,
+    /// A scheduled run that needs other settings than the sweep.
+    OwnSettings,
     Other,
 }
 
@@ -66,6 +68,7 @@ impl Purpose {
         match spec.plan {
             Plan::Drawn if spec.names_steps() => Purpose::StepsOfSeed,
             Plan::Drawn => Purpose::Seed,
+            Plan::Scheduled(_) if spec.seed > 0 => Purpose::OwnSettings,
             _ => Purpose::Other,
         }
     }

@@ -3,13 +3,14 @@
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::FaultSwitch;
+use stormglass_machine::{FaultSwitch, NodeId};
 
 use crate::faults::RequestOf;
 use crate::strategy::Strategy;
-use crate::{Asked, Clog, Crash, Cut, Deviation, Scenario, Settings, Tuned, World};
+use crate::strategy::times::fit_outages;
+use crate::{Asked, Clog, Crash, Cut, Deviation, Pause, Scenario, Settings, Tuned, World};
 
-/// The workload and the surroundings of a run without random faults.
+/// The workload and the surroundings of a run whose seed draws no faults by itself.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
 pub struct Schedule {
     /// The requests of the fault phase, in place of those of the seed. The last requests and the final checks stay.
@@ -24,6 +25,23 @@ pub struct Schedule {
     pub constant_families: Vec<u32>,
     /// The faults at fixed times.
     pub episodes: Vec<Episode>,
+    /// The positions of the families that occur at random calls, each with its probability in a million.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub random_families: Vec<(u32, u32)>,
+    /// The holds of threads at random system calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub slow_motion: Option<SlowMotion>,
+}
+
+/// Holds the threads of some nodes at their rare system calls. The nth pass of a caller has the chance `1 / (n * one_in)`.
+#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub struct SlowMotion {
+    /// The nodes.
+    pub nodes: Vec<NodeId>,
+    /// One in so many callers has a hold at its first pass.
+    pub one_in: u32,
+    /// Only the calls that open, change or sync files have holds.
+    pub only_files: bool,
 }
 
 /// A fault of a [`Schedule`].
@@ -35,6 +53,8 @@ pub enum Episode {
     Cut(Cut),
     /// Nodes crash.
     Crash(Crash),
+    /// A node stands still.
+    Pause(Pause),
 }
 
 impl Episode {
@@ -43,6 +63,17 @@ impl Episode {
             Episode::Clog(it) => Deviation::Clog(it),
             Episode::Cut(it) => Deviation::Cut(it),
             Episode::Crash(it) => Deviation::Crash(it),
+            Episode::Pause(it) => Deviation::Pause(it),
+        }
+    }
+
+    fn of(deviation: Deviation) -> Option<Episode> {
+        match deviation {
+            Deviation::Clog(it) => Some(Episode::Clog(it)),
+            Deviation::Cut(it) => Some(Episode::Cut(it)),
+            Deviation::Crash(it) => Some(Episode::Crash(it)),
+            Deviation::Pause(it) => Some(Episode::Pause(it)),
+            _ => None,
         }
     }
 
@@ -58,6 +89,9 @@ impl Episode {
 pub enum Ask {
     /// A client sends an example.
     Request(Example),
+    /// A client sends an example with numbers of its own, so it may concern any key. Each such request needs its own round.
+    /// The client is one of the [senders](crate::strategy::Workload::senders).
+    Fresh(Example),
     /// A client repeats the current step of that example, which another client has sent.
     DoubleClick(Example),
     /// A client sends the [note](Variation::notes) with these positions about an example, to the node of the first client.
@@ -124,13 +158,22 @@ impl Ask {
     /// Its time.
     pub fn at(&self) -> Duration {
         match *self {
-            Ask::Request(it) | Ask::DoubleClick(it) | Ask::Varied(it, _) | Ask::Rival(it) => it.at,
+            Ask::Request(it) | Ask::Fresh(it) | Ask::Rival(it) => it.at,
+            Ask::DoubleClick(it) | Ask::Varied(it, _) => it.at,
             Ask::Procedure(_, at) => at,
         }
     }
 }
 
 impl Schedule {
+    /// Shortens its episodes as a seed would, if the faults end at `end`. Returns the earliest end that they allow.
+    pub fn fit_episodes(&mut self, strategy: &Strategy, end: Duration) -> Duration {
+        let mut plan = Vec::from_iter(self.episodes.iter().map(Episode::deviation));
+        let needed = fit_outages(&mut plan, strategy, end);
+        self.episodes = plan.into_iter().filter_map(Episode::of).collect();
+        needed
+    }
+
     /// Changes the requests that the seed has drawn.
     pub(crate) fn apply<S: Scenario>(
         &self,
@@ -150,6 +193,7 @@ impl Schedule {
         }
         asked.extend(self.asks.iter().flatten().filter_map(|ask| match *ask {
             Ask::Request(example) => last.example(example),
+            Ask::Fresh(example) => last.fresh(example),
             Ask::DoubleClick(example) => {
                 let asked = last.example(example)?;
                 Some(Asked { request: last.double_click(&asked.request)?, ..asked })
@@ -169,9 +213,11 @@ impl Schedule {
         }));
     }
 
-    /// The families that occur at each of their calls.
-    pub(crate) fn constant(&self, strategy: &Strategy) -> impl Iterator<Item = FaultSwitch> {
-        self.constant_families.iter().filter_map(|it| Some(strategy.families.get(*it as usize)?.0))
+    /// The families that occur, each with its probability in a million.
+    pub(crate) fn odds(&self, strategy: &Strategy) -> impl Iterator<Item = (FaultSwitch, u32)> {
+        let constant = self.constant_families.iter().map(|it| (*it, 1_000_000));
+        let all = constant.chain(self.random_families.iter().copied());
+        all.filter_map(|(nth, odds)| Some((strategy.families.get(nth as usize)?.0, odds)))
     }
 
     /// True if both have the same effect up to and including a time of the fault phase.
@@ -183,6 +229,8 @@ impl Schedule {
         let mut episodes = self.episodes.iter().chain(&other.episodes);
         (&self.date, &self.constant_families, so_far(self))
             == (&other.date, &other.constant_families, so_far(other))
+            && (&self.random_families, &self.slow_motion)
+                == (&other.random_families, &other.slow_motion)
             && episodes.all(|it| it.deviation().at() > Some(until))
     }
 }

@@ -38,7 +38,7 @@ pub enum Plan<P> {
     Drawn,
     /// The seed draws only requests. The search learns its [profile](crate::strategy::Profile) from this run.
     Baseline,
-    /// A searcher has chosen the requests. The seed draws no fault.
+    /// A searcher has chosen the requests and the faults.
     Scheduled(Schedule),
     /// The deviations of a list. Unless the anchors are empty, its counted faults follow them, and it finds the missing ones.
     Listed(P, Anchors),
@@ -112,6 +112,11 @@ impl<P> RunSpec<P> {
     /// Its list of deviations, if it has one.
     pub fn list(&self) -> Option<&P> {
         if let Plan::Listed(list, _) = &self.plan { Some(list) } else { None }
+    }
+
+    /// Its schedule, if it has one.
+    pub fn schedule(&self) -> Option<&Schedule> {
+        if let Plan::Scheduled(schedule) = &self.plan { Some(schedule) } else { None }
     }
 
     /// Its list of deviations, if nothing else decides its course.

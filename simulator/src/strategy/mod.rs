@@ -124,12 +124,16 @@ pub struct Workload {
     pub is_drawn: bool,
     /// Number of the clients. Each has one request in flight.
     pub clients: u32,
+    /// Number of the requests that all clients can have in flight.
+    pub senders: u32,
     /// The time after which a client gives a request up.
     pub timeout: Duration,
     /// The [families](Strategy::families) that fill the buffers of sockets, each with its position and its name.
     pub congestions: Vec<(u32, String)>,
     /// The positions of the families that keep a change of a file in the page cache until its own sync.
     pub late_write_backs: Vec<u32>,
+    /// The positions of the families that tear a change of a file, or let later ones overtake it.
+    pub reorderings: Vec<u32>,
     /// Number of the keys, if requests are transactions. Only those can be [rivals](crate::execution::Ask::Rival).
     pub keys_of_transactions: Option<u64>,
     /// Each request makes the data that it needs, as a flow does.
@@ -160,6 +164,8 @@ pub struct Operator {
     pub node: NodeId,
     /// It stops or starts its server.
     pub affects_server: bool,
+    /// Most starts in a seed.
+    pub times: u32,
 }
 
 /// The faults of the nodes' operating system that a campaign tells from all others.

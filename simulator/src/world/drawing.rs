@@ -5,7 +5,7 @@ use stormglass_machine::{Sites, Time};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{ClientChances, DiskChances, Search};
 use crate::execution::start::is_setting;
-use crate::execution::{Episode, Plan, Schedule, Spec};
+use crate::execution::{Episode, Plan, Spec};
 use crate::faults::{Aim, Lies, Odds};
 use crate::strategy::SeedKind;
 use crate::strategy::times::hasten_last_requests;
@@ -26,10 +26,6 @@ fn assert_clients(plan: &[Deviation]) {
 
 fn is_random(kind: Option<SeedKind>) -> bool {
     matches!(kind, Some(SeedKind::Random | SeedKind::Storm))
-}
-
-fn schedule_of<'s>(spec: &'s Spec<'_>) -> Option<&'s Schedule> {
-    if let Plan::Scheduled(schedule) = &spec.plan { Some(schedule) } else { None }
 }
 
 impl<S: Scenario> World<'_, S> {
@@ -87,7 +83,7 @@ impl<S: Scenario> World<'_, S> {
         let Cluster { plan, knobs, requests, .. } = cluster;
         let mut ask = |count, asked: &mut Vec<Asked<RequestNumber>>| {
             scenario.requests(count, &mut request_rng(spec.seed), buffer);
-            if let Some(schedule) = schedule_of(spec) {
+            if let Some(schedule) = spec.schedule() {
                 schedule.apply(*scenario, settings, buffer);
             }
             requests.begin_seed();
@@ -104,7 +100,7 @@ impl<S: Scenario> World<'_, S> {
     /// Adds the deviations that no seed draws, and removes those that the run must not have.
     fn complete_plan(&mut self, spec: &Spec<'_>, shared: Option<Vec<Deviation>>) {
         let (hooks, plan) = (self.scenario.hooks(), &mut self.cluster.plan);
-        let (strategy, schedule) = (hooks.strategy(), schedule_of(spec));
+        let (strategy, schedule) = (hooks.strategy(), spec.schedule());
         if let Some(schedule) = schedule {
             plan.extend(Tuned::of_search(schedule.extension, hooks.profile()));
             plan.extend(schedule.date.clone().map(Deviation::Knob));
@@ -151,8 +147,8 @@ impl<S: Scenario> World<'_, S> {
             sites.limit(strategy.ceilings(seed, profile));
             sites.add_families(strategy.added(seed, profile));
         }
-        if let Some((schedule, strategy)) = schedule_of(spec).zip(hooks.strategy()) {
-            sites.add_families(schedule.constant(strategy).map(|family| (family, 1_000_000)));
+        if let Some((schedule, strategy)) = spec.schedule().zip(hooks.strategy()) {
+            sites.add_families(schedule.odds(strategy));
         }
     }
 }

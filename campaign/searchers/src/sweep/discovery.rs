@@ -9,8 +9,7 @@ use stormglass_simulator::internal::execution::{Observed, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, Listing, Step, Way};
 
 use super::general::faults_of;
-use super::reduced::has_stock_database;
-use super::trial::Trial;
+use super::roles::{Roles, first_run, is_application};
 use super::waves::Targets;
 use crate::{Coverage, Depth, Proposal, Searcher, System};
 
@@ -56,8 +55,8 @@ pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
     }))
 }
 
-fn listing(spec: RunSpec) -> RunSpec {
-    RunSpec { listing: Some(Listing { first: 1, ..Listing::default() }), ..spec }
+fn listing(seed: u64) -> RunSpec {
+    RunSpec { listing: Some(Listing { first: 1, ..Listing::default() }), ..RunSpec::of_seed(seed) }
 }
 
 /// The kind of a step of a server. Messages and calls have too many contexts, so only their places count.
@@ -91,10 +90,7 @@ impl Discovery {
         wave.sort_by_key(|it| (it.spec.seed, it.spec.faults[0].at));
         let end = *self.next_seed.insert((first + seeds).min(FIRST_SEED + MOST_SEEDS));
         let list = |seed| {
-            Proposal::new(
-                listing(RunSpec::of_seed(seed)),
-                self.targets.add(&format!("a step of seed {seed}")),
-            )
+            Proposal::new(listing(seed), self.targets.add(&format!("a step of seed {seed}")))
         };
         wave.extend((first..end).map(list));
         wave
@@ -106,12 +102,7 @@ impl Searcher for Discovery {
         let wave = match self.next_seed {
             Some(seed) => self.next_wave(seed),
             // The sweep breaks the steps of this run.
-            None if self.runs.is_empty() => {
-                vec![Proposal::new(
-                    listing(Trial::of_all_types(&self.system).spec(&self.system)),
-                    None,
-                )]
-            }
+            None if self.runs.is_empty() => vec![Proposal::new(first_run(&self.system), None)],
             None => Vec::new(),
         };
         self.runs = wave.iter().map(|it| it.spec.clone()).collect();
@@ -120,14 +111,13 @@ impl Searcher for Discovery {
 
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         let steps = &mut observed.steps;
-        observed.requests.clear();
         if self.next_seed.is_none() {
-            let is_application = self.system.types() > 0 && has_stock_database(steps);
-            let has_files =
-                steps.iter().any(|it| it.actor == Actor::Server && it.action.is_on_file());
-            self.next_seed = (has_files && !is_application && !has_failed).then_some(FIRST_SEED);
+            let has_files = !Roles::of(&self.system, steps.iter()).writers.is_empty();
+            let is_wanted = has_files && !is_application(&self.system, steps) && !has_failed;
+            self.next_seed = is_wanted.then_some(FIRST_SEED);
             return self.kinds.extend(steps.iter().filter_map(kind_of));
         }
+        observed.requests.clear();
         // A seed that fails would fail in the same way with most further faults.
         steps.retain(|it| !has_failed && kind_of(it).is_some_and(|it| self.kinds.insert(it)));
         steps.iter().for_each(|it| self.add(self.runs[position].seed, it));
@@ -137,8 +127,8 @@ impl Searcher for Discovery {
         Coverage { discovered: self.discovered, ..Coverage::default() }
     }
 
-    fn cost_factor(&self) -> u64 {
-        2
+    fn share(&self) -> u64 {
+        33
     }
 
     fn most_runs(&self, of_sweep: u64) -> u64 {

@@ -13,7 +13,7 @@ use stormglass_simulator::internal::steps::{Actor, Listing, Step, StepFault, Way
 use super::faults::{Breaker, DOWN};
 use super::general::operators;
 use super::lists::Listed;
-use super::reduced::has_stock_database;
+use super::roles::{first_run, is_application};
 use super::trial::{Sequel, Trial, crash_within};
 use super::waves::Targets;
 use crate::{Coverage, Depth, Proposal, Searcher, System};
@@ -154,11 +154,7 @@ impl Searcher for Holds {
     fn propose(&mut self) -> Vec<Proposal> {
         let system = &self.system;
         let (wave, runs) = match self.wave {
-            None => {
-                let listing = Some(Listing { first: PASSES, ..Listing::default() });
-                let spec = RunSpec { listing, ..Trial::of_all_types(system).spec(system) };
-                (Wave::Probe, vec![Proposal::new(spec, None)])
-            }
+            None => (Wave::Probe, vec![Proposal::new(first_run(system), None)]),
             Some(Wave::Probe) => {
                 let specs = self.subjects.iter().map(|it| listing(system, &it.0));
                 (Wave::Lists, specs.map(|it| Proposal::new(it, None)).collect())
@@ -173,8 +169,7 @@ impl Searcher for Holds {
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         match self.wave {
             _ if has_failed => observed.steps.clear(),
-            Some(Wave::Probe) if self.system.types() > 0 && has_stock_database(&observed.steps) => {
-            }
+            Some(Wave::Probe) if is_application(&self.system, &observed.steps) => {}
             Some(Wave::Probe) => self.choose_subjects(),
             Some(Wave::Lists) => self.add_list(position, observed),
             _ => observed.requests.clear(),
@@ -186,8 +181,8 @@ impl Searcher for Holds {
         Coverage { held, ..Coverage::default() }
     }
 
-    fn cost_factor(&self) -> u64 {
-        2
+    fn share(&self) -> u64 {
+        33
     }
 
     fn most_runs(&self, of_sweep: u64) -> u64 {

@@ -12,6 +12,8 @@
 //! | `general` | each fault at each step, for servers and for the check of that reduction |
 //! | `discovery` | a second searcher, for the steps that only seeds reach |
 //! | `holds` | a third searcher, which holds threads at locks, clocks and files while other work goes on |
+//! | `stress` | a fourth searcher, whose runs crowd a store with random requests, operators and faults |
+//! | `roles` | the stores, the writers and the members of clusters among the nodes |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths and sequels of the faults of one step |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
@@ -23,6 +25,8 @@ pub(crate) mod holds;
 mod lists;
 mod procedures;
 mod reduced;
+mod roles;
+pub(crate) mod stress;
 mod trial;
 mod waves;
 

@@ -78,6 +78,11 @@ impl PreemptionPoint {
         (self.0 < FIRST_INSTRUCTION).then_some((self.0 % ALONE / 2, self.0 % 2 == 1))
     }
 
+    /// A number that differs between its callers, and between places.
+    fn of_caller(self, caller: u64) -> u64 {
+        mix(mix(caller) ^ self.0)
+    }
+
     /// A number that differs between places.
     pub fn key(self) -> u64 {
         self.0
@@ -106,6 +111,17 @@ pub struct Odds {
     pub holds: u32,
 }
 
+/// The random holds at the rare callers of system calls.
+#[derive(Clone, Debug)]
+pub struct RareCallers {
+    /// The seed of the choices.
+    pub seed: u64,
+    /// The nth pass of a caller is held in one of n times so many cases.
+    pub one_in: u32,
+    /// The numbers of the only calls with holds.
+    pub calls: Option<Vec<u64>>,
+}
+
 /// Chooses the breakpoints of an executable file.
 pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefUnwindSafe>;
 
@@ -120,6 +136,8 @@ pub struct Plan {
     pub in_code: Option<Odds>,
     /// Those of a search that tries places. It holds a thread once at one in so many callers, however frequent they are.
     pub by_caller: Option<Odds>,
+    /// Those of a run in slow motion. Several threads may be held at a time.
+    pub at_rare_callers: Option<RareCallers>,
     /// Number of threads that belong to the simulation, and not to the program.
     pub helpers: usize,
     /// `None` if no thread is preempted at an instruction.
@@ -181,6 +199,12 @@ pub(crate) struct Preemptions {
     in_code: [Option<ThreadId>; 2],
     unreported: Option<Preempted>,
     callers: Callers,
+}
+
+/// The milliseconds of a hold at a caller, from 16 to 1,000, for two random bytes.
+fn length_of_hold(magnitude: u8, part: u8) -> u64 {
+    let longest = 1000_u64 >> (magnitude % 6);
+    longest - longest * u64::from(part) / 512
 }
 
 impl Kernel {
@@ -257,7 +281,8 @@ impl Kernel {
     pub fn may_preempt_at_calls(&self) -> bool {
         self.preemptions.plan.as_ref().is_some_and(|plan| {
             let is_random = plan.at_calls.is_some() && self.may_preempt();
-            is_random || plan.by_caller.is_some() || !plan.listed.is_empty()
+            let has_callers = plan.by_caller.is_some() || plan.at_rare_callers.is_some();
+            is_random || has_callers || !plan.listed.is_empty()
         })
     }
 
@@ -296,7 +321,8 @@ impl Kernel {
         }
         let hold = match (if is_code { plan.in_code } else { plan.at_calls }, plan.by_caller) {
             (Some(odds), _) => self.draw(odds, place, nth)?,
-            (None, Some(odds)) => Some(self.draw_by_caller(odds, mix(mix(caller) ^ place.0))?),
+            (None, Some(odds)) => Some(self.draw_by_caller(odds, place.of_caller(caller))?),
+            (None, None) if plan.at_rare_callers.is_some() => Some(self.draw_rare(place, caller)?),
             (None, None) => *plan.listed.get(&(place, nth))?,
         };
         Some(Preemption { thread, place, nth, hold })
@@ -336,27 +362,45 @@ impl Kernel {
         let longest = 1000_u64 >> (magnitude % 10);
         let milliseconds =
             longest - u64::from(u16::from_le_bytes([low, high])) % longest.div_ceil(2);
-        let is_alone = self.threads.next().is_none()
-            && !self.threads.has_waiting()
-            && self.files.sharing.is_none();
-        (!is_alone && state.held < MOST_HELD).then_some(Some(milliseconds))
+        (!self.runs_alone() && state.held < MOST_HELD).then_some(Some(milliseconds))
+    }
+
+    /// True if no other thread could act during a hold of the running one.
+    fn runs_alone(&self) -> bool {
+        self.threads.next().is_none() && !self.threads.has_waiting() && self.files.sharing.is_none()
+    }
+
+    /// Counts a pass of a caller. Returns the number of its passes.
+    fn count_caller(&mut self, caller: u64) -> u32 {
+        let passes = self.preemptions.passes.entry(PreemptionPoint::instruction(caller).0);
+        *passes.and_modify(|it| *it = it.saturating_add(1)).or_insert(1)
+    }
+
+    /// Draws the milliseconds of a hold at a [rare caller](Plan::at_rare_callers).
+    fn draw_rare(&mut self, place: PreemptionPoint, caller: u64) -> Option<u64> {
+        let RareCallers { seed, one_in, ref calls } =
+            *self.preemptions.plan.as_ref()?.at_rare_callers.as_ref()?;
+        let (call, caller) = (place.call()?.0, place.of_caller(caller));
+        calls.as_ref().is_none_or(|it| it.contains(&call)).then_some(())?;
+        let passes = u64::from(self.count_caller(caller));
+        let random = mix(mix(seed ^ caller) ^ passes);
+        let [magnitude, part, ..] = mix(random).to_le_bytes();
+        let is_due = random.is_multiple_of(passes * u64::from(one_in)) && !self.runs_alone();
+        is_due.then(|| length_of_hold(magnitude, part))
     }
 
     /// Draws the milliseconds of a hold at one of the first passes of a caller.
     fn draw_by_caller(&mut self, odds: Odds, caller: u64) -> Option<u64> {
         let (now, random) = (self.time(), mix(odds.seed ^ caller));
-        let state = &mut self.preemptions;
-        if !random.is_multiple_of(odds.one_in.into()) || now < state.rests_until {
+        if !random.is_multiple_of(odds.one_in.into()) || now < self.preemptions.rests_until {
             return None;
         }
         let [rarity, nth, magnitude, part, ..] = mix(random).to_le_bytes();
-        let passes = state.passes.entry(PreemptionPoint::instruction(caller).0).or_default();
-        *passes += 1;
-        if *passes != 1 + u32::from(nth) % (1 << (rarity % 5)) || state.held >= MOST_HELD {
+        let (passes, state) = (self.count_caller(caller), &mut self.preemptions);
+        if passes != 1 + u32::from(nth) % (1 << (rarity % 5)) || state.held >= MOST_HELD {
             return None;
         }
-        let longest = 1000_u64 >> (magnitude % 6);
-        let milliseconds = longest - longest * u64::from(part) / 512;
+        let milliseconds = length_of_hold(magnitude, part);
         // Otherwise the many callers in the start of a program would use up all holds.
         state.rests_until = now + Duration::from_millis(2 * milliseconds);
         Some(milliseconds)

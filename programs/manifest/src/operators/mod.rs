@@ -95,6 +95,12 @@ impl Members {
 }
 
 impl Operators {
+    /// The operator that a request starts.
+    pub(crate) fn started_by(&self, request: &Request) -> Option<&Operator> {
+        let Request::Operator(name) = request else { return None };
+        self.all.iter().find(|it| it.name == name.0)
+    }
+
     /// The servers that are no members in some seeds.
     pub(crate) fn maybe_absent(&self) -> impl Iterator<Item = NodeId> {
         let leaving = self.all.iter().filter(|it| it.effect == Some(Effect::Leave));

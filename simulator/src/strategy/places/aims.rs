@@ -9,6 +9,7 @@ use std::time::Duration;
 use stormglass_machine::internal::SearchState;
 use stormglass_machine::{NodeId, Rng, Sites};
 
+use crate::execution::SlowMotion;
 use crate::steps::Tracker;
 use crate::strategy::PlacePlan;
 
@@ -37,6 +38,8 @@ pub struct Aims {
     pub follows_test: bool,
     /// Only a run that names its steps has one.
     pub tracker: Option<Tracker>,
+    /// The holds of its schedule.
+    pub slow_motion: Option<SlowMotion>,
     /// The faults that each node may get, of [`Harm::all`].
     allowed: Vec<(NodeId, Harm)>,
 }
@@ -60,6 +63,7 @@ impl Aims {
             strikes: Vec::new(),
             follows_test: false,
             tracker: None,
+            slow_motion: None,
             allowed,
         }
     }
@@ -117,7 +121,9 @@ impl Harm {
     /// A crash that the page cache survives.
     pub const KILL: Harm = Harm::Crash(0);
     /// A crash that loses the unflushed records.
-    pub const POWER_FAILURE: Harm = Harm::Crash(1_000);
+    pub const POWER_FAILURE: Harm = Harm::Crash(Harm::ALL_RECORDS);
+    /// Number of the records that it loses.
+    pub const ALL_RECORDS: u32 = 1_000;
 
     /// The faults of a node in a cluster of `count` nodes.
     pub fn all(count: u32) -> impl Iterator<Item = Harm> {

@@ -30,6 +30,11 @@ pub trait LastRequests<M: Machine, G> {
     /// The request of a [schedule](crate::execution::Schedule).
     fn example(&self, example: Example) -> Option<Asked<M::Request>>;
 
+    /// The request of a [fresh](crate::execution::Ask::Fresh) example.
+    fn fresh(&self, _example: Example) -> Option<Asked<M::Request>> {
+        None
+    }
+
     /// The request of a [rival](crate::execution::Ask::Rival).
     fn rival(&self, _example: Example) -> Option<Asked<M::Request>> {
         None

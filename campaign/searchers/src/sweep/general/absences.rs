@@ -3,17 +3,14 @@
 //! The member must then catch up from peers that have compacted their logs and lost their memory. The outages of seeds seldom
 //! nest in this way.
 
-use std::collections::BTreeSet;
-
 use stormglass_machine::NodeId;
+use stormglass_simulator::Cut;
 use stormglass_simulator::internal::execution::{Ask, Episode, Example, Schedule};
-use stormglass_simulator::internal::steps::Actor;
 use stormglass_simulator::internal::strategy::whole_millis;
-use stormglass_simulator::{Cut, Shape};
 
 use crate::System;
 use crate::sweep::faults::DOWN;
-use crate::sweep::lists::Listed;
+use crate::sweep::roles::Roles;
 use crate::sweep::trial::LEAD;
 use crate::sweep::waves::{Planned, Targets};
 
@@ -24,18 +21,10 @@ const ROUNDS: u32 = 20;
 /// Each run has a start of its own, with other `[settings]`. Those often decide when a server compacts its log.
 const SEEDS_APART: u64 = 1_200;
 
-/// The servers that talk with other servers.
-fn members(lists: &[Listed]) -> BTreeSet<NodeId> {
-    let steps = || lists.iter().flat_map(|it| &it.steps).filter(|it| it.actor == Actor::Server);
-    let servers = BTreeSet::from_iter(steps().map(|it| it.id.node));
-    let peers = steps().filter_map(|it| Some([it.id.node, it.action.passage()?.peer]));
-    peers.filter(|[node, peer]| node != peer && servers.contains(peer)).flatten().collect()
-}
-
 /// For each member, one run in which it is partitioned, and one in which it is down.
-pub(super) fn runs(system: &System, lists: &[Listed], targets: &mut Targets) -> Vec<Planned> {
+pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec<Planned> {
     let extension = system.extension_until(system.warm_up + system.phase() * PHASES);
-    let (phase, members) = (system.phase() + extension, members(lists));
+    let (phase, members) = (system.phase() + extension, &roles.members);
     let leaves = system.warm_up + whole_millis(phase / LEAD);
     let lasts = whole_millis(system.strategy.room(leaves, system.warm_up + phase) * 4 / 5);
 
@@ -52,18 +41,14 @@ pub(super) fn runs(system: &System, lists: &[Listed], targets: &mut Targets) -> 
 
     let (target, mut runs) =
         (targets.add("a member stays away while the others restart"), Vec::new());
-    for &absent in &members {
+    for &absent in members {
         // The restarts share the last third of the absence. They are kills, since a manifest may allow only one power failure at a time.
         let restart = |(node, nth): (&NodeId, u32)| {
             let after = lasts * 2 / 3 + lasts / 3 * nth / (members.len() as u32 - 1);
             system.crash_losing(0, *node, leaves + whole_millis(after), DOWN)
         };
         let restarts = members.iter().filter(|it| **it != absent).zip(0..).filter_map(restart);
-        // The clients still reach it, so it may give stale answers.
-        let peers = members.iter().filter(|it| **it != absent);
-        let links = BTreeSet::from_iter(peers.flat_map(|it| [(absent, *it), (*it, absent)]));
-        let partition =
-            Episode::Cut(Cut { shape: Shape::Links(Vec::from_iter(links)), at: leaves, lasts });
+        let partition = Episode::Cut(Cut { shape: roles.links_of(absent), at: leaves, lasts });
         for absence in
             system.allowed(partition).into_iter().chain(system.crash(absent, leaves, lasts))
         {

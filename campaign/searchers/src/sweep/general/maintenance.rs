@@ -8,13 +8,13 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::internal::execution::{Ask, Example, Schedule};
-use stormglass_simulator::internal::steps::Actor;
 use stormglass_simulator::internal::strategy::whole_millis;
 
 use crate::System;
 use crate::sweep::faults::DOWN;
 use crate::sweep::lists::Listed;
 use crate::sweep::procedures::followed_by;
+use crate::sweep::roles::Roles;
 use crate::sweep::trial::Trial;
 use crate::sweep::waves::{Planned, Targets};
 
@@ -39,11 +39,10 @@ impl<'s> Maintenance<'s> {
             Some((nth, whole_millis(listed.took()?)))
         };
         let steps = lists.iter().chain(operators.iter().map(|it| &it.1)).flat_map(|it| &it.steps);
-        let writes = steps.filter(|it| it.actor == Actor::Server && it.action.is_on_file());
         Maintenance {
             system,
             operators: system.plain_operators().filter_map(timed).collect(),
-            writers: writes.map(|it| it.id.node).collect(),
+            writers: Roles::of(system, steps).writers,
             round: whole_millis(lists.iter().filter_map(Listed::took).sum()),
         }
     }

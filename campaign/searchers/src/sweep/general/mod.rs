@@ -18,6 +18,7 @@ use self::order::{Tactic, Turns, distance, in_order};
 use super::faults::{Breaker, DOWN, fitting};
 use super::lists::{Listed, sampled};
 use super::procedures::{congestions, procedures};
+use super::roles::Roles;
 use super::trial::{Sequel, Trial, crash_within};
 use super::waves::{Planned, Targets};
 use crate::System;
@@ -157,15 +158,6 @@ fn is_housekeeping(system: &System, step: &Step, own: Option<&Listed>, idle: &Li
     }
 }
 
-/// True if the clients talk to a server that syncs files. Its recovery is then the main subject of a test.
-fn is_store(system: &System, lists: &[Listed]) -> bool {
-    let steps = || lists.iter().flat_map(|it| &it.steps);
-    let of_clients = steps().filter(|it| it.actor == Actor::Client);
-    let peers = BTreeSet::from_iter(of_clients.filter_map(|it| Some(it.action.passage()?.peer)));
-    let syncs = |step: &Step| step.ways.iter().any(|it| matches!(it, Way::Hold(_)));
-    !system.workload.is_self_contained && steps().any(|it| syncs(it) && peers.contains(&it.id.node))
-}
-
 impl General {
     /// The runs with one fault, in the order of their [tactics](Tactic), with or without the [procedures].
     pub(super) fn first_faults(
@@ -182,7 +174,8 @@ impl General {
             if has_procedures { procedures(system, targets) } else { Default::default() };
         // The requests come before the idle system.
         let requests = (0..system.types()).map(Some).chain([None]);
-        let is_store = is_store(system, &lists);
+        let roles = Roles::of(system, lists.iter().flat_map(|it| &it.steps));
+        let is_store = roles.is_store;
         let (mut steps, turns) = (Vec::new(), &mut Turns::default());
         for request in requests {
             steps.extend(first_faults_of((system, is_store), &lists, request, turns, targets));
@@ -190,7 +183,7 @@ impl General {
         let convoys = lists.get(1).and_then(|it| convoys::runs(system, it, targets));
         let mut shapes = vec![convoys.unwrap_or_default(), congestions(system, targets)];
         if is_store {
-            shapes.push(absences::runs(system, &lists, targets));
+            shapes.push(absences::runs(system, &roles, targets));
             let maintenance = Maintenance::new(system, &lists, &self.operators);
             shapes.push(maintenance.series(targets));
             shapes.extend(

@@ -1,0 +1,61 @@
+//! The roles of the nodes, as far as their steps show them.
+
+use std::collections::BTreeSet;
+
+use stormglass_machine::NodeId;
+use stormglass_simulator::Shape;
+use stormglass_simulator::internal::execution::RunSpec;
+use stormglass_simulator::internal::steps::{Actor, Listing, Step, Way};
+
+use super::reduced::has_stock_database;
+use super::trial::Trial;
+use crate::System;
+
+/// The first run of each searcher that samples. It sends each type of request, and the scheduler makes it once for all.
+pub(super) fn first_run(system: &System) -> RunSpec {
+    let listing = Some(Listing { first: 1, ..Listing::default() });
+    RunSpec { listing, ..Trial::of_all_types(system).spec(system) }
+}
+
+/// True if the steps of that run are those of an application, whose databases need no test.
+pub(super) fn is_application(system: &System, steps: &[Step]) -> bool {
+    system.types() > 0 && has_stock_database(steps)
+}
+
+#[derive(Default)]
+pub(super) struct Roles {
+    /// The clients talk to a server that syncs files. Its recovery is then the main subject of a test.
+    pub(super) is_store: bool,
+    /// The nodes that the clients talk to.
+    pub(super) asked: BTreeSet<NodeId>,
+    /// The servers that change files.
+    pub(super) writers: BTreeSet<NodeId>,
+    /// The servers that talk with other servers.
+    pub(super) members: BTreeSet<NodeId>,
+}
+
+impl Roles {
+    pub(super) fn of<'s>(system: &System, steps: impl Iterator<Item = &'s Step> + Clone) -> Roles {
+        let of = |actor| steps.clone().filter(move |it| it.actor == actor);
+        let link = |step: &Step| Some([step.id.node, step.action.passage()?.peer]);
+        let asked = BTreeSet::from_iter(of(Actor::Client).filter_map(link).map(|[_, peer]| peer));
+        let syncs = |step: &Step| step.ways.iter().any(|it| matches!(it, Way::Hold(_)));
+        let servers = BTreeSet::from_iter(of(Actor::Server).map(|it| it.id.node));
+        let is_inner = |[node, peer]: &[NodeId; 2]| node != peer && servers.contains(peer);
+        let writes = of(Actor::Server).filter(|it| it.action.is_on_file());
+        Roles {
+            is_store: !system.workload.is_self_contained
+                && steps.clone().any(|it| syncs(it) && asked.contains(&it.id.node)),
+            writers: writes.map(|it| it.id.node).collect(),
+            members: of(Actor::Server).filter_map(link).filter(is_inner).flatten().collect(),
+            asked,
+        }
+    }
+
+    /// The links between a member and all others. Without them, the clients still reach it, so it may give stale answers.
+    pub(super) fn links_of(&self, member: NodeId) -> Shape {
+        let peers = self.members.iter().filter(|it| **it != member);
+        let links = BTreeSet::from_iter(peers.flat_map(|it| [(member, *it), (*it, member)]));
+        Shape::Links(Vec::from_iter(links))
+    }
+}

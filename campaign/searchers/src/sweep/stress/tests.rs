@@ -1,0 +1,139 @@
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::internal::execution::{Ask, Episode, Schedule};
+use stormglass_simulator::internal::steps::{Action, Actor, Passage, Step, Way};
+use stormglass_simulator::internal::strategy::Operator;
+use stormglass_simulator::{Faults, Outcome};
+
+use super::*;
+use crate::sweep::{discovery, holds};
+use crate::toy_system::{DB, WEB, step, system};
+use crate::{Made, NewSearcher, Results, Rules, Scheduler, Work};
+
+const CLIENT: NodeId = NodeId(2);
+const TESTS: u64 = 200;
+
+fn store(faults: Faults) -> System {
+    let mut system = System { depth: Depth::Open, ..system() };
+    let operator = |times| Operator { name: String::new(), node: DB, affects_server: false, times };
+    system.workload.operators = vec![operator(1), operator(3)];
+    (system.workload.senders, system.settings.faults) = (2, faults);
+    system
+}
+
+/// A client asks a server, which writes a file and talks with a second server. It may also sync that file.
+fn execute(syncs: bool) -> Made {
+    let at = Duration::from_secs(2);
+    let to = |peer| Action::Sends(Passage { peer, connection: None, is_reply: false, position: 0 });
+    let mut request = Step { actor: Actor::Client, ..step("request", at, to(DB), &[]) };
+    request.id.node = CLIENT;
+    let mut steps =
+        vec![request, step("append", at, Action::WritesFile, &[]), step("copy", at, to(DB), &[])];
+    steps.extend(syncs.then(|| step("sync", at, Action::Calls, &[Way::Hold(Duration::ZERO)])));
+    let outcome = Outcome { failure: None, chain: 0, events: 1, time: Time::ZERO };
+    let observed = Observed { steps, ..Observed::of(outcome) };
+    Made { observed, fatal: None, is_partial: false }
+}
+
+/// The runs of some searchers, after those that have results.
+fn search(
+    searchers: &[NewSearcher],
+    (system, syncs): (&System, bool),
+    results: Results,
+) -> (Vec<RunSpec>, Scheduler) {
+    let rules = Rules { most: TESTS * SWEPT_RUNS, earlier: results.count(), ..Rules::default() };
+    let (mut scheduler, mut runs) = (Scheduler::new(searchers, system, rules, results), Vec::new());
+    while let Work::Run(run) = scheduler.next(false) {
+        scheduler.add(&run, execute(syncs));
+        runs.push(run.proposal.spec);
+    }
+    (runs, scheduler)
+}
+
+fn tests(system: &System) -> Vec<Schedule> {
+    let (runs, _) = search(&[searcher], (system, true), Results::default());
+    assert_eq!(runs.len() as u64, TESTS);
+    runs[1..].iter().filter_map(|it| it.schedule().cloned()).collect()
+}
+
+fn episodes(tests: &[Schedule]) -> impl Iterator<Item = &Episode> {
+    tests.iter().flat_map(|it| &it.episodes)
+}
+
+#[test]
+fn only_a_long_campaign_of_a_store_has_stress_tests() {
+    let count = |depth, syncs| {
+        let system = System { depth, ..store(Faults::ALL) };
+        let (_, scheduler) = search(&[searcher], (&system, syncs), Results::default());
+        scheduler.progress().coverage.stress_tests
+    };
+    let counts = [count(Depth::Open, true), count(Depth::Open, false), count(Depth::Checked, true)];
+    assert_eq!(counts, [TESTS - 1, 0, 0]);
+}
+
+#[test]
+fn the_next_night_has_other_tests() {
+    let system = store(Faults::ALL);
+    let (first, night) = search(&[searcher], (&system, true), Results::default());
+    let (second, _) = search(&[searcher], (&system, true), night.results().clone());
+    let seeds = BTreeSet::from_iter(first.iter().chain(&second).map(|it| it.seed));
+    assert_eq!(seeds.len() as u64, 2 * TESTS);
+}
+
+#[test]
+fn all_searchers_that_sample_share_their_first_run() {
+    let (system, searchers) =
+        (store(Faults::ALL), [discovery::searcher, holds::searcher, searcher]);
+    let (runs, scheduler) = search(&searchers, (&system, true), Results::default());
+    assert_eq!(runs.iter().filter(|it| **it == first_run(&system)).count(), 1);
+    assert_eq!(scheduler.progress().coverage.stress_tests, TESTS - 1);
+}
+
+#[test]
+fn a_test_keeps_the_starts_of_operators_and_gives_each_request_its_own_round() {
+    let mut most = [0, 0];
+    for asks in tests(&store(Faults::ALL)).into_iter().filter_map(|it| it.asks) {
+        let (mut starts, mut rounds) = ([0, 0], BTreeSet::new());
+        for ask in asks {
+            match ask {
+                Ask::Procedure(nth, _) => starts[nth as usize] += 1,
+                Ask::Fresh(it) => assert!(it.client < 2 && rounds.insert(it.round), "{it:?}"),
+                other => panic!("{other:?}"),
+            }
+        }
+        most = [most[0].max(starts[0]), most[1].max(starts[1])];
+    }
+    assert_eq!(most, [1, 3]);
+}
+
+#[test]
+fn the_tests_have_each_allowed_fault_and_no_other() {
+    let kinds = |faults| {
+        let kind = |episode: &Episode| match episode {
+            Episode::Crash(it) if it.lose == 0 => "kill",
+            Episode::Crash(it) if it.nodes == [DB] => "power failure",
+            Episode::Crash(it) => panic!("only the writer loses its power: {it:?}"),
+            Episode::Cut(_) => "cut",
+            Episode::Clog(_) => "clog",
+            Episode::Pause(it) if it.node == WEB => "pause of the peer",
+            Episode::Pause(_) => "pause",
+        };
+        Vec::from_iter(BTreeSet::from_iter(episodes(&tests(&store(faults))).map(kind)))
+    };
+    let all = ["clog", "cut", "kill", "pause", "pause of the peer", "power failure"];
+    assert_eq!(kinds(Faults::ALL), all);
+    assert_eq!(kinds(Faults { crash: true, cut: true, ..Faults::NONE }), ["cut", "kill"]);
+}
+
+#[test]
+fn a_fault_phase_of_a_fixed_length_has_all_scenes() {
+    let mut system = store(Faults::ALL);
+    system.strategy.extends = false;
+    for test in tests(&system) {
+        assert_eq!(test.extension, Duration::ZERO);
+        let phase = system.warm_up..=system.settings.storm;
+        assert!(test.asks.iter().flatten().all(|it| phase.contains(&it.at())), "{test:?}");
+    }
+}
