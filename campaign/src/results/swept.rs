@@ -59,7 +59,7 @@ impl SweptPart {
     pub(crate) const DISCOVERED: &str = "discovered steps";
     /// The same for the steps at which samples hold a thread.
     pub(crate) const HELD: &str = "steps for holds";
-    /// The same for the stress tests.
+    /// The figure of the stress tests.
     pub(crate) const STRESS_TESTS: &str = "stress tests";
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];

@@ -14,6 +14,11 @@ use crate::protocol::body;
 use crate::requests::{Answer, Request};
 use crate::workload::{Workload, numbered, type_of};
 
+/// The last reads of each checker cover so many keys, even if they do not know the requests of a run.
+const READ_KEYS: u64 = 2;
+/// Number of the tries to draw a request of one type.
+const DRAWS: u32 = 32;
+
 impl Manifest {
     pub(crate) fn last(&self) -> Option<Last<Request, Answer>> {
         // Checks must wait for operators and test commands, also without clients.
@@ -72,6 +77,16 @@ impl LastWorkload<Request, Answer> for Clients {
         let mut seen = BTreeSet::new();
         let all = changes.chain(listed).chain(self.reads()).filter_map(named);
         all.filter(|(name, _)| seen.insert(name.clone())).collect()
+    }
+
+    fn random_example(&self, kind: usize, first: u64) -> Option<Request> {
+        let (name, example) = self.examples(first).into_iter().nth(kind)?;
+        let Some(checker) = &self.workload.checker else { return Some(example) };
+        let keys = Keys::fixed(checker.keys().min(READ_KEYS));
+        let draw = Draw { number: first, times: u32::MAX, keys, earlier: &[] };
+        let rng = &mut Rng::new(first, "example", 0);
+        let mut drawn = (0..DRAWS).map(|_| checker.draw(&draw, rng));
+        drawn.find(|it| self.name_of(it).as_ref() == Some(&name)).or(Some(example))
     }
 
     fn keys_of_transactions(&self) -> Option<u64> {

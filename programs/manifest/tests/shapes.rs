@@ -215,7 +215,7 @@ fn searched(project: &Project, extras: Extras<'_>) -> Report {
     searched_with(project, extras, 0)
 }
 
-/// The same with so many runs for shrinking.
+/// The report of one seed and of the searchers, with so many runs for shrinking.
 fn searched_with(project: &Project, extras: Extras<'_>, shrink_attempts: u64) -> Report {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     let out = project.0.path().join("logs");

@@ -64,6 +64,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Vec::new()
     }
 
+    /// A random request of the type with this position among the examples. It has a few numbers from `first` on.
+    fn random_example(&self, kind: usize, first: u64) -> Option<Q> {
+        Some(self.examples(first).into_iter().nth(kind)?.1)
+    }
+
     /// See [`Workload::keys_of_transactions`].
     fn keys_of_transactions(&self) -> Option<u64> {
         None
@@ -199,9 +204,8 @@ where
         (0..nodes.len() as u32).chain(further).zip(nodes.map(NodeId).cycle())
     }
 
-    /// The request of an example whose numbers begin at `first`.
-    fn numbered(&self, Example { kind, client, at, .. }: Example, first: u64) -> Option<Asked<Q>> {
-        let (_, request) = self.last().workload.examples(first).into_iter().nth(kind as usize)?;
+    /// Gives a request to the sender of an example.
+    fn sent(&self, Example { client, at, .. }: Example, request: Q) -> Option<Asked<Q>> {
         let (client, node) = self.senders().nth(client as usize)?;
         Some(Asked { client, at, node, request })
     }
@@ -315,21 +319,22 @@ where
         workload.is_declined(answer) || may_fail()
     }
 
-    fn example(&self, example @ Example { round, .. }: Example) -> Option<Asked<Q>> {
+    fn example(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
         let has_room = round == 0 && self.used_numbers() >= NUMBERS_OF_ROUND;
         let first =
             if has_room { 1 } else { FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + 1 };
-        self.numbered(example, first)
+        self.sent(example, self.last().workload.examples(first).into_iter().nth(kind as usize)?.1)
     }
 
-    fn fresh(&self, example: Example) -> Option<Asked<Q>> {
-        self.numbered(example, FURTHER_ROUNDS + (NUMBERS_OF_ROUND + 1) * u64::from(example.round))
+    fn fresh(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
+        // With this distance, the numbers have all remainders by which a client may choose a key.
+        let first = FURTHER_ROUNDS + (NUMBERS_OF_ROUND + 1) * u64::from(round);
+        self.sent(example, self.last().workload.random_example(kind as usize, first)?)
     }
 
     fn rival(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
         let number = FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + u64::from(kind);
-        let request = self.last().workload.rival(example, number)?;
-        Some(Asked { request, ..self.example(Example { kind: 0, ..example })? })
+        self.sent(example, self.last().workload.rival(example, number)?)
     }
 
     fn double_click(&self, request: &Q) -> Option<Q> {

@@ -40,7 +40,7 @@ pub struct SlowMotion {
     pub nodes: Vec<NodeId>,
     /// One in so many callers has a hold at its first pass.
     pub one_in: u32,
-    /// Only the calls that open, change or sync files have holds.
+    /// Only the calls that can open, change or sync files have holds.
     pub only_files: bool,
 }
 
@@ -89,7 +89,7 @@ impl Episode {
 pub enum Ask {
     /// A client sends an example.
     Request(Example),
-    /// A client sends an example with numbers of its own, so it may concern any key. Each such request needs its own round.
+    /// A client sends a random request of the type of an example. Each such request needs its own round, for its numbers.
     /// The client is one of the [senders](crate::strategy::Workload::senders).
     Fresh(Example),
     /// A client repeats the current step of that example, which another client has sent.

@@ -40,7 +40,7 @@ pub use self::baseline::{Baseline, Learner};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
-pub use self::times::{MILLISECOND, leaves_room, whole_millis};
+pub use self::times::{MILLISECOND, leaves_room, time_in, whole_millis};
 pub use self::timing::LONGEST_EXTENSION;
 use crate::{Deviation, Settings};
 

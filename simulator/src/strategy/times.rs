@@ -77,7 +77,7 @@ pub fn whole_millis(span: Duration) -> Duration {
 }
 
 /// A time of a range in whole milliseconds from its start, or the start of an empty one.
-pub(crate) fn time_in(rng: &mut Rng, range: &Range<Duration>) -> Duration {
+pub fn time_in(rng: &mut Rng, range: &Range<Duration>) -> Duration {
     let width = range.end.saturating_sub(range.start).max(MILLISECOND);
     range.start + Duration::from_millis(rng.below(width.as_millis() as u64))
 }

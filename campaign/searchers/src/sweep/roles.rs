@@ -17,7 +17,7 @@ pub(super) fn first_run(system: &System) -> RunSpec {
     RunSpec { listing, ..Trial::of_all_types(system).spec(system) }
 }
 
-/// True if the steps of that run are those of an application, whose databases need no test.
+/// True if the [first run](first_run) shows an application, whose databases need no test.
 pub(super) fn is_application(system: &System, steps: &[Step]) -> bool {
     system.types() > 0 && has_stock_database(steps)
 }
@@ -36,6 +36,9 @@ pub(super) struct Roles {
 
 impl Roles {
     pub(super) fn of<'s>(system: &System, steps: impl Iterator<Item = &'s Step> + Clone) -> Roles {
+        // The steps may come from a damaged ledger.
+        let nodes = system.strategy.limits.nodes.len();
+        let steps = steps.filter(move |it| nodes == 0 || it.id.node.index() < nodes);
         let of = |actor| steps.clone().filter(move |it| it.actor == actor);
         let link = |step: &Step| Some([step.id.node, step.action.passage()?.peer]);
         let asked = BTreeSet::from_iter(of(Actor::Client).filter_map(link).map(|[_, peer]| peer));

@@ -6,7 +6,7 @@
 //! Counted faults follow their [anchors](stormglass_simulator::internal::Anchor), so that a removal does not move them.
 
 mod guesses;
-mod moment;
+mod prefix;
 mod suspicion;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -133,7 +133,7 @@ impl Removal<'_> {
     /// Faults come before requests, since the needed faults show which requests matter.
     fn remove_in_groups(&mut self) {
         self.guess();
-        let decisive = self.keep_lost_moment();
+        let decisive = self.keep_failing_prefix();
         self.loosen_crashes();
         self.remove_faults(decisive);
         if self.keep_core() {
@@ -196,7 +196,7 @@ impl Removal<'_> {
         kinds.into_values().collect()
     }
 
-    /// Removes the needless faults, apart from the one with which the run is lost.
+    /// Removes the needless faults, apart from the last one of the shortest failing prefix.
     fn remove_faults(&mut self, decisive: Option<usize>) {
         let (kinds, mut suspicion) = (self.kinds_of_faults(), Suspicion::default());
         kinds.iter().for_each(|kind| suspicion.add(kind, 1.0 / kinds.len() as f64));
@@ -293,7 +293,7 @@ impl Removal<'_> {
         self.adopt_in(mode_of, list, ahead)
     }
 
-    /// The same with another way to find the counted faults.
+    /// [Adopts](Removal::adopt) a list, whose counted faults the run finds in a given way.
     fn adopt_in(
         &mut self,
         mode_of: fn(&List) -> Mode,

@@ -201,7 +201,7 @@ row::families! {
     /// The last sectors of a write stay in the page cache until a sync of its file.
     AtCrash TORN_WRITE: FaultFamily = FaultFamily::new("the end of a write stays in the page cache", []);
 
-    /// A new, changed or removed name stays in the page cache until a sync of a directory.
+    /// A new, changed or removed name stays in the page cache until a sync saves it.
     AtCrash LATE_NAME: FaultFamily = FaultFamily::new("a change of a folder stays in the page cache", []);
 
     /// A write or a new length stays in the page cache. A power failure may keep all later changes, even the

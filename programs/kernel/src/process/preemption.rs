@@ -385,8 +385,9 @@ impl Kernel {
         let passes = u64::from(self.count_caller(caller));
         let random = mix(mix(seed ^ caller) ^ passes);
         let [magnitude, part, ..] = mix(random).to_le_bytes();
-        let is_due = random.is_multiple_of(passes * u64::from(one_in)) && !self.runs_alone();
-        is_due.then(|| length_of_hold(magnitude, part))
+        let is_useful = self.time() < self.preemptions.until && !self.runs_alone();
+        (is_useful && random.is_multiple_of(passes * u64::from(one_in)))
+            .then(|| length_of_hold(magnitude, part))
     }
 
     /// Draws the milliseconds of a hold at one of the first passes of a caller.

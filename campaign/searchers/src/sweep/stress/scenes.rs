@@ -9,7 +9,7 @@ use std::time::Duration;
 use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::internal::execution::{Ask, Episode, Example, Schedule, SlowMotion};
 use stormglass_simulator::internal::strategy::places::Harm;
-use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
+use stormglass_simulator::internal::strategy::{time_in, whole_millis};
 use stormglass_simulator::{Clog, Cut, Pause};
 
 use super::store::Store;
@@ -24,7 +24,7 @@ const SCENES: u64 = 8;
 const PHASES: u32 = 2;
 /// The longest burst. Slow motion holds a thread for up to a second.
 const LONGEST_BURST: Duration = Duration::from_secs(3);
-/// A shorter burst has time for so many requests in turn, at most. An operator needs some round trips before it works.
+/// Even a short burst may last as long as so many requests in turn. An operator needs some round trips before it works.
 const ROUNDS: u32 = 10;
 /// Most requests of a test.
 const REQUESTS: u64 = 320;
@@ -150,8 +150,7 @@ impl<'d> Draft<'d> {
     }
 
     fn time_in(&mut self, times: &Range<Duration>) -> Duration {
-        let width = times.end.saturating_sub(times.start).max(MILLISECOND);
-        whole_millis(times.start) + Duration::from_millis(self.rng.below(width.as_millis() as u64))
+        time_in(&mut self.rng, &(whole_millis(times.start)..times.end))
     }
 
     /// The mean time of its requests.
@@ -178,12 +177,12 @@ impl<'d> Draft<'d> {
             let kind = *self.rng.pick(&self.kinds);
             self.free[client] = self.free[client].max(at) + self.store.times[kind as usize];
             self.round += 1;
-            let example = Example { kind, round: self.round, client: client as u32, at };
-            self.asks.push(match self.system.workload.keys_of_transactions {
-                // The example of a transaction has only one key.
-                Some(_) if kind == 0 => Ask::Rival(example),
-                _ => Ask::Fresh(example),
-            });
+            self.asks.push(Ask::Fresh(Example {
+                kind,
+                round: self.round,
+                client: client as u32,
+                at,
+            }));
         }
         self.free.iter().copied().max().unwrap_or_default()
     }
@@ -260,14 +259,13 @@ impl<'d> Draft<'d> {
     /// Completes the schedule, whose last scene ends at a time.
     fn finish(mut self, end: Duration) -> Schedule {
         let System { strategy, workload, .. } = self.system;
-        let mut schedule = Schedule::default();
-        schedule.slow_motion = self.is_slow.then(|| self.slow_motion());
-        if self.crashes == Crashes::Reorderings {
-            let odds = |family: &u32| (*family, 500_000 >> self.rng.below(5));
-            schedule.random_families = workload.reorderings.iter().map(odds).collect();
-        }
+        let slow_motion = self.is_slow.then(|| self.slow_motion());
+        let reorderings =
+            workload.reorderings.iter().filter(|_| self.crashes == Crashes::Reorderings);
+        let random_families = reorderings.map(|it| (*it, 500_000 >> self.rng.below(5))).collect();
         self.asks.sort_by_key(Ask::at);
-        schedule.asks = Some(self.asks);
+        let asks = Some(self.asks);
+        let schedule = Schedule { asks, random_families, slow_motion, ..Schedule::default() };
         let mut schedule = match self.crashes {
             Crashes::Losses => self.system.with_lossy_episodes(schedule, self.episodes),
             _ => Schedule { episodes: self.episodes, ..schedule },

@@ -1,4 +1,4 @@
-//! Finds the moment from which a run is lost, and keeps the faults near it.
+//! Finds the shortest failing prefix of the faults, and keeps the faults near its end.
 //!
 //! The removal of an early fault changes all that follows, so a race vanishes although it does not need that fault. The removal
 //! of all faults after some moment changes nothing before it. Such runs also continue from the snapshots of each other.
@@ -32,8 +32,8 @@ fn middle(faults: &[Weighted]) -> usize {
     faults.iter().take_while(is_in_half).count().clamp(1, faults.len() - 1)
 }
 
-/// Bisects for the shortest beginning of some faults with which a run fails. `fails_without` gets the faults after a beginning.
-fn shortest_beginning(
+/// Bisects for the shortest prefix of some faults with which a run fails. `fails_without` gets the faults after a prefix.
+fn shortest_prefix(
     mut faults: &[Weighted],
     mut fails_without: impl FnMut(&[usize]) -> bool,
 ) -> Vec<usize> {
@@ -55,11 +55,11 @@ fn by_numbers(list: &List) -> Mode {
 }
 
 impl Removal<'_> {
-    /// Removes the faults after the moment, and those long before it. Returns the last fault that is left.
-    pub(super) fn keep_lost_moment(&mut self) -> Option<usize> {
+    /// Removes the faults after the prefix, and those long before its end. Returns the last fault that is left.
+    pub(super) fn keep_failing_prefix(&mut self) -> Option<usize> {
         let faults = Some(self.faults_in_order()).filter(|it| it.len() > FEW_FAULTS)?;
         let faults =
-            shortest_beginning(&faults, |later| self.remove_end(&[later, &self.unused].concat()));
+            shortest_prefix(&faults, |later| self.remove_end(&[later, &self.unused].concat()));
         self.remove_later_requests();
         for nearest in NEAREST.into_iter().filter(|it| it * 2 <= faults.len()) {
             let mut earlier = faults[..faults.len() - nearest].to_vec();
@@ -74,17 +74,12 @@ impl Removal<'_> {
         faults.last().copied()
     }
 
-    /// The requests of the fault phase that the violation does not name, each with its time, the earliest first.
-    fn plain_requests(&self) -> Vec<(Duration, usize)> {
-        let end = self.end_of_faults();
-        let plain = self
-            .best
-            .iter()
-            .filter(|(_, it)| it.is_request() && !it.is_named() && !it.is_last(end));
-        let mut all = Vec::from_iter(
-            plain.filter_map(|(position, it)| Some((*it.span()?.start(), *position))),
-        );
-        all.sort_unstable();
+    /// The requests of the fault phase that begin at certain times, the earliest first. The violation names none of them.
+    fn plain_requests(&self, is_meant: impl Fn(Duration) -> bool) -> Vec<usize> {
+        let (end, begins) = (self.end_of_faults(), |it: &Item| it.span().map(|it| *it.start()));
+        let is_plain = |it: &Item| it.is_request() && !it.is_named() && !it.is_last(end);
+        let mut all = self.positions(|it| is_plain(it) && begins(it).is_some_and(&is_meant));
+        all.sort_by_key(|it| begins(&self.best[it]));
         all
     }
 
@@ -95,20 +90,23 @@ impl Removal<'_> {
     }
 
     /// Removes the requests after the last fault, which changes nothing before them.
-    fn remove_later_requests(&mut self) -> Option<bool> {
-        let end = *self.time_of_faults()?.end();
-        let later = self.plain_requests().into_iter().filter(|it| it.0 > end).map(|it| it.1);
-        let later = Some(Vec::from_iter(later)).filter(|it| it.len() > FEW_REQUESTS)?;
-        Some(self.remove_end(&later))
+    fn remove_later_requests(&mut self) {
+        let Some(faults) = self.time_of_faults() else { return };
+        let later = self.plain_requests(|at| at > *faults.end());
+        if later.len() > FEW_REQUESTS {
+            self.remove_end(&later);
+        }
     }
 
     /// Removes the requests long before the first fault.
-    pub(super) fn remove_earlier_requests(&mut self) -> Option<bool> {
-        let start = *self.time_of_faults()?.start();
-        let earlier = self.plain_requests().into_iter().filter(|it| it.0 <= start).map(|it| it.1);
-        let earlier = Vec::from_iter(earlier);
-        let mut all = NEAREST.into_iter().skip(1).filter(|it| it * 2 <= earlier.len());
-        Some(all.any(|nearest| self.remove(&earlier[..earlier.len() - nearest])))
+    pub(super) fn remove_earlier_requests(&mut self) {
+        let Some(faults) = self.time_of_faults() else { return };
+        let earlier = self.plain_requests(|at| at <= *faults.start());
+        for nearest in NEAREST.into_iter().skip(1).filter(|it| it * 2 <= earlier.len()) {
+            if self.remove(&earlier[..earlier.len() - nearest]) {
+                break;
+            }
+        }
     }
 
     /// The faults that have had an effect at a known time, the earliest first.
@@ -143,7 +141,7 @@ mod tests {
     /// The faults that are left if one of them decides, and the number of runs.
     fn bisect(weights: &[f64], decisive: usize) -> (Vec<usize>, u32) {
         let (faults, mut runs) = (Vec::from_iter(weights.iter().copied().enumerate()), 0);
-        let kept = shortest_beginning(&faults, |later| {
+        let kept = shortest_prefix(&faults, |later| {
             runs += 1;
             !later.contains(&decisive)
         });
