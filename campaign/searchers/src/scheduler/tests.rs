@@ -1,6 +1,7 @@
 use stormglass_simulator::internal::execution::RunSpec;
 
 use super::*;
+use crate::Target;
 use crate::toy_system::{execute, scheduler, search, system, unlimited};
 
 fn specs(runs: &[Run]) -> Vec<&RunSpec> {
@@ -86,7 +87,8 @@ fn searchers_share_the_cost() {
     impl Searcher for Seeds {
         fn propose(&mut self) -> Vec<Proposal> {
             let seeds = 0..if std::mem::take(&mut self.0) { 6 } else { 0 };
-            let proposal = |seed| Proposal::new(RunSpec::of_seed(seed), None);
+            let target = Target { number: 0, name: "a seed".to_owned(), cell: None };
+            let proposal = |seed| Proposal::new(RunSpec::of_seed(seed), Some(target.clone()));
             seeds.map(proposal).collect()
         }
     }
