@@ -15,7 +15,7 @@ use stormglass_kernel::internal::Dialed;
 use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::internal::strategy::Damage;
+use stormglass_simulator::internal::strategy::{Damage, Operator};
 use stormglass_simulator::{
     Asked, Checker, Cluster, Counters, Event, Failure, LoggedRequest, Reply, Tuned,
 };
@@ -146,24 +146,14 @@ where
         Vec::new()
     }
 
-    /// The same for the commands that its seeds run at random moments.
-    fn operators(&self) -> Vec<(u32, NodeId, Q)> {
+    /// One start of each command that its seeds run at random moments: its client, its request, and the facts for searchers.
+    fn operators(&self) -> Vec<(u32, Q, Operator)> {
         Vec::new()
     }
 
-    /// True if such a command stops or starts its server.
-    fn affects_server(&self, _operator: &Q) -> bool {
-        false
-    }
-
-    /// Most starts of such a command in a seed.
-    fn most_starts(&self, _operator: &Q) -> u32 {
-        1
-    }
-
-    /// The further clients with which the nodes of clients have several requests in flight. The nodes take turns.
-    fn further_clients(&self) -> std::ops::Range<u32> {
-        0..0
+    /// The clients that send the requests of the workload, each with its node, if a node can have several in flight.
+    fn senders(&self) -> Option<Vec<(u32, NodeId)>> {
+        None
     }
 
     /// Adds to the counters at the end of a run.

@@ -65,7 +65,7 @@ class Bug:
     without: str = ""
     """The log must still fail without the deviations that have this text."""
     message: str = ""
-    """A text that its violation has. The searches for the other bugs of its application list it as a known defect."""
+    """A text that its violation has, or that its runs print. The searches for the other bugs of its application list it as a known defect."""
     minimum: int = 0
     """The fewest deviations that are known to show the bug. Only a number above `SHORT` has an effect."""
 
@@ -123,7 +123,10 @@ def siblings(bug: Bug) -> list[Bug]:
 
 
 def known_defect(bug: Bug) -> str:
-    keys = {"name": bug.name, "failure": bug.signature, "output": bug.message}
+    failures = bug.signature.split("|")
+    if not all(re.fullmatch(r"[\w ]+", it) for it in failures):
+        raise Unmeasured(f"{bug.name} has a `message`, so its `signature` must be plain texts with `|` between them")
+    keys = {"name": bug.name, "failure": failures, "output": bug.message}
     return "\n[[known]]\n" + "".join(f"{key} = {json.dumps(text)}\n" for key, text in keys.items())
 
 

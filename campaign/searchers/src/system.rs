@@ -5,7 +5,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::execution::{Ask, Episode, Schedule};
+use stormglass_simulator::internal::execution::{Ask, Episode, Holds, Schedule};
 use stormglass_simulator::internal::strategy::places::Harm;
 use stormglass_simulator::internal::strategy::{
     Profile, Strategy, Workload, affordable_extension, whole_millis,
@@ -130,6 +130,13 @@ impl System {
         let constant_families =
             if loses { self.workload.late_write_backs.clone() } else { Vec::new() };
         Schedule { episodes, constant_families, ..schedule }
+    }
+
+    /// A stall of a disk, as far as the scenario allows it.
+    pub(crate) fn stall(&self, at: Duration, lasts: Duration) -> Option<Holds> {
+        let left = self.settings.storm.checked_sub(at)?.min(self.strategy.room(at, self.latest()));
+        let lasts = whole_millis(lasts.min(left).min(self.workload.longest_stall?));
+        (!lasts.is_zero()).then_some(Holds::AtSyncs { at, lasts })
     }
 
     /// The start of the operator with a position.

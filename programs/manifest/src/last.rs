@@ -79,11 +79,17 @@ impl LastWorkload<Request, Answer> for Clients {
         all.filter(|(name, _)| seen.insert(name.clone())).collect()
     }
 
-    fn random_example(&self, kind: usize, first: u64) -> Option<Request> {
+    fn random_example(
+        &self,
+        kind: usize,
+        first: u64,
+        earlier: &[Asked<Request>],
+    ) -> Option<Request> {
         let (name, example) = self.examples(first).into_iter().nth(kind)?;
         let Some(checker) = &self.workload.checker else { return Some(example) };
         let keys = Keys::fixed(checker.keys().min(READ_KEYS));
-        let draw = Draw { number: first, times: u32::MAX, keys, earlier: &[] };
+        let earlier = Vec::from_iter(earlier.iter().map(|it| it.request.clone()));
+        let draw = Draw { number: first, times: u32::MAX, keys, earlier: &earlier };
         let rng = &mut Rng::new(first, "example", 0);
         let mut drawn = (0..DRAWS).map(|_| checker.draw(&draw, rng));
         drawn.find(|it| self.name_of(it).as_ref() == Some(&name)).or(Some(example))

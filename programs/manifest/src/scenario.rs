@@ -11,7 +11,7 @@ use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::Witness;
-use stormglass_simulator::internal::strategy::Damage;
+use stormglass_simulator::internal::strategy::{Damage, Operator};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
@@ -438,20 +438,12 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         self.starts_of_procedures()
     }
 
-    fn operators(&self) -> Vec<(u32, NodeId, Request)> {
+    fn operators(&self) -> Vec<(u32, Request, Operator)> {
         self.starts_of_operators()
     }
 
-    fn affects_server(&self, operator: &Request) -> bool {
-        self.operators.started_by(operator).is_some_and(|it| it.effect.is_some())
-    }
-
-    fn most_starts(&self, operator: &Request) -> u32 {
-        self.operators.started_by(operator).map_or(1, |it| it.times)
-    }
-
-    fn further_clients(&self) -> std::ops::Range<u32> {
-        self.concurrent_clients()
+    fn senders(&self) -> Option<Vec<(u32, NodeId)>> {
+        Some(self.all_senders())
     }
 
     fn count(

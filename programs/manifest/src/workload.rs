@@ -129,13 +129,18 @@ impl Manifest {
         (client as usize) < self.client_nodes().len() || self.concurrent_clients().contains(&client)
     }
 
+    /// The clients that send the requests of the workload, each with its node.
+    pub(crate) fn all_senders(&self) -> Vec<(u32, NodeId)> {
+        let nodes = self.client_nodes();
+        let clients = (0..nodes.len() as u32).chain(self.concurrent_clients());
+        clients.zip(nodes.map(NodeId).cycle()).collect()
+    }
+
     /// Draws the time, the client and the node of each request of the workload, the earliest first.
     ///
     /// Some neighbours send their requests in a burst, so that these overlap. Each may send several in a row.
     fn draw_slots(&self, clients: &Clients, rng: &mut Rng) -> Vec<(Duration, u32, NodeId)> {
-        let (Phases { faults, latency, .. }, nodes) = (self.phases, self.client_nodes());
-        let senders = (0..nodes.len() as u32).chain(self.concurrent_clients());
-        let senders = Vec::from_iter(senders.zip(nodes.map(NodeId).cycle()));
+        let (Phases { faults, latency, .. }, senders) = (self.phases, self.all_senders());
         let count =
             rng.within(clients.fewest_operations.into()..=clients.operations.into()) as usize;
         let most_rounds = 1 + rng.below((count / senders.len() / 4).clamp(1, 8) as u64);

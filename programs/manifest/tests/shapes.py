@@ -100,7 +100,7 @@ def pooled(number, state):
 
 
 def counter(*_):
-    """Appends to its file in a thread. The flaw waits only for the usual time of a sync."""
+    """Appends to its file in a thread. One flaw waits only for the usual time of a sync, and one takes a stall for a defect."""
 
     def append():
         with open("/count", "ab", 0) as file:
@@ -112,8 +112,16 @@ def counter(*_):
     with pool:
         (is_synced := _thread.allocate_lock()).acquire()
         _thread.start_new_thread(append, ())
-        is_synced.acquire(timeout=0.002 if FLAW == "early" else -1)
+        if not is_synced.acquire(timeout={"early": 0.002, "watchdog": 1.2}.get(FLAW, -1)) and FLAW == "watchdog":
+            os.abort()
         return os.path.getsize("/count")
+
+
+def loader(*_):
+    """Needs the data that a thread loads at its start. The flaw expects that no request comes before that thread."""
+    while not commits:
+        os.abort() if FLAW == "eager" else time.sleep(0.01)
+    return counter()
 
 
 def primary(*_):
@@ -176,7 +184,9 @@ if os.path.exists("/new") and not os.path.exists("/log"):
     os.abort()
 if os.path.exists("/mark") and not os.path.getsize("/table"):
     os.abort()
-if ROLE in ("counter", "primary"):
+if ROLE in ("counter", "primary", "loader"):
     open("/count", "a").close()
     os.sync()
+if ROLE == "loader":
+    _thread.start_new_thread(commits.append, ("loaded",))
 globals()[ROLE]() if ROLE in ("client", "scan") else serve(globals()[ROLE])

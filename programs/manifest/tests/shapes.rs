@@ -19,7 +19,7 @@ fn with_clients(count: u32, server: &str, fault: &str, keys: &str) -> Project {
         "name = 'shapes'
         warm_up = '1s'
         nodes.db.run = '/usr/bin/python3 -S shapes.py {server}'
-        faults = {{ only = [{fault}], lasts = '2s', latency = '1ms' }}
+        faults = {{ only = [{fault}], lasts = '2s', latency = '1ms', grace_period = '100ms' }}
         clients.run = '/usr/bin/python3 -S shapes.py client none'
         clients.count = {count}
         {keys}"
@@ -109,6 +109,15 @@ fn a_member_stays_away_while_another_one_restarts() {
 
 #[test]
 #[ignore = "slow"]
+fn a_disk_stalls_for_longer_than_any_other_hold() {
+    let counter = |flaw: &str, faults| with_clients(1, &format!("counter {flaw}"), faults, ADDS);
+    assert_finds(|it| counter(it, "'slow sync', 'hold at call'"), "watchdog", 3, &["before fsync"]);
+    let report = counter("watchdog", "'slow sync', 'kill'").swept();
+    assert!(report.passed, "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_power_fails_after_all_operators() {
     let store = |flaw: &str| {
         let synced = if flaw == "none" { "/table" } else { "/count" };
@@ -186,6 +195,17 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
     let size = report.failures[0].shrunk.expect("it is shrunk");
     assert!(log.contains("\"seed\": 4800000") && size.before.deviations > 50, "{report}");
     assert!(size.after.deviations <= 12, "{report}");
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stress_test_restarts_a_server_whose_thread_begins_late() {
+    let faults = "'slow sync', 'hold at call', 'graceful stop'";
+    let [flawed, correct] =
+        ["eager", "none"].map(|flaw| with_clients(1, &format!("loader {flaw}"), faults, ADDS));
+    assert_logged(&flawed, &sampled(&flawed), &["\"seed\": 4800000", "SIGTERM", "is held for"]);
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }

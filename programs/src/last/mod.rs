@@ -14,12 +14,13 @@ use stormglass_kernel::internal::Family;
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::execution::Example;
-use stormglass_simulator::internal::strategy::{Operator, Workload};
+use stormglass_simulator::internal::strategy::Workload;
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Verdict};
 
 pub use self::tries::Tries;
 pub(crate) use self::tries::successes;
+use crate::scenario::families_of;
 use crate::strategy::position_of;
 use crate::{Program, Programs};
 
@@ -39,6 +40,9 @@ const AFTER_LOAD: u64 = 100_000_000;
 const NUMBERS_OF_ROUND: u64 = 12;
 /// The first round takes the numbers of the workload, and the others begin here. No last request reaches them.
 const FURTHER_ROUNDS: u64 = 120_000;
+
+/// The longest hold at a call that a log can name.
+const LONGEST_STALL: Duration = Duration::from_secs(30);
 
 /// See [`Workload::reorderings`].
 const REORDERINGS: [Family; 5] = {
@@ -65,7 +69,7 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
     }
 
     /// A random request of the type with this position among the examples. It has a few numbers from `first` on.
-    fn random_example(&self, kind: usize, first: u64) -> Option<Q> {
+    fn random_example(&self, kind: usize, first: u64, _earlier: &[Asked<Q>]) -> Option<Q> {
         Some(self.examples(first).into_iter().nth(kind)?.1)
     }
 
@@ -198,15 +202,14 @@ where
     }
 
     /// The clients of the simulator that send the requests of the workload, each with its node.
-    fn senders(&self) -> impl Iterator<Item = (u32, NodeId)> {
-        let (nodes, further) =
-            (self.client_nodes(), self.driver.iter().flat_map(|it| it.further_clients()));
-        (0..nodes.len() as u32).chain(further).zip(nodes.map(NodeId).cycle())
+    fn senders(&self) -> Vec<(u32, NodeId)> {
+        let one_each = || (0..).zip(self.client_nodes().map(NodeId)).collect();
+        self.driver.as_ref().and_then(|it| it.senders()).unwrap_or_else(one_each)
     }
 
     /// Gives a request to the sender of an example.
     fn sent(&self, Example { client, at, .. }: Example, request: Q) -> Option<Asked<Q>> {
-        let (client, node) = self.senders().nth(client as usize)?;
+        let (client, node) = *self.senders().get(client as usize)?;
         Some(Asked { client, at, node, request })
     }
 
@@ -226,15 +229,11 @@ where
     pub(crate) fn typed_workload(&self) -> Workload {
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
         let name = |(.., request): (u32, NodeId, Q)| format!("{request:?}");
-        let operator = |start: (u32, NodeId, Q)| Operator {
-            node: start.1,
-            affects_server: self.driver.iter().any(|it| it.affects_server(&start.2)),
-            times: self.driver.as_ref().map_or(1, |it| it.most_starts(&start.2)),
-            name: name(start),
-        };
         let studying = self.driver.as_ref().and_then(|it| it.study());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
+        let families = families_of(&self.setup.settings.faults, &self.setup.switches);
+        let stalls = families.has(Family::HOLD_AT_CALL) && families.has(Family::SLOW_SYNC);
         Workload {
             requests: examples.map(|(name, _)| name).collect(),
             variations: studying
@@ -246,7 +245,7 @@ where
                 .as_ref()
                 .and_then(|it| it.workload.keys_of_transactions()),
             clients,
-            senders: self.senders().count() as u32,
+            senders: self.senders().len() as u32,
             timeout: self.timeout(),
             congestions: vec![
                 (position_of(Family::SHORT_WRITE), "the buffers of sockets are full".to_owned()),
@@ -257,10 +256,18 @@ where
             ],
             late_write_backs: [Family::LATE_WRITE, Family::LATE_NAME].map(position_of).into(),
             reorderings: REORDERINGS.map(position_of).into(),
+            delays: [Family::LATE_WAKE, Family::SLOW_SYNC].map(position_of).into(),
+            stops: vec![position_of(Family::GRACEFUL_STOP)],
+            longest_stall: stalls.then_some(LONGEST_STALL),
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
             redundant_clients: needed.map_or(0..0, |it| it..clients),
             procedures: self.driver.iter().flat_map(|it| it.procedures()).map(name).collect(),
-            operators: self.driver.iter().flat_map(|it| it.operators()).map(operator).collect(),
+            operators: self
+                .driver
+                .iter()
+                .flat_map(|it| it.operators())
+                .map(|(.., it)| it)
+                .collect(),
         }
     }
 
@@ -326,10 +333,14 @@ where
         self.sent(example, self.last().workload.examples(first).into_iter().nth(kind as usize)?.1)
     }
 
-    fn fresh(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
+    fn fresh(
+        &self,
+        example @ Example { kind, round, .. }: Example,
+        earlier: &[Asked<Q>],
+    ) -> Option<Asked<Q>> {
         // With this distance, the numbers have all remainders by which a client may choose a key.
         let first = FURTHER_ROUNDS + (NUMBERS_OF_ROUND + 1) * u64::from(round);
-        self.sent(example, self.last().workload.random_example(kind as usize, first)?)
+        self.sent(example, self.last().workload.random_example(kind as usize, first, earlier)?)
     }
 
     fn rival(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
@@ -353,7 +364,9 @@ where
 
     fn procedure(&self, nth: u32, at: Duration) -> Option<Asked<Q>> {
         let driver = self.driver.as_ref()?;
-        let mut all = driver.procedures().into_iter().chain(driver.operators());
+        let operators = driver.operators().into_iter();
+        let operators = operators.map(|(client, request, it)| (client, it.node, request));
+        let mut all = driver.procedures().into_iter().chain(operators);
         all.nth(nth as usize).map(|(client, node, request)| Asked { client, at, node, request })
     }
 

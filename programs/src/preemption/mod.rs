@@ -9,13 +9,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_kernel::Kernel;
-use stormglass_kernel::faults::{GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE};
-use stormglass_kernel::internal::preemption::{
-    Breakpoints, Odds, Plan, PreemptionPoint, RareCallers,
+use stormglass_kernel::faults::{
+    GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE, SLOW_SYNC,
 };
+use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, PreemptionPoint, Rule};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
 use stormglass_simulator::internal::Anchor;
+use stormglass_simulator::internal::execution::Holds;
 use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
@@ -85,7 +86,7 @@ impl Preemptor {
             return;
         }
         let places = sites.aims().and_then(|aims| Some((aims.seed, aims.plan?)));
-        let of_schedule = sites.aims().and_then(|it| it.slow_motion.as_ref().map(|_| it.seed));
+        let of_schedule = sites.aims().and_then(|it| (!it.holds.is_empty()).then_some(it.seed));
         let seed = sites.seed().or(places.map(|(seed, _)| seed)).or(of_schedule);
         let (changes, named) = (Anchor::changes(sites), self.hold_at_step(sites));
         let has_changed = (self.changes, self.named) != (changes, named);
@@ -94,18 +95,15 @@ impl Preemptor {
             let plan = match (places, sites.seed()) {
                 (Some((seed, places)), None) => self.aimed(seed, places, sites),
                 (Some((_, places)), Some(seed)) => {
-                    let Plan { by_caller, .. } = self.aimed(seed, places, sites);
-                    Plan { by_caller, at_calls: None, ..self.drawn(seed, sites) }
+                    let Plan { rules, .. } = self.aimed(seed, places, sites);
+                    Plan { rules, at_calls: None, ..self.drawn(seed, sites) }
                 }
                 (None, Some(seed)) => self.drawn(seed, sites),
-                (None, None) => {
-                    Plan { at_rare_callers: self.slow_motion(sites), ..self.listed(sites, named) }
-                }
+                (None, None) => Plan { rules: self.scheduled(sites), ..self.listed(sites, named) },
             };
             let mut plan = Plan { helpers: self.limits.helpers, ..plan };
             plan.listed.extend(named);
-            let is_random = plan.at_calls.or(plan.in_code).or(plan.by_caller).is_some()
-                || plan.at_rare_callers.is_some();
+            let is_random = plan.at_calls.or(plan.in_code).is_some() || !plan.rules.is_empty();
             let is_empty = plan.listed.is_empty() && !is_random && !plan.notes_callers;
             self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
         }
@@ -198,15 +196,21 @@ impl Preemptor {
     }
 
     /// The holds that the schedule of the run has for this node.
-    fn slow_motion(&self, sites: &mut Sites) -> Option<RareCallers> {
+    fn scheduled(&self, sites: &mut Sites) -> Vec<Rule> {
         let is_allowed = self.limits.holds[0] && sites.allows_on(self.node, HOLD_AT_CALL.point());
-        let aims = sites.aims().filter(|_| is_allowed)?;
-        let motion = aims.slow_motion.as_ref().filter(|it| it.nodes.contains(&self.node))?;
-        Some(RareCallers {
-            seed: Rng::new(aims.seed, "slow motion", self.node.0.into()).next_u64(),
-            one_in: motion.one_in,
-            calls: motion.only_files.then(|| calls_on_files().collect()),
-        })
+        let may_stall = sites.allows_on(self.node, SLOW_SYNC.point());
+        let Some(aims) = sites.aims().filter(|_| is_allowed) else { return Vec::new() };
+        let rng = &mut Rng::new(aims.seed, "holds", self.node.0.into());
+        let mut odds = |one_in| Odds { seed: rng.next_u64(), one_in, holds: 10 };
+        let rule = |(_, holds): &(NodeId, Holds)| match *holds {
+            Holds::AtRareCalls { one_in, only_files, in_commands } => {
+                let calls = only_files.then(|| calls_on_files().collect());
+                Some(Rule::AtRareCallers { odds: odds(one_in), calls, in_commands })
+            }
+            Holds::AtStarts { one_in } => Some(Rule::AtStarts(odds(one_in))),
+            Holds::AtSyncs { at, lasts } => may_stall.then(|| Rule::AtSyncs(at..at + lasts)),
+        };
+        aims.holds.iter().filter(|(node, _)| *node == self.node).filter_map(rule).collect()
     }
 
     /// Some seeds that try places hold threads at some of their callers.
@@ -219,7 +223,7 @@ impl Preemptor {
             one_in: [2, 2, 4, 8, 32][rng.below(5) as usize],
             holds: 10,
         };
-        Plan { by_caller: is_active.then_some(odds), ..Plan::default() }
+        Plan { rules: Vec::from_iter(is_active.then_some(Rule::ByCaller(odds))), ..Plan::default() }
     }
 
     /// Of the seeds that have buggify points, half preempt at calls, and three quarters at instructions. A seed

@@ -26,7 +26,7 @@ pub(crate) mod underway;
 
 pub use self::branch::Branch;
 pub use self::observed::{Fallback, Observed};
-pub use self::schedule::{Ask, Episode, Example, Occasion, Schedule, SlowMotion, Stage, Variation};
+pub use self::schedule::{Ask, Episode, Example, Holds, Occasion, Schedule, Stage, Variation};
 pub use self::spec::{End, Further, Plan, RunSpec, Spec};
 pub use self::start::Start;
 pub use self::underway::Underway;

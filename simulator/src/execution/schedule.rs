@@ -28,20 +28,35 @@ pub struct Schedule {
     /// The positions of the families that occur at random calls, each with its probability in a million.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub random_families: Vec<(u32, u32)>,
-    /// The holds of threads at random system calls.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub slow_motion: Option<SlowMotion>,
+    /// The holds of threads, each with its node. They end within the usual fault phase.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub holds: Vec<(NodeId, Holds)>,
 }
 
-/// Holds the threads of some nodes at their rare system calls. The nth pass of a caller has the chance `1 / (n * one_in)`.
-#[derive(Clone, Debug, PartialEq, Hash, Serialize, Deserialize)]
-pub struct SlowMotion {
-    /// The nodes.
-    pub nodes: Vec<NodeId>,
-    /// One in so many callers has a hold at its first pass.
-    pub one_in: u32,
-    /// Only the calls that can open, change or sync files have holds.
-    pub only_files: bool,
+/// The system calls at which a [`Schedule`] holds the threads of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub enum Holds {
+    /// Slow motion: the nth pass of a caller has the chance `1 / (n * one_in)`.
+    AtRareCalls {
+        /// One in so many callers has a hold at its first pass.
+        one_in: u32,
+        /// Only the calls that can open, change or sync files have holds.
+        only_files: bool,
+        /// The operators that run inside the node have holds, too.
+        in_commands: bool,
+    },
+    /// New threads and processes begin late.
+    AtStarts {
+        /// One in so many of them does.
+        one_in: u32,
+    },
+    /// The disk stalls: each sync waits for the end of a time, while the other threads go on.
+    AtSyncs {
+        /// The beginning of that time.
+        at: Duration,
+        /// Its length.
+        lasts: Duration,
+    },
 }
 
 /// A fault of a [`Schedule`].
@@ -191,9 +206,9 @@ impl Schedule {
         if let Some(kind) = self.last_kind {
             asked.retain(|it| last.type_of(&it.request).is_none_or(|own| own == kind));
         }
-        asked.extend(self.asks.iter().flatten().filter_map(|ask| match *ask {
+        let request = |ask: &Ask, earlier: &[Asked<_>]| match *ask {
             Ask::Request(example) => last.example(example),
-            Ask::Fresh(example) => last.fresh(example),
+            Ask::Fresh(example) => last.fresh(example, earlier),
             Ask::DoubleClick(example) => {
                 let asked = last.example(example)?;
                 Some(Asked { request: last.double_click(&asked.request)?, ..asked })
@@ -210,7 +225,11 @@ impl Schedule {
             }
             Ask::Rival(example) => last.rival(example),
             Ask::Procedure(nth, at) => last.procedure(nth, at),
-        }));
+        };
+        let first = asked.len();
+        for ask in self.asks.iter().flatten() {
+            asked.extend(request(ask, &asked[first..]));
+        }
     }
 
     /// The families that occur, each with its probability in a million.
@@ -229,8 +248,7 @@ impl Schedule {
         let mut episodes = self.episodes.iter().chain(&other.episodes);
         (&self.date, &self.constant_families, so_far(self))
             == (&other.date, &other.constant_families, so_far(other))
-            && (&self.random_families, &self.slow_motion)
-                == (&other.random_families, &other.slow_motion)
+            && (&self.random_families, &self.holds) == (&other.random_families, &other.holds)
             && episodes.all(|it| it.deviation().at() > Some(until))
     }
 }

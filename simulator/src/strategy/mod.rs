@@ -134,6 +134,12 @@ pub struct Workload {
     pub late_write_backs: Vec<u32>,
     /// The positions of the families that tear a change of a file, or let later ones overtake it.
     pub reorderings: Vec<u32>,
+    /// The positions of the families that let a node react late, so that its events meet.
+    pub delays: Vec<u32>,
+    /// The positions of the families that stop a node in good order.
+    pub stops: Vec<u32>,
+    /// The longest [stall](crate::execution::Holds::AtSyncs) of a disk, if the scenario allows any.
+    pub longest_stall: Option<Duration>,
     /// Number of the keys, if requests are transactions. Only those can be [rivals](crate::execution::Ask::Rival).
     pub keys_of_transactions: Option<u64>,
     /// Each request makes the data that it needs, as a flow does.

@@ -22,7 +22,6 @@ pub(super) fn is_application(system: &System, steps: &[Step]) -> bool {
     system.types() > 0 && has_stock_database(steps)
 }
 
-#[derive(Default)]
 pub(super) struct Roles {
     /// The clients talk to a server that syncs files. Its recovery is then the main subject of a test.
     pub(super) is_store: bool,

@@ -10,6 +10,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::Asked;
+use stormglass_simulator::internal::strategy::Operator as Searched;
 
 pub(crate) use self::health::{HEALTHY, HealthCheck};
 pub(crate) use self::progress::{EQUAL, FINISH, Progress};
@@ -95,12 +96,6 @@ impl Members {
 }
 
 impl Operators {
-    /// The operator that a request starts.
-    pub(crate) fn started_by(&self, request: &Request) -> Option<&Operator> {
-        let Request::Operator(name) = request else { return None };
-        self.all.iter().find(|it| it.name == name.0)
-    }
-
     /// The servers that are no members in some seeds.
     pub(crate) fn maybe_absent(&self) -> impl Iterator<Item = NodeId> {
         let leaving = self.all.iter().filter(|it| it.effect == Some(Effect::Leave));
@@ -121,16 +116,23 @@ impl Manifest {
         self.concurrent_clients().end + node.0
     }
 
-    /// One start of each operator, and of each `anytime` command, with its client and its node.
-    pub(crate) fn starts_of_operators(&self) -> Vec<(u32, NodeId, Request)> {
-        let start = |Operator { name, targets, effect, .. }: &Operator| {
-            let fits = |it: &&NodeId| Members::default().allow(&self.operators, *effect, **it);
-            let node = *targets.keys().find(fits)?;
-            Some((self.operating_client(node), node, Request::Operator(Text(name.clone()))))
+    /// One start of each operator, and of each `anytime` command, with its client.
+    pub(crate) fn starts_of_operators(&self) -> Vec<(u32, Request, Searched)> {
+        let start = |client, node, request: Request, affects_server, times| {
+            let name = format!("{request:?}");
+            (client, request, Searched { name, node, affects_server, times })
         };
-        let check = |node: NodeId| (node.0 - self.client_nodes().start, node, Request::Check);
+        let operator = |Operator { name, targets, effect, times, .. }: &Operator| {
+            let fits = |it: &&NodeId| Members::default().allow(&self.operators, *effect, **it);
+            let (node, request) =
+                (*targets.keys().find(fits)?, Request::Operator(Text(name.clone())));
+            Some(start(self.operating_client(node), node, request, effect.is_some(), *times))
+        };
+        let check = |node: NodeId| {
+            start(node.0 - self.client_nodes().start, node, Request::Check, false, 1)
+        };
         let checks = self.nodes_of(Role::Anytime).into_iter().map(check);
-        self.operators.all.iter().filter_map(start).chain(checks).collect()
+        self.operators.all.iter().filter_map(operator).chain(checks).collect()
     }
 
     /// Draws the starts of operators, and plans the comparisons after all other requests.

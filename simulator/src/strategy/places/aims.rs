@@ -9,7 +9,7 @@ use std::time::Duration;
 use stormglass_machine::internal::SearchState;
 use stormglass_machine::{NodeId, Rng, Sites};
 
-use crate::execution::SlowMotion;
+use crate::execution::Holds;
 use crate::steps::Tracker;
 use crate::strategy::PlacePlan;
 
@@ -39,7 +39,7 @@ pub struct Aims {
     /// Only a run that names its steps has one.
     pub tracker: Option<Tracker>,
     /// The holds of its schedule.
-    pub slow_motion: Option<SlowMotion>,
+    pub holds: Vec<(NodeId, Holds)>,
     /// The faults that each node may get, of [`Harm::all`].
     allowed: Vec<(NodeId, Harm)>,
 }
@@ -63,7 +63,7 @@ impl Aims {
             strikes: Vec::new(),
             follows_test: false,
             tracker: None,
-            slow_motion: None,
+            holds: Vec::new(),
             allowed,
         }
     }

@@ -30,8 +30,12 @@ pub trait LastRequests<M: Machine, G> {
     /// The request of a [schedule](crate::execution::Schedule).
     fn example(&self, example: Example) -> Option<Asked<M::Request>>;
 
-    /// The request of a [fresh](crate::execution::Ask::Fresh) example.
-    fn fresh(&self, _example: Example) -> Option<Asked<M::Request>> {
+    /// The request of a [fresh](crate::execution::Ask::Fresh) example, after the earlier ones of its schedule.
+    fn fresh(
+        &self,
+        _example: Example,
+        _earlier: &[Asked<M::Request>],
+    ) -> Option<Asked<M::Request>> {
         None
     }
 

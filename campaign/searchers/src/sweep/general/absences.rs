@@ -1,18 +1,18 @@
 //! The runs in which one member of a cluster stays away, while the others work, run their operators and restart.
 //!
 //! The member must then catch up from peers that have compacted their logs and lost their memory. The outages of seeds seldom
-//! nest in this way.
+//! nest in this way. A member whose disk stalls is only half away: it still hears the others, and its timers go on.
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::Cut;
 use stormglass_simulator::internal::execution::{Ask, Episode, Example, Schedule};
 use stormglass_simulator::internal::strategy::whole_millis;
 
-use crate::System;
 use crate::sweep::faults::DOWN;
 use crate::sweep::roles::Roles;
 use crate::sweep::trial::LEAD;
 use crate::sweep::waves::{Planned, Targets};
+use crate::{System, Target};
 
 /// The fault phase is so many times as long as usual, if the manifest allows that.
 const PHASES: u32 = 2;
@@ -21,7 +21,7 @@ const ROUNDS: u32 = 20;
 /// Each run has a start of its own, with other `[settings]`. Those often decide when a server compacts its log.
 const SEEDS_APART: u64 = 1_200;
 
-/// For each member, one run in which it is partitioned, and one in which it is down.
+/// For each member, one run in which it is partitioned, and one in which it is down. For each writer, one in which its disk stalls.
 pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec<Planned> {
     let extension = system.extension_until(system.warm_up + system.phase() * PHASES);
     let (phase, members) = (system.phase() + extension, &roles.members);
@@ -41,6 +41,13 @@ pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec
 
     let (target, mut runs) =
         (targets.add("a member stays away while the others restart"), Vec::new());
+    let mut plan = |episodes, holds, target: &Option<Target>| {
+        let schedule =
+            Schedule { asks: asks.clone(), episodes, extension, holds, ..Schedule::default() };
+        let mut run = Planned::of_schedule(schedule, target.clone());
+        run.spec.seed = runs.len() as u64 * SEEDS_APART;
+        runs.push(run);
+    };
     for &absent in members {
         // The restarts share the last third of the absence. They are kills, since a manifest may allow only one power failure at a time.
         let restart = |(node, nth): (&NodeId, u32)| {
@@ -52,13 +59,12 @@ pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec
         for absence in
             system.allowed(partition).into_iter().chain(system.crash(absent, leaves, lasts))
         {
-            let episodes = [absence].into_iter().chain(restarts.clone()).collect();
-            let schedule =
-                Schedule { asks: asks.clone(), episodes, extension, ..Schedule::default() };
-            let mut run = Planned::of_schedule(schedule, target.clone());
-            run.spec.seed = runs.len() as u64 * SEEDS_APART;
-            runs.push(run);
+            plan([absence].into_iter().chain(restarts.clone()).collect(), Vec::new(), &target);
         }
+    }
+    if let Some(stall) = system.stall(leaves, lasts) {
+        let target = targets.add("a disk stalls while the requests go on");
+        roles.writers.iter().for_each(|it| plan(Vec::new(), vec![(*it, stall)], &target));
     }
     runs
 }

@@ -7,9 +7,9 @@ use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
-use stormglass_simulator::internal::execution::{Ask, Episode, Example, Schedule, SlowMotion};
+use stormglass_simulator::internal::execution::{Ask, Episode, Example, Holds, Schedule};
 use stormglass_simulator::internal::strategy::places::Harm;
-use stormglass_simulator::internal::strategy::{time_in, whole_millis};
+use stormglass_simulator::internal::strategy::{Workload, time_in, whole_millis};
 use stormglass_simulator::{Clog, Cut, Pause};
 
 use super::store::Store;
@@ -34,6 +34,12 @@ const OPERATORS: u64 = 3;
 const CALLERS: u32 = 320;
 /// So many holds in a row fill a second.
 const HOLDS_PER_SECOND: u32 = 4;
+/// One in so many new threads begins late, if any does. The others must be on time to get ahead of it.
+const LATE_THREADS: u32 = 4;
+/// The odds of a graceful stop in a million. A node asks four times a second, so it stops about twice in a usual fault phase.
+const STOPS: u32 = 60_000;
+/// The highest odds of a delay in a million.
+const DELAYS: u32 = 120_000;
 /// The first round is below this number, so that the tests have different values.
 const FIRST_ROUNDS: u64 = 120;
 
@@ -243,34 +249,66 @@ impl<'d> Draft<'d> {
         (!all.is_empty()).then(|| self.rng.pick(&all).clone())
     }
 
-    fn slow_motion(&mut self) -> SlowMotion {
+    /// Holds the threads of the focus, or of all writers, at their rare calls.
+    fn slow_motion(&mut self) -> Vec<(NodeId, Holds)> {
         let (writers, only_files) = (&self.store.roles.writers, self.rng.below(2) == 0);
         // The holds of an operator or of a start must leave time for the rest of its work.
         let holds = self.system.phase().as_secs().clamp(1, 20) as u32 * HOLDS_PER_SECOND;
         let callers = (if only_files { CALLERS / 4 } else { CALLERS }) << self.rng.below(5);
-        let has_all = self.rng.below(3) == 0;
-        SlowMotion {
-            nodes: writers.iter().copied().filter(|it| has_all || *it == self.focus).collect(),
-            one_in: (callers / holds).max(1),
-            only_files,
+        // The start of an interpreter alone can take all holds, before its operator has reached the server.
+        let [has_all, in_commands] = [(); 2].map(|()| self.rng.below(3) == 0);
+        let holds =
+            Holds::AtRareCalls { one_in: (callers / holds).max(1), only_files, in_commands };
+        writers.iter().filter(|it| has_all || **it == self.focus).map(|it| (*it, holds)).collect()
+    }
+
+    /// Stalls the disk of the focus, for at least a quarter of the usual fault phase.
+    fn stall(&mut self) -> Option<(NodeId, Holds)> {
+        let (warm_up, phase) = (self.system.warm_up, self.system.phase());
+        let at = self.time_in(&(warm_up + phase / LEAD..warm_up + phase / 2));
+        let lasts = self.time_in(&(phase / 4..phase));
+        Some((self.focus, self.system.stall(at, lasts)?))
+    }
+
+    fn holds(&mut self) -> Vec<(NodeId, Holds)> {
+        let mut holds = Vec::from_iter((self.rng.below(5) == 0).then(|| self.stall()).flatten());
+        if self.rng.below(2) == 0 {
+            let late = Holds::AtStarts { one_in: LATE_THREADS };
+            holds.extend(self.store.roles.writers.iter().map(|it| (*it, late)));
         }
+        if self.is_slow {
+            holds.extend(self.slow_motion());
+        }
+        holds
+    }
+
+    /// The families that occur at random calls, each with its odds.
+    fn families(&mut self) -> Vec<(u32, u32)> {
+        let Workload { reorderings, delays, stops, .. } = &self.system.workload;
+        let [has_delays, has_stops] = [(); 2].map(|()| self.rng.below(4) == 0);
+        let reorderings = reorderings.iter().filter(|_| self.crashes == Crashes::Reorderings);
+        let all = reorderings.map(|it| (*it, 500_000));
+        let all = all.chain(delays.iter().filter(|_| has_delays).map(|it| (*it, DELAYS)));
+        let varied = all.map(|(family, most)| (family, most >> self.rng.below(5)));
+        varied.chain(stops.iter().filter(|_| has_stops).map(|it| (*it, STOPS))).collect()
     }
 
     /// Completes the schedule, whose last scene ends at a time.
     fn finish(mut self, end: Duration) -> Schedule {
-        let System { strategy, workload, .. } = self.system;
-        let slow_motion = self.is_slow.then(|| self.slow_motion());
-        let reorderings =
-            workload.reorderings.iter().filter(|_| self.crashes == Crashes::Reorderings);
-        let random_families = reorderings.map(|it| (*it, 500_000 >> self.rng.below(5))).collect();
+        let (holds, random_families) = (self.holds(), self.families());
         self.asks.sort_by_key(Ask::at);
         let asks = Some(self.asks);
-        let schedule = Schedule { asks, random_families, slow_motion, ..Schedule::default() };
+        let schedule = Schedule { asks, random_families, holds, ..Schedule::default() };
         let mut schedule = match self.crashes {
             Crashes::Losses => self.system.with_lossy_episodes(schedule, self.episodes),
             _ => Schedule { episodes: self.episodes, ..schedule },
         };
-        let needed = schedule.fit_episodes(strategy, self.system.latest());
-        Schedule { extension: self.system.extension_until(needed.max(end)), ..schedule }
+        let needed = schedule.fit_episodes(&self.system.strategy, self.system.latest());
+        let stalled = schedule.holds.iter().filter_map(|(_, it)| match *it {
+            Holds::AtSyncs { at, lasts } => Some(at + self.system.strategy.span_of_outage(lasts)),
+            _ => None,
+        });
+        let end = stalled.fold(needed.max(end), Duration::max);
+        Schedule { extension: self.system.extension_until(end), ..schedule }
     }
 }

@@ -2,9 +2,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
-use stormglass_simulator::internal::execution::{Ask, Episode, Schedule};
+use stormglass_simulator::internal::execution::{Ask, Episode, Holds, Schedule};
 use stormglass_simulator::internal::steps::{Action, Actor, Passage, Step, Way};
-use stormglass_simulator::internal::strategy::Operator;
+use stormglass_simulator::internal::strategy::{NodeFaults, Operator};
 use stormglass_simulator::{Faults, Outcome};
 
 use super::*;
@@ -136,4 +136,34 @@ fn a_fault_phase_of_a_fixed_length_has_all_scenes() {
         let phase = system.warm_up..=system.settings.storm;
         assert!(test.asks.iter().flatten().all(|it| phase.contains(&it.at())), "{test:?}");
     }
+}
+
+#[test]
+fn a_stall_needs_the_consent_of_the_scenario_and_ends_within_the_usual_fault_phase() {
+    let stalls = |longest_stall| {
+        let mut system = store(Faults::ALL);
+        system.workload.longest_stall = longest_stall;
+        let stall = |(_, holds)| match holds {
+            Holds::AtSyncs { at, lasts } => {
+                assert!(at >= system.warm_up && at + lasts <= system.settings.storm, "{holds:?}");
+                Some(lasts)
+            }
+            _ => None,
+        };
+        tests(&system).into_iter().flat_map(|it| it.holds).filter_map(stall).max()
+    };
+    let [short, long] = [1, 1_000].map(|it| Some(Duration::from_secs(it)));
+    assert_eq!([stalls(None), stalls(short)], [None, short]);
+    assert!(stalls(long) > short);
+}
+
+#[test]
+fn a_damaged_ledger_cannot_name_a_writer_that_does_not_exist() {
+    let mut system = store(Faults::ALL);
+    system.strategy.limits.nodes = vec![NodeFaults::ALL; 3];
+    let Made { mut observed, .. } = execute(true);
+    let mut unknown = observed.steps[1].clone();
+    unknown.id.node = NodeId(3);
+    observed.steps.push(unknown);
+    assert_eq!(Store::of(&system, &observed).map(|it| it.roles.writers), Some([DB].into()));
 }

@@ -4,6 +4,8 @@
 //! its passes of each place from the creation of its second thread, so a place and a number identify a preemption.
 //! Until then, the calls of its only thread are places of their own.
 
+mod draws;
+
 use std::collections::BTreeMap;
 use std::mem::{swap, take};
 use std::panic::RefUnwindSafe;
@@ -14,6 +16,8 @@ use std::time::Duration;
 use stormglass_machine::Time;
 use stormglass_machine::internal::mix;
 
+use self::draws::Pass;
+pub use self::draws::{Odds, Rule};
 use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 
@@ -29,8 +33,6 @@ const RETIRED: u32 = u32::MAX;
 
 /// Most preemptions that a seed draws between two starts of a node.
 const MOST: u32 = 64;
-/// The same for the sum of its holds.
-const MOST_HELD: Duration = Duration::from_secs(4);
 /// Number of calls of `sched_yield` that end a hold: the others probably wait for that thread.
 const MOST_YIELDS: u32 = 200;
 /// Most passes of an instruction that a plan [notes](Plan::notes_callers). A hold at a later pass would cost too many traps.
@@ -100,28 +102,6 @@ pub struct Breakpoint {
     pub place: PreemptionPoint,
 }
 
-/// The random preemptions of a seed at one kind of place.
-#[derive(Clone, Copy, Debug)]
-pub struct Odds {
-    /// The seed of the choices.
-    pub seed: u64,
-    /// One in so many passes is preempted.
-    pub one_in: u32,
-    /// Number of holds in ten preemptions. In the others, the thread gives way.
-    pub holds: u32,
-}
-
-/// The random holds at the rare callers of system calls.
-#[derive(Clone, Debug)]
-pub struct RareCallers {
-    /// The seed of the choices.
-    pub seed: u64,
-    /// The nth pass of a caller is held in one of n times so many cases.
-    pub one_in: u32,
-    /// The numbers of the only calls with holds.
-    pub calls: Option<Vec<u64>>,
-}
-
 /// Chooses the breakpoints of an executable file.
 pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefUnwindSafe>;
 
@@ -134,10 +114,8 @@ pub struct Plan {
     pub at_calls: Option<Odds>,
     /// Those of a search at instructions.
     pub in_code: Option<Odds>,
-    /// Those of a search that tries places. It holds a thread once at one in so many callers, however frequent they are.
-    pub by_caller: Option<Odds>,
-    /// Those of a run in slow motion. Several threads may be held at a time.
-    pub at_rare_callers: Option<RareCallers>,
+    /// Further holds of a search. Of those that hold a thread at a place, the first one counts.
+    pub rules: Vec<Rule>,
     /// Number of threads that belong to the simulation, and not to the program.
     pub helpers: usize,
     /// `None` if no thread is preempted at an instruction.
@@ -191,7 +169,7 @@ pub(crate) struct Preemptions {
     count: u32,
     held: Duration,
     yields: u32,
-    /// The earliest time of the next hold [by its caller](Plan::by_caller).
+    /// The earliest time of the next hold [by its caller](Rule::ByCaller).
     rests_until: Time,
     /// No thread stays held after this step.
     ends_holds: bool,
@@ -199,12 +177,6 @@ pub(crate) struct Preemptions {
     in_code: [Option<ThreadId>; 2],
     unreported: Option<Preempted>,
     callers: Callers,
-}
-
-/// The milliseconds of a hold at a caller, from 16 to 1,000, for two random bytes.
-fn length_of_hold(magnitude: u8, part: u8) -> u64 {
-    let longest = 1000_u64 >> (magnitude % 6);
-    longest - longest * u64::from(part) / 512
 }
 
 impl Kernel {
@@ -281,8 +253,7 @@ impl Kernel {
     pub fn may_preempt_at_calls(&self) -> bool {
         self.preemptions.plan.as_ref().is_some_and(|plan| {
             let is_random = plan.at_calls.is_some() && self.may_preempt();
-            let has_callers = plan.by_caller.is_some() || plan.at_rare_callers.is_some();
-            is_random || has_callers || !plan.listed.is_empty()
+            is_random || !plan.rules.is_empty() || !plan.listed.is_empty()
         })
     }
 
@@ -319,11 +290,10 @@ impl Kernel {
         if is_code && plan.notes_callers {
             self.preemptions.callers.entry((place, caller)).or_insert(nth);
         }
-        let hold = match (if is_code { plan.in_code } else { plan.at_calls }, plan.by_caller) {
-            (Some(odds), _) => self.draw(odds, place, nth)?,
-            (None, Some(odds)) => Some(self.draw_by_caller(odds, place.of_caller(caller))?),
-            (None, None) if plan.at_rare_callers.is_some() => Some(self.draw_rare(place, caller)?),
-            (None, None) => *plan.listed.get(&(place, nth))?,
+        let hold = match if is_code { plan.in_code } else { plan.at_calls } {
+            Some(odds) => self.draw(odds, place, nth)?,
+            None if plan.rules.is_empty() => *plan.listed.get(&(place, nth))?,
+            None => Some(self.draw_by_rules(Pass { thread, place, nth, caller })?),
         };
         Some(Preemption { thread, place, nth, hold })
     }
@@ -343,68 +313,6 @@ impl Kernel {
             *next = RETIRED;
         }
         !is_needed
-    }
-
-    /// Draws a preemption, with the milliseconds of a hold. A node has one of each kind at a time.
-    fn draw(&self, odds: Odds, place: PreemptionPoint, nth: u32) -> Option<Option<u64>> {
-        let (state, random) = (&self.preemptions, mix(mix(odds.seed ^ place.0) ^ u64::from(nth)));
-        if !random.is_multiple_of(odds.one_in.into()) || state.count >= MOST {
-            return None;
-        }
-        let [kind, magnitude, low, high, ..] = mix(random).to_le_bytes();
-        let holds = u32::from(kind) * 10 / 256 < odds.holds;
-        if self.preempted().any(|is_held| is_held == holds) {
-            return None;
-        }
-        if !holds {
-            return self.threads.next().map(|_| None);
-        }
-        let longest = 1000_u64 >> (magnitude % 10);
-        let milliseconds =
-            longest - u64::from(u16::from_le_bytes([low, high])) % longest.div_ceil(2);
-        (!self.runs_alone() && state.held < MOST_HELD).then_some(Some(milliseconds))
-    }
-
-    /// True if no other thread could act during a hold of the running one.
-    fn runs_alone(&self) -> bool {
-        self.threads.next().is_none() && !self.threads.has_waiting() && self.files.sharing.is_none()
-    }
-
-    /// Counts a pass of a caller. Returns the number of its passes.
-    fn count_caller(&mut self, caller: u64) -> u32 {
-        let passes = self.preemptions.passes.entry(PreemptionPoint::instruction(caller).0);
-        *passes.and_modify(|it| *it = it.saturating_add(1)).or_insert(1)
-    }
-
-    /// Draws the milliseconds of a hold at a [rare caller](Plan::at_rare_callers).
-    fn draw_rare(&mut self, place: PreemptionPoint, caller: u64) -> Option<u64> {
-        let RareCallers { seed, one_in, ref calls } =
-            *self.preemptions.plan.as_ref()?.at_rare_callers.as_ref()?;
-        let (call, caller) = (place.call()?.0, place.of_caller(caller));
-        calls.as_ref().is_none_or(|it| it.contains(&call)).then_some(())?;
-        let passes = u64::from(self.count_caller(caller));
-        let random = mix(mix(seed ^ caller) ^ passes);
-        let [magnitude, part, ..] = mix(random).to_le_bytes();
-        let is_useful = self.time() < self.preemptions.until && !self.runs_alone();
-        (is_useful && random.is_multiple_of(passes * u64::from(one_in)))
-            .then(|| length_of_hold(magnitude, part))
-    }
-
-    /// Draws the milliseconds of a hold at one of the first passes of a caller.
-    fn draw_by_caller(&mut self, odds: Odds, caller: u64) -> Option<u64> {
-        let (now, random) = (self.time(), mix(odds.seed ^ caller));
-        if !random.is_multiple_of(odds.one_in.into()) || now < self.preemptions.rests_until {
-            return None;
-        }
-        let [rarity, nth, magnitude, part, ..] = mix(random).to_le_bytes();
-        let (passes, state) = (self.count_caller(caller), &mut self.preemptions);
-        if passes != 1 + u32::from(nth) % (1 << (rarity % 5)) || state.held >= MOST_HELD {
-            return None;
-        }
-        let milliseconds = length_of_hold(magnitude, part);
-        // Otherwise the many callers in the start of a program would use up all holds.
-        state.rests_until = now + Duration::from_millis(2 * milliseconds);
-        Some(milliseconds)
     }
 
     /// Marks a thread as one of the simulation, which is never preempted.

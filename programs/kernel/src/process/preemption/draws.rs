@@ -1,0 +1,156 @@
+//! The random choice of preemptions in a search. A replay lists them instead.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use stormglass_machine::internal::mix;
+
+use super::{MOST, PreemptionPoint};
+use crate::calls::Sysno;
+use crate::{Kernel, ThreadId};
+
+/// The sum of the holds that a seed draws between two starts of a node.
+const MOST_HELD: Duration = Duration::from_secs(4);
+
+/// The random preemptions of a seed at one kind of place.
+#[derive(Clone, Copy, Debug)]
+pub struct Odds {
+    /// The seed of the choices.
+    pub seed: u64,
+    /// One in so many passes is preempted.
+    pub one_in: u32,
+    /// Number of holds in ten preemptions. In the others, the thread gives way.
+    pub holds: u32,
+}
+
+/// A way to choose holds at system calls. Several threads may be held at a time, except by their callers.
+#[derive(Clone, Debug)]
+pub enum Rule {
+    /// A thread is held once at one in so many callers, however frequent they are.
+    ByCaller(Odds),
+    /// The nth pass of a caller is held in one of n times so many cases.
+    AtRareCallers {
+        /// The odds of a first pass.
+        odds: Odds,
+        /// The numbers of the only calls with holds.
+        calls: Option<Vec<u64>>,
+        /// The commands that a test runs inside the node have holds, too.
+        in_commands: bool,
+    },
+    /// One in so many threads is held before its first call.
+    AtStarts(Odds),
+    /// Each sync that begins within these true times is held until their end.
+    AtSyncs(Range<Duration>),
+}
+
+/// A thread passes a place.
+#[derive(Clone, Copy)]
+pub(super) struct Pass {
+    pub(super) thread: ThreadId,
+    pub(super) place: PreemptionPoint,
+    /// Number of earlier passes of the place by the node.
+    pub(super) nth: u32,
+    /// It tells the uses of the place apart.
+    pub(super) caller: u64,
+}
+
+/// The milliseconds of a hold at a caller, from 16 to 1,000, for two random bytes.
+fn length_of_hold(magnitude: u8, part: u8) -> u64 {
+    let longest = 1000_u64 >> (magnitude % 6);
+    longest - longest * u64::from(part) / 512
+}
+
+impl Kernel {
+    /// Draws a preemption, with the milliseconds of a hold. A node has one of each kind at a time.
+    pub(super) fn draw(&self, odds: Odds, place: PreemptionPoint, nth: u32) -> Option<Option<u64>> {
+        let (state, random) = (&self.preemptions, mix(mix(odds.seed ^ place.0) ^ u64::from(nth)));
+        if !random.is_multiple_of(odds.one_in.into()) || state.count >= MOST {
+            return None;
+        }
+        let [kind, magnitude, low, high, ..] = mix(random).to_le_bytes();
+        let holds = u32::from(kind) * 10 / 256 < odds.holds;
+        if self.preempted().any(|is_held| is_held == holds) {
+            return None;
+        }
+        if !holds {
+            return self.threads.next().map(|_| None);
+        }
+        let longest = 1000_u64 >> (magnitude % 10);
+        let milliseconds =
+            longest - u64::from(u16::from_le_bytes([low, high])) % longest.div_ceil(2);
+        (!self.runs_alone() && state.held < MOST_HELD).then_some(Some(milliseconds))
+    }
+
+    /// True if no other thread could act during a hold of the running one.
+    fn runs_alone(&self) -> bool {
+        self.threads.next().is_none() && !self.threads.has_waiting() && self.files.sharing.is_none()
+    }
+
+    /// Counts a pass of a caller. Returns the number of its passes.
+    fn count_caller(&mut self, caller: u64) -> u32 {
+        let passes = self.preemptions.passes.entry(PreemptionPoint::instruction(caller).0);
+        *passes.and_modify(|it| *it = it.saturating_add(1)).or_insert(1)
+    }
+
+    /// Draws the milliseconds of a hold by the [rules](super::Plan::rules).
+    pub(super) fn draw_by_rules(&mut self, pass: Pass) -> Option<u64> {
+        let plan = self.preemptions.plan.clone()?;
+        let (caller, call) = (pass.place.of_caller(pass.caller), pass.place.call());
+        plan.rules.iter().find_map(|rule| match rule {
+            Rule::ByCaller(odds) => self.draw_by_caller(*odds, caller),
+            Rule::AtRareCallers { odds, calls, in_commands } => {
+                let (call, _) = call?;
+                let is_place = calls.as_ref().is_none_or(|it| it.contains(&call))
+                    && (*in_commands || !self.is_in_command(pass.thread));
+                let passes = is_place.then(|| self.count_caller(caller))?;
+                let [magnitude, part, ..] = self.draw_useful(*odds, (caller, passes), passes)?;
+                Some(length_of_hold(magnitude, part))
+            }
+            Rule::AtStarts(odds) => {
+                let is_first = !call?.1 && self.threads[pass.thread].last_calls == 0;
+                is_first.then_some(())?;
+                let [magnitude, part, ..] = self.draw_useful(*odds, (caller, pass.nth), 1)?;
+                Some(length_of_hold(magnitude % 2, part))
+            }
+            Rule::AtSyncs(times) => {
+                let syncs = [Sysno::fsync, Sysno::fdatasync].map(|it| (it.id() as u64, false));
+                let now = self.write_back.time.now;
+                let is_stalled = syncs.contains(&call?) && times.contains(&now) && self.may_hold();
+                is_stalled.then(|| ((times.end - now).as_millis() as u64).max(1))
+            }
+        })
+    }
+
+    /// False after the time in which threads can be held.
+    fn may_hold(&self) -> bool {
+        self.time() < self.preemptions.until
+    }
+
+    fn is_in_command(&self, thread: ThreadId) -> bool {
+        self.processes[self.process_of(thread)].inherited.command.is_some()
+    }
+
+    /// Random bytes for a pass of a caller, if a hold there has an effect, and wins against so many times the odds.
+    fn draw_useful(&self, odds: Odds, (caller, nth): (u64, u32), times: u32) -> Option<[u8; 8]> {
+        let random = mix(mix(odds.seed ^ caller) ^ u64::from(nth));
+        let wins = random.is_multiple_of(u64::from(times) * u64::from(odds.one_in));
+        (wins && self.may_hold() && !self.runs_alone()).then(|| mix(random).to_le_bytes())
+    }
+
+    /// Draws the milliseconds of a hold at one of the first passes of a caller.
+    fn draw_by_caller(&mut self, odds: Odds, caller: u64) -> Option<u64> {
+        let (now, random) = (self.time(), mix(odds.seed ^ caller));
+        if !random.is_multiple_of(odds.one_in.into()) || now < self.preemptions.rests_until {
+            return None;
+        }
+        let [rarity, nth, magnitude, part, ..] = mix(random).to_le_bytes();
+        let (passes, state) = (self.count_caller(caller), &mut self.preemptions);
+        if passes != 1 + u32::from(nth) % (1 << (rarity % 5)) || state.held >= MOST_HELD {
+            return None;
+        }
+        let milliseconds = length_of_hold(magnitude, part);
+        // Otherwise the many callers in the start of a program would use up all holds.
+        state.rests_until = now + Duration::from_millis(2 * milliseconds);
+        Some(milliseconds)
+    }
+}
