@@ -124,6 +124,21 @@ def loader(*_):
     return counter()
 
 
+def register(request, _):
+    """The flaw has room for only a few comparisons that succeed."""
+    counter()
+    kind, key = request["type"], request["key"]
+    if kind == "cas":
+        if lists.get(key) != request["from"]:
+            return {"type": "error", "code": 22}
+        commits.append(key)
+        if FLAW == "room" and len(commits) > 6:
+            os.abort()
+    if kind != "read":
+        lists[key] = request.get("to", request.get("value"))
+    return {"type": f"{kind}_ok", "value": lists.get(key)}
+
+
 def primary(*_):
     """Keeps the changes for its replica in memory. The flaw cannot resend more than a few from its file after a restart."""
     commits.append(count := counter())
@@ -171,6 +186,8 @@ def client():
             if "txn" in request:
                 _, *steps, is_done = [ask(link, it) for it in ["begin", *request["txn"], "commit"]]
                 answer = {"type": "txn_ok", "txn": steps} if is_done else {"type": "error", "code": 30}
+            elif "key" in request:
+                answer = ask(link, request)
             else:
                 answer = {"type": "add_ok", "value": ask(link, request["number"])}
                 if count := answer["value"]:
@@ -184,9 +201,9 @@ if os.path.exists("/new") and not os.path.exists("/log"):
     os.abort()
 if os.path.exists("/mark") and not os.path.getsize("/table"):
     os.abort()
-if ROLE in ("counter", "primary", "loader"):
+if ROLE in ("counter", "primary", "loader", "register"):
     open("/count", "a").close()
     os.sync()
 if ROLE == "loader":
-    _thread.start_new_thread(commits.append, ("loaded",))
+    _thread.start_new_thread(lambda: commits.append(os.path.getsize("/count")), ())
 globals()[ROLE]() if ROLE in ("client", "scan") else serve(globals()[ROLE])

@@ -189,7 +189,7 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
         let keys = format!("{ADDS}\noperators.scan = {{ in = 'db', run = '{run}' }}");
         with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys)
     });
-    let report = searched_with(&flawed, long_sweep(), 200);
+    let report = searched_with(&flawed, Extras { swept_runs: 2_000, ..long_sweep() }, 200);
     assert_logged(&flawed, &report, &["scan", "is held for"]);
     let log = std::fs::read_to_string(report.failures[0].log.as_ref().unwrap()).unwrap();
     let size = report.failures[0].shrunk.expect("it is shrunk");
@@ -208,6 +208,14 @@ fn a_stress_test_restarts_a_server_whose_thread_begins_late() {
     assert_logged(&flawed, &sampled(&flawed), &["\"seed\": 4800000", "SIGTERM", "is held for"]);
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_comparisons_of_a_stress_test_expect_its_earlier_writes() {
+    let keys = "clients.checker = 'store'\nclients.supports = ['cas']\nclients.operations = 1";
+    let flawed = with_clients(1, "register room", "'slow sync'", keys);
+    assert_logged(&flawed, &sampled(&flawed), &["\"seed\": 4800000", "SIGABRT"]);
 }
 
 #[test]

@@ -8,6 +8,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::internal::execution::{Ask, Episode, Example, Holds, Schedule};
+use stormglass_simulator::internal::steps::NOTICE;
 use stormglass_simulator::internal::strategy::places::Harm;
 use stormglass_simulator::internal::strategy::{Workload, time_in, whole_millis};
 use stormglass_simulator::{Clog, Cut, Pause};
@@ -36,8 +37,8 @@ const CALLERS: u32 = 320;
 const HOLDS_PER_SECOND: u32 = 4;
 /// One in so many new threads begins late, if any does. The others must be on time to get ahead of it.
 const LATE_THREADS: u32 = 4;
-/// The odds of a graceful stop in a million. A node asks four times a second, so it stops about twice in a usual fault phase.
-const STOPS: u32 = 60_000;
+/// The mean number of the graceful stops of a server, if it has any.
+const STOPS: u32 = 3;
 /// The highest odds of a delay in a million.
 const DELAYS: u32 = 120_000;
 /// The first round is below this number, so that the tests have different values.
@@ -66,6 +67,7 @@ struct Draft<'d> {
     focus: NodeId,
     crashes: Crashes,
     has_absences: bool,
+    has_stops: bool,
     is_slow: bool,
     /// The time from which each sender is probably free.
     free: Vec<Duration>,
@@ -119,6 +121,7 @@ impl<'d> Draft<'d> {
             focus,
             crashes: *rng.pick(&[Crashes::None, Kills, Kills, Losses, Losses, Reorderings]),
             has_absences: rng.below(2) == 0,
+            has_stops: rng.below(4) == 0,
             is_slow: rng.below(3) > 0,
             free: vec![Duration::ZERO; system.workload.senders as usize],
             round: rng.below(FIRST_ROUNDS) as u32,
@@ -256,7 +259,7 @@ impl<'d> Draft<'d> {
         let holds = self.system.phase().as_secs().clamp(1, 20) as u32 * HOLDS_PER_SECOND;
         let callers = (if only_files { CALLERS / 4 } else { CALLERS }) << self.rng.below(5);
         // The start of an interpreter alone can take all holds, before its operator has reached the server.
-        let [has_all, in_commands] = [(); 2].map(|()| self.rng.below(3) == 0);
+        let (in_commands, has_all) = (self.rng.below(2) == 0, self.rng.below(3) == 0);
         let holds =
             Holds::AtRareCalls { one_in: (callers / holds).max(1), only_files, in_commands };
         writers.iter().filter(|it| has_all || **it == self.focus).map(|it| (*it, holds)).collect()
@@ -272,7 +275,8 @@ impl<'d> Draft<'d> {
 
     fn holds(&mut self) -> Vec<(NodeId, Holds)> {
         let mut holds = Vec::from_iter((self.rng.below(5) == 0).then(|| self.stall()).flatten());
-        if self.rng.below(2) == 0 {
+        // A quick start is the only one that a late thread can miss, and a graceful stop leaves nothing to recover.
+        if self.has_stops || self.rng.below(3) == 0 {
             let late = Holds::AtStarts { one_in: LATE_THREADS };
             holds.extend(self.store.roles.writers.iter().map(|it| (*it, late)));
         }
@@ -285,12 +289,14 @@ impl<'d> Draft<'d> {
     /// The families that occur at random calls, each with its odds.
     fn families(&mut self) -> Vec<(u32, u32)> {
         let Workload { reorderings, delays, stops, .. } = &self.system.workload;
-        let [has_delays, has_stops] = [(); 2].map(|()| self.rng.below(4) == 0);
+        let has_delays = self.rng.below(4) == 0;
+        let chances = self.system.phase().div_duration_f64(NOTICE) as u32;
+        let stop = 1_000_000 / (chances / STOPS).max(1);
         let reorderings = reorderings.iter().filter(|_| self.crashes == Crashes::Reorderings);
         let all = reorderings.map(|it| (*it, 500_000));
         let all = all.chain(delays.iter().filter(|_| has_delays).map(|it| (*it, DELAYS)));
         let varied = all.map(|(family, most)| (family, most >> self.rng.below(5)));
-        varied.chain(stops.iter().filter(|_| has_stops).map(|it| (*it, STOPS))).collect()
+        varied.chain(stops.iter().filter(|_| self.has_stops).map(|it| (*it, stop))).collect()
     }
 
     /// Completes the schedule, whose last scene ends at a time.
