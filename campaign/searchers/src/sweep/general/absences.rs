@@ -21,8 +21,9 @@ const ROUNDS: u32 = 20;
 /// Each run has a start of its own, with other `[settings]`. Those often decide when a server compacts its log.
 const SEEDS_APART: u64 = 1_200;
 
-/// For each member, one run in which it is partitioned, and one in which it is down. For each writer, one in which its disk stalls.
-pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec<Planned> {
+/// For each member, one run in which it is partitioned, and one in which it is down. Apart from these, one for each writer in which its
+/// disk stalls.
+pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> [Vec<Planned>; 2] {
     let extension = system.extension_until(system.warm_up + system.phase() * PHASES);
     let (phase, members) = (system.phase() + extension, &roles.members);
     let leaves = system.warm_up + whole_millis(phase / LEAD);
@@ -39,15 +40,15 @@ pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec
         system.plain_operators().map(|it| system.start_of(it, leaves + whole_millis(lasts / 2)));
     let asks = (!system.workload.is_drawn).then(|| Vec::from_iter(requests.chain(operators)));
 
-    let (target, mut runs) =
-        (targets.add("a member stays away while the others restart"), Vec::new());
-    let mut plan = |episodes, holds, target: &Option<Target>| {
+    let planned = |(nth, (episodes, holds)), target: &Option<Target>| {
         let schedule =
             Schedule { asks: asks.clone(), episodes, extension, holds, ..Schedule::default() };
         let mut run = Planned::of_schedule(schedule, target.clone());
-        run.spec.seed = runs.len() as u64 * SEEDS_APART;
-        runs.push(run);
+        run.spec.seed = nth * SEEDS_APART;
+        run
     };
+    let (target, mut outages) =
+        (targets.add("a member stays away while the others restart"), Vec::new());
     for &absent in members {
         // The restarts share the last third of the absence. They are kills, since a manifest may allow only one power failure at a time.
         let restart = |(node, nth): (&NodeId, u32)| {
@@ -59,12 +60,13 @@ pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> Vec
         for absence in
             system.allowed(partition).into_iter().chain(system.crash(absent, leaves, lasts))
         {
-            plan([absence].into_iter().chain(restarts.clone()).collect(), Vec::new(), &target);
+            outages.push(([absence].into_iter().chain(restarts.clone()).collect(), Vec::new()));
         }
     }
-    if let Some(stall) = system.stall(leaves, lasts) {
-        let target = targets.add("a disk stalls while the requests go on");
-        roles.writers.iter().for_each(|it| plan(Vec::new(), vec![(*it, stall)], &target));
-    }
-    runs
+    let outages = (0..).zip(outages).map(|it| planned(it, &target)).collect();
+    let Some(stall) = system.stall(leaves, lasts) else { return [outages, Vec::new()] };
+    let target = targets.add("a disk stalls while the requests go on");
+    // These need no compacted log, so they can share the start of the sweep.
+    let stalls = roles.writers.iter().map(|it| (0, (Vec::new(), vec![(*it, stall)])));
+    [outages, stalls.map(|it| planned(it, &target)).collect()]
 }

@@ -183,7 +183,7 @@ impl General {
         let convoys = lists.get(1).and_then(|it| convoys::runs(system, it, targets));
         let mut shapes = vec![convoys.unwrap_or_default(), congestions(system, targets)];
         if is_store {
-            shapes.push(absences::runs(system, &roles, targets));
+            shapes.extend(absences::runs(system, &roles, targets));
             let maintenance = Maintenance::new(system, &lists, &self.operators);
             shapes.push(maintenance.series(targets));
             shapes.extend(
