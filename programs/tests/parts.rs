@@ -31,10 +31,12 @@ fn only_whole_names_of_preemptions_are_read() {
     );
     let held = "a thread is held for {12} ms before write";
     assert_eq!(parse(held), Some((PreemptionPoint::before(write), Some(12))));
+    assert_eq!(parse("a thread is held for {30000} ms before fsync").unwrap().1, Some(30_000));
     let in_code = |text| parse(&format!("a thread gives way at {text}")).unwrap().0;
     assert_ne!(in_code("instruction 3 of 17 in a::b"), in_code("instruction 3 of 18 in a::b"));
     for other in [
         "a thread is held for {0} ms before write",
+        "a thread is held for {1001} ms before it reads a clock",
         "a thread gives way before lunch",
         "a thread gives way at instruction 3 of 99999 in a::b",
         "a sync takes {3} ms ",

@@ -3,6 +3,7 @@
 mod decoders;
 mod files;
 mod headers;
+mod holds;
 mod manual;
 mod network;
 mod packets;

@@ -23,6 +23,8 @@ const ALONE_IS_HELD: &str = "the only thread is held for {} ms ";
 const SIDES: [&str; 2] = ["before ", "after "];
 const SITES: [&str; 2] = ["at instruction ", "at atomic operation "];
 const CLOCK: &str = "before it reads a clock";
+/// Most milliseconds of a hold between two instructions.
+const LONGEST_IN_CODE: u64 = 1_000;
 
 /// The place and the milliseconds of a hold in a name of a log. `None` if it names another fault.
 pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
@@ -37,13 +39,15 @@ pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
             (text, Some(HOLD_AT_CALL.described_as(IS_HELD).point().values_in(start)?[0]))
         }
     };
-    if text == CLOCK {
-        return Some((PreemptionPoint::CLOCK, hold));
-    }
     let call = |side| Some(text.strip_prefix(side)?.parse::<Sysno>().ok()?.id() as u64);
     let at_call =
         call(SIDES[0]).map(PreemptionPoint::before).or(call(SIDES[1]).map(PreemptionPoint::after));
-    Some((at_call.or_else(|| Some(parse_site(text)?.place()))?, hold))
+    let in_code = || match text {
+        _ if hold > Some(LONGEST_IN_CODE) => None,
+        CLOCK => Some(PreemptionPoint::CLOCK),
+        _ => Some(parse_site(text)?.place()),
+    };
+    Some((at_call.or_else(in_code)?, hold))
 }
 
 /// `at instruction 3 of 17 in bank::pay`.

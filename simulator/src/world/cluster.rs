@@ -127,6 +127,12 @@ impl<M: Machine> Cluster<M> {
         &self.knobs
     }
 
+    /// The first parameter of the fault that an `Event::Misbehaved` reports, such as the milliseconds of a hold.
+    #[doc(hidden)]
+    pub fn value_of_fault(&self) -> u64 {
+        self.last_fired.map_or(0, |fired| fired.values[0])
+    }
+
     /// Describes the fault that an `Event::Misbehaved` reports. `None` for a plain buggify point.
     #[doc(hidden)]
     pub fn fault_in_words(&self) -> Option<String> {

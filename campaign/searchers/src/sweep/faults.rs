@@ -14,7 +14,7 @@ use crate::System;
 pub(super) const DOWN: Duration = Duration::from_millis(100);
 /// The length of a silence. It outlasts the usual limits of 30 s, also if a program only polls for them.
 const SILENCE: Duration = Duration::from_secs(35);
-/// The longest hold of a thread that a log can name.
+/// The longest hold of a thread at one step.
 const LONGEST_HOLD: Duration = Duration::from_secs(1);
 /// Number of the repetitions of a fault: twice the usual size of a pool.
 const REPETITIONS: u32 = 20;

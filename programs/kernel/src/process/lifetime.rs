@@ -38,6 +38,7 @@ impl Kernel {
     pub(super) fn add_thread(&mut self, thread: Thread) -> ThreadId {
         let process = thread.process;
         let id = self.threads.create(thread);
+        self.threads[id].is_new = self.preemptions.is_active();
         self.processes[process].threads.push(id);
         self.check_threads();
         id

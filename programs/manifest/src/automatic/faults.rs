@@ -20,6 +20,9 @@ const HARMLESS: [Family; 5] = [
     Family::RANDOM_CHOICE,
 ];
 
+/// Only a stalled disk holds a thread for longer.
+const LONGEST_BRIEF_HOLD: Duration = Duration::from_secs(1);
+
 /// The faults of a run so far.
 #[derive(Default)]
 pub(super) struct Faults {
@@ -55,7 +58,7 @@ impl Faults {
             | Event::Late { by, .. }
             | Event::Slow { by, .. } => self.note(now + by),
             Event::Fated { .. } | Event::CutOff { .. } | Event::Disk { .. } => self.note(now),
-            Event::Misbehaved { node, site } => self.note_family(node, site, now),
+            Event::Misbehaved { node, site } => self.note_family(node, site, cluster),
             Event::Started { node } => {
                 self.stopping.remove(&node);
                 self.has_outage = cluster.has_outage();
@@ -86,10 +89,12 @@ impl Faults {
         }
     }
 
-    fn note_family(&mut self, node: NodeId, site: &str, now: Time) {
+    fn note_family(&mut self, node: NodeId, site: &str, cluster: &Cluster<Node>) {
+        let (now, hold) = (cluster.now(), Duration::from_millis(cluster.value_of_fault()));
         match NamedFault::read(site).map(|it| it.family) {
             Some(family) if HARMLESS.contains(&family) => return,
             // Only the preemptions of threads have no family.
+            None if hold > LONGEST_BRIEF_HOLD => return self.note(now + hold),
             None | Some(Family::SLOW_SYNC) => return self.note_stall(now, Duration::ZERO, None),
             Some(Family::GRACEFUL_STOP) => drop(self.stopping.insert(node)),
             // No packet shows its end.

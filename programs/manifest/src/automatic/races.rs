@@ -24,7 +24,7 @@ const BRIEF: Duration = Duration::from_millis(250);
 pub(super) enum Stall {
     #[default]
     None,
-    /// A hold of a thread is at most as long as the shortest timeout, and so counts as a moment.
+    /// A hold of a thread counts as a moment, unless it is longer than the shortest timeout.
     ///
     /// A late message has its sender and its receiver.
     One { begins: Time, ends: Time, link: Option<[NodeId; 2]> },

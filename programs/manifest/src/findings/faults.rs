@@ -11,7 +11,7 @@ use stormglass_simulator::{Cluster, Event};
 use super::witness::{Witness, broken};
 use crate::checkers::Node;
 
-/// A fault of a whole node hits its work within this time. It covers the longest hold of a thread.
+/// A fault of a whole node hits its work within this time. It covers each hold of a thread, except at a stalled disk.
 const NEAR: Duration = Duration::from_millis(1_100);
 
 impl Witness<'_> {

@@ -9,7 +9,7 @@ use crate::trace::actions::Verb;
 use crate::trace::entries::{Actor, Entry, EntryKind, Lasting, Span, Trace, Weight};
 use crate::trace::owners::SOON;
 
-/// The longest time for which a small fault holds a thread.
+/// The longest time for which a small fault holds a thread, except at a stalled disk.
 const LONGEST_HOLD: Duration = Duration::from_secs(1);
 
 /// Most steps of one piece of work. A loop that never pauses would lead back to the start.

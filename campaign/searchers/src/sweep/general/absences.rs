@@ -1,7 +1,7 @@
 //! The runs in which one member of a cluster stays away, while the others work, run their operators and restart.
 //!
 //! The member must then catch up from peers that have compacted their logs and lost their memory. The outages of seeds seldom
-//! nest in this way. A member whose disk stalls is only half away: it still hears the others, and its timers go on.
+//! nest in this way. A member whose disk stalls still receives messages, and its timers go on.
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::Cut;

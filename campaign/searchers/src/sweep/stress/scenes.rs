@@ -37,7 +37,7 @@ const CALLERS: u32 = 320;
 const HOLDS_PER_SECOND: u32 = 4;
 /// One in so many new threads begins late, if any does. The others must be on time to get ahead of it.
 const LATE_THREADS: u32 = 4;
-/// The mean number of the graceful stops of a server, if it has any.
+/// The odds of graceful stops give a server so many in a usual fault phase, even in a short one. Each stop takes time, so it has fewer.
 const STOPS: u32 = 3;
 /// The highest odds of a delay in a million.
 const DELAYS: u32 = 120_000;
@@ -112,6 +112,7 @@ impl<'d> Draft<'d> {
         let operated = starts.iter().map(|it| system.workload.operators[*it as usize].node);
         let all = writers.iter().chain(asked).chain(asked).copied().chain(operated);
         let focus = *rng.pick(&Vec::from_iter(all.filter(|it| writers.contains(it))));
+        let has_stops = rng.below(4) == 0;
         use Crashes::{Kills, Losses, Reorderings};
         Draft {
             system,
@@ -121,8 +122,9 @@ impl<'d> Draft<'d> {
             focus,
             crashes: *rng.pick(&[Crashes::None, Kills, Kills, Losses, Losses, Reorderings]),
             has_absences: rng.below(2) == 0,
-            has_stops: rng.below(4) == 0,
-            is_slow: rng.below(3) > 0,
+            has_stops,
+            // In slow motion, one start can take the whole fault phase.
+            is_slow: !has_stops && rng.below(4) > 0,
             free: vec![Duration::ZERO; system.workload.senders as usize],
             round: rng.below(FIRST_ROUNDS) as u32,
             asks: Vec::new(),
@@ -134,7 +136,8 @@ impl<'d> Draft<'d> {
     /// Adds a scene with up to so many requests, at the beginning of the time that is left. Returns its end, and the beginning of
     /// the next scene.
     fn scene(&mut self, requests: u64, left: Range<Duration>) -> (Duration, Duration) {
-        let longest = LONGEST_BURST / (1 << self.rng.below(if self.is_slow { 2 } else { 6 }));
+        let is_long = self.is_slow || self.has_stops;
+        let longest = LONGEST_BURST / (1 << self.rng.below(if is_long { 2 } else { 6 }));
         let longest = longest.max(self.usual_time() * ROUNDS).min(LONGEST_BURST);
         let burst = left.start..left.end.min(left.start + self.time_in(&(longest / 2..longest)));
         let operator = self.add_operators(&burst);
@@ -275,7 +278,7 @@ impl<'d> Draft<'d> {
 
     fn holds(&mut self) -> Vec<(NodeId, Holds)> {
         let mut holds = Vec::from_iter((self.rng.below(5) == 0).then(|| self.stall()).flatten());
-        // A quick start is the only one that a late thread can miss, and a graceful stop leaves nothing to recover.
+        // A start after a graceful stop is quick, so requests can overtake a late thread.
         if self.has_stops || self.rng.below(3) == 0 {
             let late = Holds::AtStarts { one_in: LATE_THREADS };
             holds.extend(self.store.roles.writers.iter().map(|it| (*it, late)));

@@ -23,7 +23,7 @@ pub struct Odds {
     pub holds: u32,
 }
 
-/// A way to choose holds at system calls. Several threads may be held at a time, except by their callers.
+/// A way to choose holds at system calls. Only the first one holds just one thread at a time.
 #[derive(Clone, Debug)]
 pub enum Rule {
     /// A thread is held once at one in so many callers, however frequent they are.
@@ -37,9 +37,9 @@ pub enum Rule {
         /// The commands that a test runs inside the node have holds, too.
         in_commands: bool,
     },
-    /// One in so many threads is held before its first call.
+    /// One in so many threads is held at its first call.
     AtStarts(Odds),
-    /// Each sync that begins within these true times is held until their end.
+    /// Each sync that begins in this interval of the true time is held until the interval ends.
     AtSyncs(Range<Duration>),
 }
 
@@ -96,6 +96,7 @@ impl Kernel {
     pub(super) fn draw_by_rules(&mut self, pass: Pass) -> Option<u64> {
         let plan = self.preemptions.plan.clone()?;
         let (caller, call) = (pass.place.of_caller(pass.caller), pass.place.call());
+        let is_new = std::mem::take(&mut self.threads[pass.thread].is_new);
         plan.rules.iter().find_map(|rule| match rule {
             Rule::ByCaller(odds) => self.draw_by_caller(*odds, caller),
             Rule::AtRareCallers { odds, calls, in_commands } => {
@@ -107,8 +108,7 @@ impl Kernel {
                 Some(length_of_hold(magnitude, part))
             }
             Rule::AtStarts(odds) => {
-                let is_first = !call?.1 && self.threads[pass.thread].last_calls == 0;
-                is_first.then_some(())?;
+                is_new.then_some(())?;
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, pass.nth), 1)?;
                 Some(length_of_hold(magnitude % 2, part))
             }

@@ -114,7 +114,7 @@ pub struct Plan {
     pub at_calls: Option<Odds>,
     /// Those of a search at instructions.
     pub in_code: Option<Odds>,
-    /// Further holds of a search. Of those that hold a thread at a place, the first one counts.
+    /// Further holds of a search. The first rule that draws a hold applies.
     pub rules: Vec<Rule>,
     /// Number of threads that belong to the simulation, and not to the program.
     pub helpers: usize,
@@ -177,6 +177,13 @@ pub(crate) struct Preemptions {
     in_code: [Option<ThreadId>; 2],
     unreported: Option<Preempted>,
     callers: Callers,
+}
+
+impl Preemptions {
+    /// True in a step in which threads can be preempted.
+    pub(crate) fn is_active(&self) -> bool {
+        self.plan.is_some()
+    }
 }
 
 impl Kernel {
