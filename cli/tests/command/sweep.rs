@@ -53,7 +53,11 @@ fn figure(report: &Value, name: &str) -> u64 {
 /// Asserts that the sweep finds a bug before any seed, with a log of these faults alone, which replays.
 #[track_caller]
 fn assert_found(bug: &str, signature: &str, faults: &[&str]) {
-    let folder = counter(bug);
+    assert_found_in(counter(bug), signature, faults);
+}
+
+#[track_caller]
+fn assert_found_in(folder: TempDir, signature: &str, faults: &[&str]) {
     let report = report(&folder, "--seeds 1 --sweep all --fail-fast -j1");
     let found = &report["failures"][0];
     assert_eq!((&report["seeds_run"], &report["passed"]), (&0.into(), &false.into()), "{report}");
@@ -79,8 +83,19 @@ fn a_lost_answer_shows_a_repeated_effect() {
 #[ignore = "slow"]
 fn a_held_request_shows_a_race_with_its_copy() {
     assert_found("race", "results are consistent", &["delayed"; 2]);
-    assert_found("busy", "SIGABRT", &["a sync takes {100} ms"]);
     assert_found("check", "SIGABRT", &["ms before mkdir"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stalled_disk_or_else_a_slow_sync_lets_requests_meet() {
+    assert_found("busy", "SIGABRT", &["ms before fsync"]);
+    let folder = counter("busy");
+    let path = folder.path().join("stormglass.toml");
+    let manifest = fs::read_to_string(&path).expect("it is a file");
+    let manifest = manifest.replace(r#""full disk""#, r#""full disk", "hold at call""#);
+    fs::write(path, manifest).expect("the folder is writable");
+    assert_found_in(folder, "SIGABRT", &["a sync takes {100} ms"]);
 }
 
 #[test]
