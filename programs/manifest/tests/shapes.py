@@ -170,10 +170,14 @@ def greeter(_, state):
 
 def scan():
     """An operator that scans the file of `counter`. The flaw copes with only one change of the file during a scan."""
-    sizes = set()
-    for _ in range(100):
+
+    def sizes_from(depth):
+        """The operator of a real store has hundreds of callers. `map` gives each level its own, by a deeper native stack."""
         with open("/count", "rb") as file:
-            sizes.add(len(file.read()))
+            size = len(file.read())
+        return {size}.union(*map(sizes_from, [depth - 1] if depth else []))
+
+    sizes = sizes_from(40)
     if FLAW == "once" and len(sizes) > 2:
         os.truncate("/count", 0)
 

@@ -180,7 +180,7 @@ fn a_thread_is_held_at_each_lock_of_a_stripped_program() {
     assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
 }
 
-/// No run with one hold shows the flaw. Its log begins with dozens of holds, of which it needs two.
+/// No run with one hold shows the flaw. Its log begins with dozens of deviations, and needs only two holds.
 #[test]
 #[ignore = "slow"]
 fn a_stress_test_holds_an_operator_twice_between_requests() {
@@ -189,11 +189,11 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
         let keys = format!("{ADDS}\noperators.scan = {{ in = 'db', run = '{run}' }}");
         with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys)
     });
-    let report = searched_with(&flawed, Extras { swept_runs: 2_000, ..long_sweep() }, 200);
+    let report = searched_with(&flawed, long_sweep(), 200);
     assert_logged(&flawed, &report, &["scan", "is held for"]);
     let log = std::fs::read_to_string(report.failures[0].log.as_ref().unwrap()).unwrap();
     let size = report.failures[0].shrunk.expect("it is shrunk");
-    assert!(log.contains("\"seed\": 4800000") && size.before.deviations > 50, "{report}");
+    assert!(log.contains("\"seed\": 4800000") && size.before.deviations > 24, "{report}");
     assert!(size.after.deviations <= 12, "{report}");
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");

@@ -203,9 +203,9 @@ impl Preemptor {
         let rng = &mut Rng::new(aims.seed, "holds", self.node.0.into());
         let mut odds = |one_in| Odds { seed: rng.next_u64(), one_in, holds: 10 };
         let rule = |(_, holds): &(NodeId, Holds)| match *holds {
-            Holds::AtRareCalls { one_in, only_files, in_commands } => {
+            Holds::AtRareCalls { one_in, only_files } => {
                 let calls = only_files.then(|| calls_on_files().collect());
-                Some(Rule::AtRareCallers { odds: odds(one_in), calls, in_commands })
+                Some(Rule::AtRareCallers { odds: odds(one_in), calls })
             }
             Holds::AtStarts { one_in } => Some(Rule::AtStarts(odds(one_in))),
             Holds::AtSyncs { at, lasts } => may_stall.then(|| Rule::AtSyncs(at..at + lasts)),

@@ -42,8 +42,6 @@ pub enum Holds {
         one_in: u32,
         /// Only the calls that can open, change or sync files have holds.
         only_files: bool,
-        /// The operators that run inside the node have holds, too.
-        in_commands: bool,
     },
     /// New threads and processes begin late.
     AtStarts {

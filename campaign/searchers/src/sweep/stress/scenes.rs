@@ -261,10 +261,8 @@ impl<'d> Draft<'d> {
         // The holds of an operator or of a start must leave time for the rest of its work.
         let holds = self.system.phase().as_secs().clamp(1, 20) as u32 * HOLDS_PER_SECOND;
         let callers = (if only_files { CALLERS / 4 } else { CALLERS }) << self.rng.below(5);
-        // The start of an interpreter alone can take all holds, before its operator has reached the server.
-        let (in_commands, has_all) = (self.rng.below(2) == 0, self.rng.below(3) == 0);
-        let holds =
-            Holds::AtRareCalls { one_in: (callers / holds).max(1), only_files, in_commands };
+        let holds = Holds::AtRareCalls { one_in: (callers / holds).max(1), only_files };
+        let has_all = self.rng.below(3) == 0;
         writers.iter().filter(|it| has_all || **it == self.focus).map(|it| (*it, holds)).collect()
     }
 

@@ -7,6 +7,8 @@ use stormglass_machine::internal::mix;
 
 use super::{MOST, PreemptionPoint};
 use crate::calls::Sysno;
+use crate::descriptors::Object;
+use crate::files::Handle;
 use crate::{Kernel, ThreadId};
 
 /// The sum of the holds that a seed draws between two starts of a node.
@@ -34,8 +36,6 @@ pub enum Rule {
         odds: Odds,
         /// The numbers of the only calls with holds.
         calls: Option<Vec<u64>>,
-        /// The commands that a test runs inside the node have holds, too.
-        in_commands: bool,
     },
     /// One in so many threads is held at its first call.
     AtStarts(Odds),
@@ -99,10 +99,10 @@ impl Kernel {
         let is_new = std::mem::take(&mut self.threads[pass.thread].is_new);
         plan.rules.iter().find_map(|rule| match rule {
             Rule::ByCaller(odds) => self.draw_by_caller(*odds, caller),
-            Rule::AtRareCallers { odds, calls, in_commands } => {
+            Rule::AtRareCallers { odds, calls } => {
                 let (call, _) = call?;
                 let is_place = calls.as_ref().is_none_or(|it| it.contains(&call))
-                    && (*in_commands || !self.is_in_command(pass.thread));
+                    && !self.is_command_without_data(pass.thread);
                 let passes = is_place.then(|| self.count_caller(caller))?;
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, passes), passes)?;
                 Some(length_of_hold(magnitude, part))
@@ -126,8 +126,15 @@ impl Kernel {
         self.time() < self.preemptions.until
     }
 
-    fn is_in_command(&self, thread: ThreadId) -> bool {
+    /// True if the running thread belongs to a command of the test that has no file of the node open. Its holds would only delay the
+    /// command, and the start of an interpreter alone would fill the fault phase with them.
+    fn is_command_without_data(&self, thread: ThreadId) -> bool {
+        let is_own_file = |object| match self.descriptors.get(object).object {
+            Object::File(file) => matches!(self.files.handle(file), Ok(Handle::Own(_))),
+            _ => false,
+        };
         self.processes[self.process_of(thread)].inherited.command.is_some()
+            && !self.descriptors.table.entries().any(|(_, entry)| is_own_file(entry.object))
     }
 
     /// Random bytes for a pass of a caller, if a hold there has an effect, and wins against so many times the odds.
