@@ -75,6 +75,11 @@ class Bug:
         return f"{self.kind}s-{self.half}" if self.kind in ("flow", "store") else self.half
 
     @property
+    def failures(self) -> list[str]:
+        """The alternatives of its signature."""
+        return self.signature.split("|")
+
+    @property
     def folders(self) -> list[Path]:
         return [SERVERS / self.example if self.example else HERE / (self.application or self.name), HERE / self.name]
 
@@ -119,14 +124,14 @@ def read_bugs() -> list[Bug]:
 
 def siblings(bug: Bug) -> list[Bug]:
     """The other bugs of an application that fail the same check. A campaign writes only one log for them all."""
-    return [it for it in read_bugs() if it.message and it.name != bug.name and (it.application, it.signature) == (bug.application, bug.signature)]
+    others = [it for it in read_bugs() if it.message and it.name != bug.name and it.application == bug.application]
+    return [it for it in others if set(it.failures) & set(bug.failures)]
 
 
 def known_defect(bug: Bug) -> str:
-    failures = bug.signature.split("|")
-    if not all(re.fullmatch(r"[\w ]+", it) for it in failures):
+    if not all(re.fullmatch(r"[\w ]+", it) for it in bug.failures):
         raise Unmeasured(f"{bug.name} has a `message`, so its `signature` must be plain texts with `|` between them")
-    keys = {"name": bug.name, "failure": failures, "output": bug.message}
+    keys = {"name": bug.name, "failure": bug.failures, "output": bug.message}
     return "\n[[known]]\n" + "".join(f"{key} = {json.dumps(text)}\n" for key, text in keys.items())
 
 
