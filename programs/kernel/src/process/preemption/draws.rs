@@ -102,7 +102,7 @@ impl Kernel {
             Rule::AtRareCallers { odds, calls } => {
                 let (call, _) = call?;
                 let is_place = calls.as_ref().is_none_or(|it| it.contains(&call))
-                    && !self.is_command_without_data(pass.thread);
+                    && !self.runs_command_without_data();
                 let passes = is_place.then(|| self.count_caller(caller))?;
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, passes), passes)?;
                 Some(length_of_hold(magnitude, part))
@@ -126,14 +126,14 @@ impl Kernel {
         self.time() < self.preemptions.until
     }
 
-    /// True if the running thread belongs to a command of the test that has no file of the node open. Its holds would only delay the
+    /// True if the running process belongs to a command of the test that has no file of the node open. Its holds would only delay the
     /// command, and the start of an interpreter alone would fill the fault phase with them.
-    fn is_command_without_data(&self, thread: ThreadId) -> bool {
+    fn runs_command_without_data(&self) -> bool {
         let is_own_file = |object| match self.descriptors.get(object).object {
             Object::File(file) => matches!(self.files.handle(file), Ok(Handle::Own(_))),
             _ => false,
         };
-        self.processes[self.process_of(thread)].inherited.command.is_some()
+        self.processes[self.processes.running].inherited.command.is_some()
             && !self.descriptors.table.entries().any(|(_, entry)| is_own_file(entry.object))
     }
 
