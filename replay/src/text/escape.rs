@@ -3,6 +3,9 @@
 /// Escapes all characters that are invisible or change the text around them: control characters,
 /// and those that have no width or reverse the direction of writing.
 pub fn shown(text: &str) -> String {
+    if text.bytes().all(|byte| matches!(byte, b' '..=b'~')) {
+        return text.to_owned();
+    }
     let mut safe = String::with_capacity(text.len());
     for letter in text.chars() {
         match misleads(letter) {
