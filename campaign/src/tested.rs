@@ -76,11 +76,15 @@ impl<'s> Tested<'s> {
         plan: Vec<Deviation>,
         fatal: Option<&FatalStep>,
     ) -> Option<Log> {
-        let log = world.log_of(seed, plan, fatal)?;
-        Some(Log { planted: self.planted.map(str::to_owned), ..log })
+        Some(self.named(world.log_of(seed, plan, fatal)?))
     }
 
-    /// The same for a run that has had this outcome. If another run is cancelled, the log has no story.
+    /// Adds the name of the planted bug to a log.
+    pub(crate) fn named(self, log: Log) -> Log {
+        Log { planted: self.planted.map(str::to_owned), ..log }
+    }
+
+    /// The log of a run that has had this outcome. If another run is cancelled, the log has no story.
     pub(crate) fn log_in_time(
         self,
         world: &dyn AnyWorld,
@@ -97,8 +101,7 @@ impl<'s> Tested<'s> {
         world: &dyn AnyWorld,
         (seed, plan, outcome): (u64, Vec<Deviation>, Outcome),
     ) -> Option<Log> {
-        let log = world.bare_log(seed, plan, outcome)?;
-        Some(Log { planted: self.planted.map(str::to_owned), ..log })
+        Some(self.named(world.bare_log(seed, plan, outcome)?))
     }
 }
 

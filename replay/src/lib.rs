@@ -118,7 +118,7 @@ pub mod internal {
     pub use crate::files::read::unicode;
     pub use crate::matching::repair::OtherSearch;
     pub use crate::matching::replay::is_story;
-    pub use crate::story::roles::Role;
+    pub use crate::story::clues::{Clues, Role};
     pub use crate::story::stored::SummaryStep;
     pub use crate::text::escape::{shown_line, shown_lines};
     pub use crate::text::github;

@@ -9,7 +9,7 @@ use stormglass_simulator::Failure;
 use super::context::Check;
 use crate::report::Found;
 use crate::search::{Confirmed, Reducer};
-use crate::shrink::FailingRun;
+use crate::shrink::{FailingRun, Leads};
 
 impl Check<'_> {
     /// Shrinks the failing run of a log, and returns the message of the test. A log in the folder of new logs is
@@ -32,7 +32,13 @@ impl Check<'_> {
         }
         let first =
             Confirmed { run, events: failure.event, run_time: Duration::ZERO, is_small: false };
-        Reducer::new(&campaign).reduce(world, &signature, (first, &[]), campaign.limit, &mut found);
+        Reducer::new(&campaign).reduce(
+            world,
+            &signature,
+            (first, &Leads::default()),
+            campaign.limit,
+            &mut found,
+        );
         let log = found.log.as_deref().unwrap_or(path);
         let uses = self.uses(&found, log, &self.page(log, found.summary.as_ref()));
         format!("{}\nAgain:\n{}{uses}", self.story(&found), self.replays(log))

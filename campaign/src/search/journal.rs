@@ -12,7 +12,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_replay::internal::as_list;
+use stormglass_replay::internal::{Clues, as_list};
 use stormglass_replay::{AnyWorld, Log, LogError, RawLog, without_copy, write_new, write_whole};
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Deviation, FatalStep, NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Signature};
@@ -61,6 +61,9 @@ struct State {
     /// The real time of one run of each of these logs, if a second run has confirmed it.
     #[serde(skip)]
     run_times: BTreeMap<Signature, Duration>,
+    /// The clues from those second runs.
+    #[serde(skip)]
+    clues: BTreeMap<Signature, Clues>,
     /// The harsh faults of their first logs.
     #[serde(skip)]
     harsh: BTreeSet<(Signature, Harsh)>,
@@ -233,18 +236,18 @@ impl<'o> Journal<'o> {
         let bare = self.scenario.bare_log(world, (seed, plan?.read(world)?.plan, outcome))?;
         print(self.write_first(world, (signature, hit), Some(&bare)));
         let watch = Stopwatch::start();
-        let log =
-            cancel::catch(|| self.scenario.log_of(world, seed, bare.deviations.clone(), None))?;
-        let is_same = |it: &Log| {
+        let again = cancel::catch(|| world.log_with_clues(seed, bare.deviations.clone()))?;
+        let is_same = |(it, _): &(Log, _)| {
             (it.expected.chain, it.signature()) == (bare.expected.chain, bare.signature())
         };
-        let Some(log) = log.filter(is_same) else {
+        let Some((log, clues)) = again.filter(is_same) else {
             self.withdraw(signature);
             print(self.write_first(world, (signature, hit), None));
             return None;
         };
         self.state().run_times.insert(signature.clone(), watch.elapsed());
-        self.improve(world, signature, seed, &log).ok().map(drop)
+        self.state().clues.insert(signature.clone(), clues);
+        self.improve(world, signature, seed, &self.scenario.named(log)).ok().map(drop)
     }
 
     /// A world for the first log of a failure, unless that has one or may get none. It starts the system anew, as a
@@ -449,7 +452,16 @@ impl<'o> Journal<'o> {
         self.state().run_times.get(signature).copied()
     }
 
-    /// Lowers that time to the time of a run from a kept start, as shrinking makes them.
+    /// Takes the clues of a failure's first log, if this process has them and the log is still that one.
+    pub(crate) fn take_clues(&self, signature: &Signature, log: &Log) -> Option<Clues> {
+        let is_of_log = |Clues { replayed, .. }: &Clues| {
+            (replayed.outcome.chain, replayed.matched.len())
+                == (log.expected.chain, log.deviations.len())
+        };
+        self.state().clues.remove(signature).filter(is_of_log)
+    }
+
+    /// Lowers the time of a run of a failure to the time of a run from a kept start, as shrinking makes them.
     pub(crate) fn note_run_time(&self, signature: &Signature, time: Duration) {
         self.state().run_times.entry(signature.clone()).and_modify(|it| *it = time.min(*it));
     }

@@ -17,7 +17,8 @@ use crate::limit::Limit;
 use crate::progress::note;
 use crate::report::Found;
 use crate::shrink::{
-    Effort, FailingRun, Interim, Runs, ShrunkLog, ShrunkSize, Size, expected_runs, smallest_run,
+    Effort, FailingRun, Interim, Leads, Runs, ShrunkLog, ShrunkSize, Size, expected_runs,
+    smallest_run,
 };
 use crate::words::counted;
 use crate::worker::{Reduced, ShrinkEnd, Shrinker};
@@ -74,13 +75,12 @@ impl<'r> Reducer<'r> {
         }
     }
 
-    /// Shrinks a failing run within a limit, writes its log, and completes `found`. `others` are further seeds of
-    /// the failure.
+    /// Shrinks a failing run within a limit, writes its log, and completes `found`.
     pub(crate) fn reduce(
         &mut self,
         world: &dyn AnyWorld,
         signature: &Signature,
-        (Confirmed { run: first, events, run_time, is_small }, others): (Confirmed, &[u64]),
+        (Confirmed { run: first, events, run_time, is_small }, leads): (Confirmed, &Leads),
         limit: Limit,
         found: &mut Found,
     ) {
@@ -117,7 +117,7 @@ impl<'r> Reducer<'r> {
         let shrunk = match &written {
             Some(log) if is_final(log) => None,
             _ => cancel::catch(|| {
-                self.shrink(world, (first, others, before), (attempts, &keep_going), &interim)
+                self.shrink(world, (first, leads, before), (attempts, &keep_going), &interim)
             }),
         };
         let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));
@@ -169,7 +169,7 @@ impl<'r> Reducer<'r> {
         let run = search_anew(world, &shrunk.log, results, &mut may_run)?;
         let left = self.campaign.options.shrink_attempts - size.attempts;
         let new = cancel::catch(|| {
-            self.shrink(world, (run, &[], size.before), (left, keep_going), interim)
+            self.shrink(world, (run, &Leads::default(), size.before), (left, keep_going), interim)
         });
         let (new, trouble) =
             new.unwrap_or_else(|| Some((interim.best(None, size.before)?, None)))?;
@@ -191,7 +191,7 @@ impl<'r> Reducer<'r> {
     fn shrink(
         &mut self,
         world: &dyn AnyWorld,
-        (first, others, before): (FailingRun, &[u64], Size),
+        (first, leads, before): (FailingRun, &Leads, Size),
         (attempts, keep_going): (u64, &dyn Fn() -> bool),
         interim: &Interim<'_>,
     ) -> Option<(ShrunkLog, Option<String>)> {
@@ -200,12 +200,12 @@ impl<'r> Reducer<'r> {
         let effort = Effort { only_removes: self.only_removes, cost, threads: options.jobs.get() };
         let watch = Stopwatch::start();
         let reduced =
-            self.shrinker.shrink(world, (&first, others), (attempts, effort), keep_going, interim);
+            self.shrinker.shrink(world, (&first, leads), (attempts, effort), keep_going, interim);
         reduced.and_then(|reduced| self.log_of(world, reduced, before, watch.elapsed())).or_else(
             || {
                 let budget = Budget::new(attempts).keep_going(keep_going);
                 let shrunk = Runs::with((scenario, world), effort, |runs| {
-                    smallest_run((scenario, runs), first, others, budget, interim)
+                    smallest_run((scenario, runs), first, leads, budget, interim)
                 });
                 Some((shrunk?, None))
             },

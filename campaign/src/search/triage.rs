@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_replay::internal::View;
+use stormglass_replay::internal::{Clues, View};
 use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
 use stormglass_searchers::Run;
 use stormglass_simulator::internal::{Excuse, cancel};
@@ -22,7 +22,7 @@ use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
 use crate::results::Hit;
-use crate::shrink::FailingRun;
+use crate::shrink::{FailingRun, Leads};
 use crate::tested::Tested;
 use crate::worker::{Launch, picture_of};
 
@@ -196,7 +196,7 @@ fn hidden_failure(
     }
     let own = Hit::new(found.seed, 0, String::new());
     complete(campaign, (&hidden, &own), limit, &mut found, |found| {
-        reducer.reduce(world, &hidden, (run, &[]), limit, found)
+        reducer.reduce(world, &hidden, (run, &Leads::default()), limit, found)
     });
     Some(found)
 }
@@ -232,21 +232,25 @@ fn write_page(scenario: Tested<'_>, found: &Found) {
     }
 }
 
-/// The run of a failure's first log, if that has confirmed its lowest seed. It saves two runs of programs. Those of
+/// The run of a failure's first log with its clues, if that has confirmed its lowest seed. It saves two runs of programs. Those of
 /// state machines are cheap, and are another chance to find nondeterminism.
 fn logged(
     campaign: &Campaign<'_>,
     world: &dyn AnyWorld,
     signature: &Signature,
     hit: &Hit,
-) -> Option<Confirmed> {
+) -> Option<(Confirmed, Option<Clues>)> {
     campaign.scenario.isolation()?;
     let (run_time, log) =
         (campaign.journal.run_time(signature)?, campaign.journal.read(world, signature)?);
     let is_same = (log.seed, log.expected.chain) == (hit.seed, hit.chain)
         && log.signature() == without_need(signature);
+    let clues = campaign.journal.take_clues(signature, &log);
     let run = FailingRun { seed: log.seed, plan: log.deviations };
-    is_same.then_some(Confirmed { run, events: log.expected.event, run_time, is_small: false })
+    is_same.then_some((
+        Confirmed { run, events: log.expected.event, run_time, is_small: false },
+        clues,
+    ))
 }
 
 /// Adds a failure, with a suspected need only if its log proves that.
@@ -306,9 +310,10 @@ pub(super) fn record_and_reduce(
     let has_one_fault =
         |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
     let is_small = campaign.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault);
-    if let Some(first) = logged(campaign, within_bounds, signature, hit) {
+    let leads = |clues| Leads { others: hit.others.clone(), clues };
+    if let Some((first, clues)) = logged(campaign, within_bounds, signature, hit) {
         let first = Confirmed { is_small, ..first };
-        return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);
+        return reducer.reduce(within_bounds, signature, (first, &leads(clues)), limit, found);
     }
     let (world, watch) = (&*options.world(scenario), Stopwatch::start());
     let recorded = hit.record(world);
@@ -339,7 +344,7 @@ pub(super) fn record_and_reduce(
     let run = FailingRun { seed: found.seed, plan };
     let first =
         Confirmed { run, events: recorded.outcome.events, run_time: watch.elapsed() / 2, is_small };
-    reducer.reduce(world, signature, (first, &hit.others), limit, found);
+    reducer.reduce(world, signature, (first, &leads(None)), limit, found);
 }
 
 /// Number of runs in which the first step that differs is looked for.

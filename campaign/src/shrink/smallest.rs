@@ -6,7 +6,9 @@
 
 use std::cell::Cell;
 
+use serde::{Deserialize, Serialize};
 use stormglass_machine::Rng;
+use stormglass_replay::internal::Clues;
 use stormglass_replay::most_events;
 use stormglass_shrinker::Budget;
 use stormglass_simulator::{Deviation, Outcome, Signature};
@@ -40,13 +42,22 @@ pub(crate) struct FailingRun {
     pub(crate) plan: Vec<Deviation>,
 }
 
-/// Shrinks a failing run, or a smaller one that fails in the same way. `others` are further seeds of the failure.
+/// The search's knowledge about a failure.
+#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+pub(crate) struct Leads {
+    /// Further seeds of the failure.
+    pub(crate) others: Vec<u64>,
+    /// The clues of the failing run, which save a run.
+    pub(crate) clues: Option<Clues>,
+}
+
+/// Shrinks a failing run, or a smaller one that fails in the same way.
 ///
 /// Returns nothing if the run does not fail.
 pub(crate) fn smallest_run(
     (scenario, runs): (Tested<'_>, &Runs<'_>),
     first: FailingRun,
-    others: &[u64],
+    Leads { others, clues }: &Leads,
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
@@ -57,7 +68,13 @@ pub(crate) fn smallest_run(
     // Even the first run may take so long that its worker is examined.
     observer.attempt(first.seed, &first.plan);
     if runs.only_removes {
-        return remove_only((scenario, runs), (first.seed, first.plan), budget, observer);
+        return remove_only(
+            (scenario, runs),
+            (first.seed, first.plan),
+            clues.clone(),
+            budget,
+            observer,
+        );
     }
     // Only a world beyond tolerance could record its other seeds, and a small budget is not worth dividing.
     if Deviation::goes_beyond(&first.plan) || !budget.half().allows(LEAST_PATIENCE) {

@@ -3,6 +3,7 @@
 use std::process::Command;
 
 use stormglass_campaign::{Found, Options, Report, campaign};
+use stormglass_replay::internal::Clues;
 use stormglass_replay::{RawLog, Simulate as _};
 use stormglass_simulator::internal::execution::{Plan, Spec};
 
@@ -217,6 +218,8 @@ fn faults_that_follow_their_anchors_make_the_same_run() {
         let run = |anchors| world.execute(&Spec::new(seed, Plan::Listed(&plan, anchors)));
         let first = run(vec![None; plan.len()]);
         assert_eq!(first, run(first.anchors.clone()));
+        let Clues { replayed, anchors, .. } = Clues::of(&*world, seed, &plan);
+        assert_eq!((replayed, &anchors), (first.clone().replayed(), &first.anchors));
         let faults = plan.iter().zip(first.anchors).filter(|it| it.1.is_some());
         anchored.extend(faults.filter_map(|it| it.0.fault_in_words()));
     }

@@ -5,8 +5,8 @@ use std::cell::RefCell;
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Kind as _;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::execution::{End, Further, RunSpec, Spec};
-use stormglass_simulator::internal::with_announcements;
+use stormglass_simulator::internal::execution::{End, Further, Plan, RunSpec, Spec};
+use stormglass_simulator::internal::{Anchors, with_announcements};
 use stormglass_simulator::{Deviation, Event, FatalStep, Outcome, Replayed};
 
 use crate::child::events::Reported;
@@ -110,7 +110,22 @@ impl Traced {
         digests: Option<&str>,
     ) -> Traced {
         let view = View::Trace(digests.map(str::to_owned));
-        let Executed { observed, seen } = runs.execute(&until.spec(seed, plan), &view);
+        Traced::from(runs.execute(&until.spec(seed, plan), &view))
+    }
+
+    /// Traces the whole run of a plan, and finds the anchors of its counted faults.
+    pub(crate) fn with_anchors(
+        runs: &dyn Executor,
+        seed: u64,
+        plan: &[Deviation],
+    ) -> (Traced, Anchors) {
+        let spec = Spec::new(seed, Plan::Listed(plan, vec![None; plan.len()]));
+        let mut executed = runs.execute(&spec, &View::Trace(None));
+        let anchors = std::mem::take(&mut executed.observed.anchors);
+        (Traced::from(executed), anchors)
+    }
+
+    fn from(Executed { observed, seen }: Executed) -> Traced {
         let Seen::Trace(traced) = seen else { unreachable!("the view has it") };
         let (trace, steps, inputs) = *traced;
         Traced { replayed: observed.replayed(), trace, steps, inputs }

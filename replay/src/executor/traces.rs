@@ -23,7 +23,8 @@ impl Traces {
 
     /// The result of a list whose whole run has been traced.
     pub(super) fn get(&self, spec: &RunSpec, view: &View) -> Option<Executed<String>> {
-        let key = key(spec).filter(|_| matches!(view, View::Outcome | View::Trace(_)))?;
+        let is_kept = matches!(view, View::Outcome | View::Trace(_)) && !spec.finds_anchors();
+        let key = key(spec).filter(|_| is_kept)?;
         let text = String::from_utf8(content(self.0.as_ref()?)?).ok()?;
         let read = |line: &str| serde_json::from_str(line.strip_prefix(&key)?).ok();
         let Executed { observed, seen } = text.lines().find_map(read)?;

@@ -9,6 +9,7 @@ use crate::matching::adapter::{Adaptations, adapt};
 use crate::matching::align::{Choice, Seeker, renamed};
 use crate::matching::drift::Drift;
 use crate::matching::verdict::{Verdict, verdict};
+use crate::story::clues::Clues;
 use crate::story::deviations::in_words;
 use crate::story::lines::{self, Form};
 use crate::story::timeline::Timeline;
@@ -196,8 +197,20 @@ impl dyn AnyWorld + '_ {
         fatal: Option<&FatalStep>,
     ) -> Option<Log> {
         self.retain_existing(&mut plan);
-        let Traced { replayed, trace, steps, inputs } =
-            self.trace(seed, &plan, Until::of(fatal), None);
+        let traced = self.trace(seed, &plan, Until::of(fatal), None);
+        self.log_of_traced(seed, plan, traced)
+    }
+
+    /// The log of a plan's run, and the clues for its shrinking from the same run.
+    #[doc(hidden)]
+    pub fn log_with_clues(&self, seed: u64, mut plan: Vec<Deviation>) -> Option<(Log, Clues)> {
+        self.retain_existing(&mut plan);
+        let (clues, traced) = Clues::with_trace(self, seed, &plan);
+        Some((self.log_of_traced(seed, plan, traced)?, clues))
+    }
+
+    fn log_of_traced(&self, seed: u64, plan: Vec<Deviation>, traced: Traced) -> Option<Log> {
+        let Traced { replayed, trace, steps, inputs } = traced;
         Some(Log {
             made_by: made_by(self.scenario(), &inputs),
             context: Some(Context::of(*self.scenario().nodes().start(), &plan, &steps)),

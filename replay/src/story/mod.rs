@@ -2,6 +2,7 @@
 
 pub(crate) mod causal_chain;
 pub(crate) mod changes;
+pub(crate) mod clues;
 pub(crate) mod decisive;
 pub(crate) mod deviations;
 mod effects;
@@ -12,7 +13,6 @@ pub(crate) mod needs;
 pub(crate) mod omitted;
 pub(crate) mod programs;
 pub(crate) mod repetition;
-pub(crate) mod roles;
 mod rounds;
 pub(crate) mod similar_runs;
 mod stop;

@@ -13,10 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::iter::{empty, from_fn};
 use std::time::Duration;
 
+use stormglass_replay::internal::{Clues, Role};
 use stormglass_replay::most_events;
 use stormglass_shrinker::Budget;
-use stormglass_simulator::Deviation;
 use stormglass_simulator::internal::Anchors;
+use stormglass_simulator::{Deviation, Outcome, Replayed};
 
 use self::guesses::{Item, List, cores, guesses, touched_by};
 use self::suspicion::Suspicion;
@@ -29,7 +30,7 @@ use crate::clock::Stopwatch;
 use crate::needs::Severity;
 use crate::tested::Tested;
 
-/// More requests than this are worth a run that shows their roles.
+/// So few requests are removed one by one, and get no roles.
 const FEW_REQUESTS: usize = 4;
 /// A summary runs a log of at most so many deviations without each of them.
 const FEW: usize = 10;
@@ -51,14 +52,15 @@ pub(crate) fn expected_runs(deviations: usize) -> u64 {
 pub(super) fn remove_only(
     (scenario, runs): (Tested<'_>, &Runs<'_>),
     (seed, plan): (u64, Vec<Deviation>),
+    clues: Option<Clues>,
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
     world.scenario().hooks().prepare_shrinking(seed);
-    let Made { outcome, matched, anchors, .. } =
-        Mode::Anchored(vec![None; plan.len()]).run(world, seed, &plan, u64::MAX);
-    let (signature, events) = (outcome.failure?.signature(), outcome.events);
+    let Clues { replayed: Replayed { outcome, matched }, anchors, roles } =
+        clues.unwrap_or_else(|| Clues::of(world, seed, &plan));
+    let (signature, events) = (outcome.failure.as_ref()?.signature(), outcome.events);
     let before = Size { deviations: plan.len(), events };
     let keep_going = || runs.is_below(100) && budget.allows(0);
     let failing = Failing::new(runs, (seed, &plan), &signature, observer);
@@ -69,14 +71,15 @@ pub(super) fn remove_only(
         most_events: most_events(events),
         best: items.enumerate().collect(),
         unused: (0..plan.len()).filter(|it| !matched[*it]).collect(),
+        outcome,
         passing: Vec::new(),
         attempts: 0,
     };
-    removal.run();
+    removal.run(&roles);
     let (plan, attempts) = (plan_of(&removal.best), removal.attempts);
     let log = match observer.needs_story() {
         true => scenario.log_of(world, seed, plan, None),
-        false => world.bare_log(seed, plan.clone(), world.replay(seed, &plan, u64::MAX).outcome),
+        false => world.bare_log(seed, plan, removal.outcome),
     }?;
     let (after, elapsed_s) = (Size::of(&log), watch.elapsed().as_secs_f64());
     let minimal = after.deviations == 0;
@@ -105,16 +108,19 @@ struct Removal<'r> {
     best: List,
     /// Its deviations that have not taken effect, such as the requests after the violation.
     unused: Vec<usize>,
+    /// The end of its run.
+    outcome: Outcome,
     /// The lists that have not failed.
     passing: Vec<List>,
     attempts: u64,
 }
 
 impl Removal<'_> {
-    fn run(&mut self) {
+    fn run(&mut self, roles: &[Option<Role>]) {
         // A forgotten connection that stayed could replace the cause of this failure.
         self.remove(&self.positions(|it| it.severity == Severity::Forgotten));
         if !self.keep_core() {
+            self.assign(roles);
             self.remove_in_groups();
         }
         if self.best.len() <= FEW {
@@ -151,23 +157,26 @@ impl Removal<'_> {
     }
 
     fn end_of_faults(&self) -> Duration {
-        Deviation::end_of_faults(&plan_of(&self.best), &self.failing.world.scenario().settings())
+        self.end_of_faults_in(&self.best)
+    }
+
+    fn end_of_faults_in(&self, list: &List) -> Duration {
+        Deviation::end_of_faults(&plan_of(list), &self.failing.world.scenario().settings())
+    }
+
+    /// Gives the requests their roles in the first run, unless they are few.
+    fn assign(&mut self, roles: &[Option<Role>]) {
+        if self.positions(Item::is_request).len() > FEW_REQUESTS {
+            self.best.iter_mut().for_each(|(position, item)| item.role = roles[*position]);
+        }
     }
 
     /// Adopts the first guess that fails.
     fn guess(&mut self) {
-        let (&Failing { world, seed, observer, .. }, plan) = (self.failing, plan_of(&self.best));
-        if self.positions(Item::is_request).len() > FEW_REQUESTS
-            && self.budget.allows(self.attempts)
-        {
-            self.attempts += 1;
-            observer.attempt(seed, &plan);
-            self.best
-                .values_mut()
-                .zip(world.roles(seed, &plan))
-                .for_each(|(it, role)| it.role = role);
-        }
-        let guesses = guesses(&without(&self.best, &self.unused), self.end_of_faults());
+        let used = without(&self.best, &self.unused);
+        let mut guesses = guesses(&used, self.end_of_faults());
+        // The unused deviations go with the next removal.
+        guesses.retain(|it| *it != used);
         for (nth, guess) in guesses.iter().enumerate() {
             if self.adopt(guess.clone(), &mut guesses[nth + 1..].iter().cloned()) {
                 break;
@@ -200,7 +209,11 @@ impl Removal<'_> {
     fn remove_faults(&mut self, decisive: Option<usize>) {
         let (kinds, mut suspicion) = (self.kinds_of_faults(), Suspicion::default());
         kinds.iter().for_each(|kind| suspicion.add(kind, 1.0 / kinds.len() as f64));
-        suspicion.retain(|it| Some(it) != decisive);
+        match decisive {
+            Some(decisive) => suspicion.retain(|it| it != decisive),
+            // The last round of single removals shows if even the last fault is needless.
+            None => suspicion.passes_without(kinds.concat()),
+        }
         if !self.remove_by(&mut suspicion, STALLED) {
             // A race may need most of its faults. The requests far from them are then the easier gain.
             let mut bystanders = Suspicion::default();
@@ -213,10 +226,21 @@ impl Removal<'_> {
 
     fn remove_requests(&mut self) {
         let mut suspicion = Suspicion::default();
-        self.requests_by_suspicion()
-            .iter()
-            .for_each(|(group, expected)| suspicion.add(group, *expected));
+        let groups @ [_, (last, _), ..] = &self.requests_by_suspicion();
+        groups.iter().for_each(|(group, expected)| suspicion.add(group, *expected));
+        suspicion.add(&self.idle_knobs(), 0.1);
+        // The last round of single removals shows if the failure needs none of the last requests.
+        suspicion.passes_without(last.clone());
         self.remove_by(&mut suspicion, usize::MAX);
+    }
+
+    /// The knobs that change neither the start nor any fault. A removal in the last round would repeat all runs of that round.
+    fn idle_knobs(&self) -> Vec<usize> {
+        let mut knobs = self
+            .positions(|it| matches!(&it.deviation, Deviation::Knob(it) if it.changes_only_end()));
+        let last = self.time_of_faults().map(|it| *it.end());
+        knobs.retain(|it| last < Some(self.end_of_faults_in(&without(&self.best, &[*it]))));
+        knobs
     }
 
     /// Groups of requests, each with the number of them that the failure probably needs. The first meets no fault.
@@ -328,6 +352,7 @@ impl Removal<'_> {
         let plan = plan_of(&self.best);
         observer.fails(seed, &plan, &outcome);
         observer.better(seed, &plan);
+        self.outcome = outcome;
         true
     }
 }

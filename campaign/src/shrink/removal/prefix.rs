@@ -84,7 +84,7 @@ impl Removal<'_> {
     }
 
     /// The time from the beginning of the first fault to the end of the last one.
-    fn time_of_faults(&self) -> Option<RangeInclusive<Duration>> {
+    pub(super) fn time_of_faults(&self) -> Option<RangeInclusive<Duration>> {
         let spans = self.best.values().filter(|it| !it.is_request()).filter_map(Item::span);
         spans.reduce(|all, it| *all.start().min(it.start())..=*all.end().max(it.end()))
     }

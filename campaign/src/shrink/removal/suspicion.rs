@@ -105,4 +105,14 @@ mod tests {
         }
         assert_eq!(sizes, [1, 1, 2, 4, 8, 4]);
     }
+
+    #[test]
+    fn the_last_one_of_a_needed_set_costs_no_run() {
+        let mut suspicion = Suspicion::default();
+        suspicion.add(&[0, 1], 0.1);
+        suspicion.passes_without(vec![0, 1]);
+        assert_eq!(suspicion.next_removal(), Some(vec![1]));
+        suspicion.retain(|it| it == 0);
+        assert_eq!(suspicion.next_removal(), None);
+    }
 }
