@@ -42,6 +42,7 @@ pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::{MILLISECOND, leaves_room, time_in, whole_millis};
 pub use self::timing::LONGEST_EXTENSION;
+use crate::faults::parameters;
 use crate::{Deviation, Settings};
 
 /// The rules by which the seeds of a scenario choose their faults.
@@ -242,6 +243,16 @@ impl Strategy {
     pub fn site_kind(&self, deviation: &Deviation) -> Option<SiteKind> {
         let Deviation::Site(fault) = deviation else { return None };
         self.read_site?(&fault.site)
+    }
+
+    /// The time for which a deviation holds a thread. The only parameter of a hold is its milliseconds.
+    pub fn length_of_hold(&self, deviation: &Deviation) -> Option<Duration> {
+        let (Deviation::Site(fault), SiteKind::Preemption(_)) =
+            (deviation, self.site_kind(deviation)?)
+        else {
+            return None;
+        };
+        Some(Duration::from_millis(parameters(&fault.site).next()?.1))
     }
 
     /// False for the workload and the configuration of a run.

@@ -6,6 +6,7 @@
 //! Counted faults follow their [anchors](stormglass_simulator::internal::Anchor), so that a removal does not move them.
 
 mod guesses;
+mod holds;
 mod prefix;
 mod suspicion;
 
@@ -126,7 +127,7 @@ impl Removal<'_> {
         if self.best.len() <= FEW {
             // The summary needs the last round of these runs, too, and a log has no anchors.
             self.best.values_mut().for_each(|item| item.anchor = None);
-            while self.remove_each() {}
+            while self.remove_each() || self.replace_holds() {}
         }
     }
 
@@ -149,7 +150,7 @@ impl Removal<'_> {
         self.remove_earlier_requests();
         self.remove_requests();
         self.remove(&self.positions(|it| matches!(it.deviation, Deviation::Clock(_))));
-        while self.best.len() > FEW && self.remove_each() {}
+        while self.best.len() > FEW && (self.remove_each() || self.replace_holds()) {}
     }
 
     fn positions(&self, is_wanted: impl Fn(&Item) -> bool) -> Vec<usize> {
