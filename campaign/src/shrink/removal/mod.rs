@@ -1,4 +1,4 @@
-//! Removes deviations from a failing run, and keeps the times of the others.
+//! Removes deviations from a failing run, and keeps the times of the others unless a move allows a removal.
 //!
 //! Most runs of a whole shrinking come after its last removal, and only make times earlier and shorter. If each run
 //! takes a second, a campaign leaves those to `shrink LOG`.
