@@ -190,6 +190,7 @@ pub mod reports {
         Found, Novelty, Omission, Recovery, Report, Scope, SeedSet, ShrunkSize, Size, SweptShare,
         Symptoms, Trend, compare,
     };
+    pub use stormglass_simulator::GapKind;
 }
 
 /// The `Log` of a failure: its file, its replay, its story and its explanation.

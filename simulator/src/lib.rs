@@ -89,6 +89,7 @@ pub use checks::coverage::Seeds;
 pub use checks::distribution::Distribution;
 pub use checks::fatal::FatalStep;
 pub use checks::findings::Findings;
+pub use checks::gap::GapKind;
 pub use checks::linearizable::UNDECIDED;
 pub use checks::oracle::{NOT_DETERMINISTIC, ORACLES, Oracle};
 #[doc(hidden)]

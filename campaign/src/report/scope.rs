@@ -24,6 +24,9 @@ pub struct Scope {
     pub dropped_requests: Vec<Omission>,
     /// The promises that no run has checked.
     pub unchecked: Vec<Omission>,
+    /// The rows and columns whose differences were accepted as a correct design.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub excused: Vec<Omission>,
     /// The lines of `accept` that have hidden no finding.
     pub unused_accepts: Vec<String>,
     /// The executables whose threads can be preempted only at system calls.
@@ -97,7 +100,8 @@ impl Scope {
                     scope.unchecked.push(Omission { name, reason });
                 }
                 ScopePart::Accepts if lacks(ScopePart::Matched) => scope.unused_accepts.push(name),
-                ScopePart::Doubt if !scope.warnings.contains(&name) => scope.warnings.push(name),
+                ScopePart::Excused => scope.excused.push(Omission { name, reason }),
+                ScopePart::Gap(_) if !scope.warnings.contains(&name) => scope.warnings.push(name),
                 ScopePart::WithoutSites => scope.without_sites.push(name),
                 _ => {}
             }
@@ -130,6 +134,7 @@ impl fmt::Display for Scope {
             ("not compared, since", &self.left_out),
             ("not replayed, since", &self.dropped_requests),
             ("not checked, since", &self.unchecked),
+            ("excused, since", &self.excused),
         ] {
             write_groups(out, heading, all.iter().map(|it| (&it.reason, &it.name)))?;
         }

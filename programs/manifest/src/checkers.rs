@@ -291,7 +291,10 @@ impl Checkers {
                     "WARNING: the data cannot be read after the faults, and are not compared",
                     1,
                 );
-                counters.raise(ScopePart::Doubt.of("some runs have not compared their data", ""));
+                counters.raise(
+                    stormglass_simulator::GapKind::Other
+                        .of("some runs have not compared their data", ""),
+                );
                 counters.raise(ScopePart::LeftOut.of("the data of some runs", problem));
             }
         };

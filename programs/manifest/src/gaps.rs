@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_kernel::Segment;
 use stormglass_machine::{Effect, NodeId};
-use stormglass_simulator::internal::{CounterKind, ScopePart};
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event};
 
 use crate::checkers::Node;
@@ -19,7 +19,7 @@ const SAFE_METHODS: [&str; 4] = ["GET", "HEAD", "OPTIONS", "TRACE"];
 /// Reports a gap that does not depend on the run, so that swept runs and single seeds show it, too.
 pub(crate) fn warn(counters: &mut Counters, gap: &str) {
     counters.raise(CounterKind::Warning(gap));
-    counters.raise(ScopePart::Doubt.of(gap, ""));
+    counters.raise(stormglass_simulator::GapKind::Other.of(gap, ""));
 }
 
 /// The use that a run has made of its servers.

@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use serde::{Deserialize, Serialize};
+use super::gap::GapKind;
 
 /// The beginning of the names of the counters of [tolerated](stormglass_machine::CaughtPanic::Tolerated) panics.
 pub const TOLERATED_PANICS: &str = "panics and exits";
@@ -60,7 +60,7 @@ pub enum CounterKind<'n> {
 }
 
 /// The meaning of an item of a [scope](CounterKind::Scope).
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ScopePart {
     /// Data that are compared. The detail is their store.
     Compared,
@@ -76,14 +76,16 @@ pub enum ScopePart {
     Accepts,
     /// This line has hidden a finding of the run.
     Matched,
-    /// An event of the run that weakens the verdict.
-    Doubt,
+    /// Data whose difference a checker has accepted as a correct design. The detail is the reason.
+    Excused,
+    /// A place at which the search or a checker has given up. The detail is the remedy, or empty.
+    Gap(GapKind),
     /// An executable that has no instruction at which a thread can be preempted.
     WithoutSites,
 }
 
 impl ScopePart {
-    const NAMES: [(Self, &str); 9] = [
+    const NAMES: [(Self, &str); 10] = [
         (Self::Compared, "compared"),
         (Self::LeftOut, "left out"),
         (Self::Dropped, "dropped"),
@@ -91,9 +93,16 @@ impl ScopePart {
         (Self::Checked, "checked"),
         (Self::Accepts, "accepts"),
         (Self::Matched, "matched"),
-        (Self::Doubt, "doubt"),
+        (Self::Excused, "excused"),
+        (Self::Gap(GapKind::Other), "doubt"),
         (Self::WithoutSites, "without sites"),
     ];
+
+    /// All parts, with their names in counters. A gap has the name of its kind.
+    fn all() -> impl Iterator<Item = (Self, &'static str)> {
+        let gaps = GapKind::NAMES.map(|(kind, name)| (Self::Gap(kind), name));
+        Self::NAMES.into_iter().chain(gaps)
+    }
 
     /// The counter of an item.
     pub fn of<'n>(self, name: &'n str, detail: &'n str) -> CounterKind<'n> {
@@ -161,7 +170,7 @@ impl<'n> CounterKind<'n> {
                 .find_map(with)?
         } else if let Some(rest) = name.strip_prefix(SCOPE) {
             let (part, rest) = rest.split_once(": ")?;
-            let (part, _) = ScopePart::NAMES.into_iter().find(|it| it.1 == part)?;
+            let (part, _) = ScopePart::all().find(|(_, name)| *name == part)?;
             let (name, detail) = rest.strip_suffix(']')?.rsplit_once(" [")?;
             Self::Scope { part, name, detail }
         } else if let Some(signature) = name.strip_prefix(SWEPT_FAILURE) {
@@ -206,7 +215,7 @@ impl fmt::Display for CounterKind<'_> {
             Self::Sweep(figure) => write!(out, "{SWEEP}{figure}"),
             Self::SweptFailure(signature) => write!(out, "{SWEPT_FAILURE}{signature}"),
             Self::Scope { part, name, detail } => {
-                let (_, part) = ScopePart::NAMES[*part as usize];
+                let (_, part) = ScopePart::all().find(|(it, _)| it == part).ok_or(fmt::Error)?;
                 write!(out, "{SCOPE}{part}: {name} [{}]", detail.replace(" [", "["))
             }
         }

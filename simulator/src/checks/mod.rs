@@ -8,6 +8,7 @@ pub(crate) mod deadlock;
 pub(crate) mod distribution;
 pub(crate) mod fatal;
 pub(crate) mod findings;
+pub(crate) mod gap;
 pub(crate) mod lasso;
 pub(crate) mod linearizable;
 pub(crate) mod liveness;

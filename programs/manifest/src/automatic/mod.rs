@@ -117,8 +117,10 @@ impl Warnings {
             counters.add(&format!("WARNING: an automatic check finds `{name}`"), 1);
         }
         for name in &self.later_mild {
-            counters
-                .raise(ScopePart::Doubt.of(&format!("a run has a further warning: {name}"), ""));
+            counters.raise(
+                stormglass_simulator::GapKind::Other
+                    .of(&format!("a run has a further warning: {name}"), ""),
+            );
         }
     }
 }

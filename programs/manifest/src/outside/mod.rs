@@ -14,7 +14,7 @@ use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
 use stormglass_process::Executable;
 use stormglass_process::internal::{Key, Peers, Rules, Service, ServicePlan};
-use stormglass_simulator::internal::{CounterKind, ScopePart};
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Violation};
 
 use self::node::Server;
@@ -220,6 +220,9 @@ pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
         }
     }
     counts.iter().for_each(|(name, count)| counters.add(name, *count));
-    server.mismatches().iter().for_each(|it| counters.raise(ScopePart::Doubt.of(it, "")));
+    server
+        .mismatches()
+        .iter()
+        .for_each(|it| counters.raise(stormglass_simulator::GapKind::Other.of(it, "")));
     server.problems.iter().for_each(|problem| counters.raise(CounterKind::Warning(problem)));
 }
