@@ -390,6 +390,7 @@ impl Scheduler {
                 held,
                 stress_tests,
                 claims,
+                gaps,
             } = it.searcher.coverage();
             all.coverage.requests = all.coverage.requests.max(requests);
             all.coverage.unlisted += unlisted;
@@ -400,6 +401,7 @@ impl Scheduler {
                 .iter()
                 .for_each(|it| all.unsettled.entry(it.request).or_default()[0] += it.to_come);
             all.coverage.claims.extend(claims);
+            all.coverage.gaps.extend(gaps);
             all.weights[1] += weight_to_come;
             it.add_to(&mut all);
         }

@@ -1,5 +1,7 @@
 //! The interface of a search.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use stormglass_simulator::internal::execution::{End, Observed, RunSpec};
 use stormglass_simulator::internal::steps::{Repetition, StepFault, Way};
@@ -156,6 +158,9 @@ pub struct Coverage {
     pub stress_tests: u64,
     /// The types of requests whose sweep is reduced.
     pub claims: Vec<Claim>,
+    /// The places at which it has given up, as names of the counters of [gaps](stormglass_simulator::GapKind).
+    #[serde(default)]
+    pub gaps: BTreeSet<String>,
 }
 
 /// The effects of a type of request, and the faults that they get.

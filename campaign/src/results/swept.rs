@@ -135,7 +135,7 @@ impl SweptPart {
         let fact = |(name, runs, total)| (name, Tally { runs, total, most: total });
         figures
             .chain(failing)
-            .chain(self.scope.iter().map(|it| (it.clone(), 1, 1)))
+            .chain(self.scope.union(&it.coverage.gaps).map(|name| (name.clone(), 1, 1)))
             .map(fact)
             .collect()
     }
