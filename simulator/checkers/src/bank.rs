@@ -3,10 +3,10 @@ use std::time::Duration;
 
 use stormglass_history::History;
 use stormglass_machine::{Machine, NodeId, Rng};
-use stormglass_simulator::internal::Judged;
+use stormglass_simulator::internal::{CounterKind, Judged};
 use stormglass_simulator::{
-    Checker, Cluster, Event, Holds, LoggedRequest, Plain, Property, Reply, Scenario, Verdict,
-    Violation,
+    Checker, Cluster, Event, GapKind, Holds, LoggedRequest, Plain, Property, Reply, Scenario,
+    Verdict, Violation,
 };
 
 use crate::internal::{Answer, Definition, Draw, LastRead, Request};
@@ -227,6 +227,17 @@ impl Definition for OfBank {
                 ". If the system skips a transfer for a low balance, it must answer with an error";
         }
         Err(Violation::new(detail).shown_by([last.latest]))
+    }
+
+    fn gap(&self, history: &History<Request, Answer>) -> Option<CounterKind<'static>> {
+        let unknown = history.calls().iter().filter(|call| {
+            let is_transfer = matches!(call.operation, Request::Transfer { .. });
+            is_transfer && call.may_have_happened() && call.result().is_none()
+        });
+        let text =
+            "some runs have too many transfers of unknown outcome to check the last balances";
+        let gap = GapKind::Undecided.of(text, "let the clients send fewer requests");
+        (unknown.count() > MOST_UNKNOWN).then_some(gap)
     }
 }
 

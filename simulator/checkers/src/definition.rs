@@ -10,7 +10,7 @@ use std::sync::Arc;
 use stormglass_history::{Call, CallId, History};
 use stormglass_machine::{Kind as _, Rng};
 use stormglass_simulator::Verdict;
-use stormglass_simulator::internal::Judged;
+use stormglass_simulator::internal::{CounterKind, Judged};
 
 use crate::internal::{
     Answer, Keys, OfBank, OfCounter, OfIdentifiers, OfSet, OfStore, OfStream, OfTransactions,
@@ -148,6 +148,11 @@ pub trait Definition: Debug + Send + Sync + RefUnwindSafe {
     /// A change that is missing.
     fn shows_changes(&self, _read: &LastRead<'_>) -> Verdict {
         Ok(())
+    }
+
+    /// The gap of a run with this history, if the checker cannot judge its last reads.
+    fn gap(&self, _history: &History<Request, Answer>) -> Option<CounterKind<'static>> {
+        None
     }
 }
 

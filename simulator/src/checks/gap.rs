@@ -32,7 +32,7 @@ pub enum GapKind {
     Unsimulated,
     /// A checker has accepted a difference that it cannot judge.
     Excused,
-    /// A gap without a kind, as stored by an earlier release.
+    /// A gap that fits no other kind, or that an earlier release has stored.
     Other,
 }
 

@@ -11,7 +11,7 @@ use stormglass_machine::Machine;
 use crate::checks::counter_kind::CounterKind;
 use crate::checks::property::{Verdict, Violation};
 use crate::faults::{RequestOf, span_in_words};
-use crate::{Counters, Scenario, World};
+use crate::{Counters, GapKind, Scenario, World};
 
 /// Counter of histories that could not be checked within the bounds.
 pub const UNDECIDED: &str = "histories too hard to judge within the bounds";
@@ -60,6 +60,14 @@ impl<S: Scenario> World<'_, S> {
     #[doc(hidden)]
     pub fn judged(&self) -> Judged<'_, RequestOf<S>, <S::Machine as Machine>::Response> {
         Judged { history: self.history(), undecided: &self.undecided }
+    }
+
+    /// Raises the gap of a run whose history could not be checked.
+    pub(crate) fn count_undecided(&self, counters: &mut Counters) {
+        if self.undecided.get() > 0 {
+            let text = "the history of the clients could not be checked in some runs";
+            counters.raise(GapKind::Undecided.of(text, "let the clients send fewer requests"));
+        }
     }
 
     /// Counts the operations of clients by outcome, and the histories that could not be checked.
@@ -121,10 +129,15 @@ impl<Q, A> Judged<'_, Q, A> {
                     .shown_by(calls.map(|call| judged[call.index()])))
             }
             Answer::GaveUp(_) => {
-                self.undecided.set(self.undecided.get() + 1);
+                self.give_up();
                 Ok(())
             }
         }
+    }
+
+    /// Notes that a checker has used up its budget without a verdict on this history.
+    pub fn give_up(&self) {
+        self.undecided.set(self.undecided.get() + 1);
     }
 }
 

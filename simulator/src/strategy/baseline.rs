@@ -6,7 +6,6 @@ use stormglass_history::Outcome as CallOutcome;
 
 use super::Profile;
 use crate::checks::counter_kind::CounterKind;
-use crate::checks::panic;
 use crate::execution::{Plan, Spec, Underway};
 use crate::faults::RequestOf;
 use crate::{Counters, Deviation, Outcome, Scenario, Watch, World};
@@ -20,6 +19,9 @@ pub struct Baseline {
     pub failing_plan: Option<String>,
     /// The [gaps](CounterKind::Warning) that it shows.
     pub warnings: Vec<String>,
+    /// The [reasons](CounterKind::Unjudged) why its checks have seen nothing.
+    #[serde(default)]
+    pub unjudged: Vec<String>,
     /// Facts that may explain its failure, each with its remedy.
     pub hints: Vec<String>,
     /// Number of the requests of the fault phase with an unknown outcome.
@@ -77,9 +79,8 @@ impl<S: Scenario> World<'_, S> {
             return None;
         }
         let (outcome, mut counters) = (self.outcome(), Counters::default());
-        // Each seed reports a panic in the counters.
-        let _ = panic::caught(|| self.scenario.counters(self, &mut counters));
-        let warnings = counters.iter().filter_map(|(name, _)| CounterKind::of(name).warning());
+        self.count_checks(&mut counters);
+        let kinds = || counters.iter().map(|(name, _)| CounterKind::of(name));
         // The last requests have checkers of their own, and a final check may wait for late work.
         let heal = self.cluster.heal.as_nanos();
         let calls = self.history().calls().iter().filter(|it| it.invoked.nanoseconds <= heal);
@@ -88,7 +89,8 @@ impl<S: Scenario> World<'_, S> {
         Some(Baseline {
             failing_plan: outcome.failure.is_some().then(json).flatten(),
             outcome,
-            warnings: warnings.map(str::to_owned).collect(),
+            warnings: kinds().filter_map(CounterKind::warning).map(str::to_owned).collect(),
+            unjudged: kinds().filter_map(CounterKind::unjudged).map(str::to_owned).collect(),
             hints: Vec::new(),
             unanswered: unanswered.count() as u64,
         })

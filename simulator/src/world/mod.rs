@@ -44,7 +44,7 @@ use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
 use crate::world::cluster::Cluster;
 use crate::world::run_hash::Chain;
-use crate::{KnownFailure, Signature};
+use crate::{GapKind, KnownFailure, Signature};
 
 /// Runs the cluster of a scenario, one seed after the other.
 ///
@@ -287,12 +287,22 @@ impl<'s, S: Scenario> World<'s, S> {
         self.moment_began = self.events;
     }
 
+    /// Adds the scenario's counters of the last run, and the gaps of its checks.
+    pub(crate) fn count_checks(&self, counters: &mut Counters) {
+        if let Err((place, _)) = panic::caught(|| self.scenario.counters(self, counters)) {
+            counters
+                .add(&format!("runs that were not counted to the end, by a panic at {place}"), 1);
+            let text = format!("the counters of some runs are missing, after a panic at {place}");
+            counters.raise(GapKind::Unchecked.of(&text, ""));
+        }
+        self.count_undecided(counters);
+    }
+
     /// The names of the counters that describe the scope of the last run. Only programs have any.
     pub(crate) fn scope_of_run(&self) -> Vec<String> {
         let mut counters = Counters::default();
         if self.scenario.hooks().strategy().is_some() {
-            // Each seed reports a panic in the counters.
-            let _ = panic::caught(|| self.scenario.counters(self, &mut counters));
+            self.count_checks(&mut counters);
         }
         let is_of_scope = |name: &&str| matches!(CounterKind::of(name), CounterKind::Scope { .. });
         counters.iter().map(|(name, _)| name).filter(is_of_scope).map(str::to_owned).collect()
@@ -308,10 +318,7 @@ impl<'s, S: Scenario> World<'s, S> {
     #[doc(hidden)]
     pub fn count_run(&mut self) {
         let mut counters = std::mem::take(&mut self.counters);
-        if let Err((place, _)) = panic::caught(|| self.scenario.counters(self, &mut counters)) {
-            counters
-                .add(&format!("runs that were not counted to the end, by a panic at {place}"), 1);
-        }
+        self.count_checks(&mut counters);
         let refused = self.cluster.ids().filter(|node| self.cluster.refused(*node)).count();
         counters.add(REFUSED, refused as u64);
         for (name, count) in &self.tolerated {

@@ -120,7 +120,12 @@ impl Store {
                 };
                 return linearizable(&world.judged(), request, result);
             }
-            Consistency::Sequential => sequential::check(&calls::<M, S>(world)),
+            Consistency::Sequential => {
+                sequential::search(&calls::<M, S>(world)).unwrap_or_else(|| {
+                    world.judged().give_up();
+                    Ok(())
+                })
+            }
             Consistency::Causal => causal::check(&calls::<M, S>(world)),
         };
         result.map_err(Into::into)

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Call, Operation};
 
-/// Largest number of states of the search. A history that needs more passes.
+/// Largest number of states of the search.
 const MOST_STATES: usize = 20_000;
 
 /// The operations that have taken effect, and the values after them.
@@ -18,8 +18,8 @@ struct State {
 }
 
 /// Looks for one order of all operations that contains those of each client in its order, such that
-/// each read returns the latest write.
-pub fn check(calls: &[Call]) -> Result<(), String> {
+/// each read returns the latest write. Returns nothing if the search needs too many states.
+pub fn search(calls: &[Call]) -> Option<Result<(), String>> {
     let clients: BTreeSet<u32> = calls.iter().map(|call| call.client).collect();
     let of = |client| calls.iter().filter(move |call| call.client == client && call.is_complete);
     let queues: Vec<Vec<&Call>> = clients.iter().map(|client| of(*client).collect()).collect();
@@ -47,10 +47,10 @@ pub fn check(calls: &[Call]) -> Result<(), String> {
             state.done[client] += 1;
         }
         if queues.iter().zip(&state.done).all(|(queue, done)| queue.len() == *done) {
-            return Ok(());
+            return Some(Ok(()));
         }
         if seen.len() >= MOST_STATES {
-            return Ok(());
+            return None;
         }
         if !seen.insert(state.clone()) {
             continue;
@@ -80,14 +80,14 @@ pub fn check(calls: &[Call]) -> Result<(), String> {
     let next = queues.iter().enumerate().find_map(|(client, queue)| {
         queue.get(furthest.done.get(client).copied().unwrap_or_default())
     });
-    Err(match next {
+    Some(Err(match next {
         Some(Call { client, operation, read, .. }) => {
             format!(
                 "no order of all operations explains {operation:?} -> {read:?} of client {client}"
             )
         }
         None => "no order explains the operations".to_owned(),
-    })
+    }))
 }
 
 /// True if a client has read the value of a write. Each write has another value.
@@ -109,6 +109,17 @@ impl State {
 mod tests {
     use super::super::tests::{maybe, read, two_orders, write};
     use super::*;
+
+    fn check(calls: &[Call]) -> Result<(), String> {
+        search(calls).expect("the history is small")
+    }
+
+    #[test]
+    fn a_history_with_too_many_orders_has_no_verdict() {
+        let writes = (0..16).map(|client| write(client, client.into(), 10));
+        let impossible = [write(16, 16, 10), read(16, 16, None)];
+        assert_eq!(search(&Vec::from_iter(writes.chain(impossible))), None);
+    }
 
     #[test]
     fn a_read_may_be_old() {
