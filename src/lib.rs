@@ -187,8 +187,8 @@ pub mod campaigns {
 pub mod reports {
     pub use stormglass_campaign::{
         Between, Change, Changes, Compared, Coverage, Earlier, EarlierFailure, EarlierReports,
-        Found, Novelty, Omission, Recovery, Report, Scope, SeedSet, ShrunkSize, Size, SweptShare,
-        Symptoms, Trend, compare,
+        Found, Gap, Novelty, Omission, Recovery, Report, Scope, SeedSet, ShrunkSize, Size,
+        SweptShare, Symptoms, Trend, compare,
     };
     pub use stormglass_simulator::GapKind;
 }

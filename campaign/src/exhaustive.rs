@@ -10,14 +10,15 @@ use stormglass_replay::{
 };
 use stormglass_shrinker::{Bound, Budget, Exhausted, Run, Space};
 use stormglass_simulator::internal::cancel;
-use stormglass_simulator::{Deviation, Outcome};
+use stormglass_simulator::{Deviation, GapKind, Outcome};
 
 use crate::clock::Stopwatch;
 use crate::progress::Counting;
 use crate::registry::Runnable;
+use crate::report::Gap;
 use crate::shrink::{DeviationItem, exhaust};
 use crate::tested::Tested;
-use crate::words::file_name;
+use crate::words::{counted, file_name};
 
 /// The runs that [`SmallWorld::exhaust`] tries, in the smallest cluster of a scenario.
 #[derive(Clone, Debug)]
@@ -59,6 +60,9 @@ pub struct Certificate {
     pub elapsed_s: f64,
     /// A failing run with the fewest faults.
     pub counterexample: Option<Counterexample>,
+    /// The reasons why a search without a counterexample shows less than it seems to, the largest first.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub gaps: Vec<Gap>,
 }
 
 /// A failing run of a [`SmallWorld`].
@@ -125,6 +129,7 @@ impl SmallWorld {
             requests: Vec::new(),
             families: BTreeMap::new(),
             known: 0,
+            has_network_fault: false,
             failed: None,
             progress: Counting::new(self.progress),
         };
@@ -135,12 +140,14 @@ impl SmallWorld {
             return Err(ExhaustError::OnlyKnownDefects);
         }
         let found = found.map(|(faults, _)| faults);
+        let nodes = *scenario.nodes().start();
         Ok(Certificate {
+            gaps: if found.is_none() { lists.gaps(nodes) } else { Vec::new() },
             none_below: found.as_ref().map_or(sizes, Vec::len),
             counterexample: found
                 .map(|faults| lists.write(scenario, &faults, budget, out))
                 .transpose()?,
-            nodes: *scenario.nodes().start(),
+            nodes,
             requests: lists.requests.len(),
             families: lists.families.into_values().filter(|name| self.has(name)).collect(),
             lists: candidates,
@@ -163,6 +170,8 @@ struct Lists<'w> {
     /// The name of each variant that was a candidate.
     families: BTreeMap<u32, String>,
     known: u64,
+    /// A fault of the network was a candidate of a chosen family.
+    has_network_fault: bool,
     /// The outcome of the best list that fails.
     failed: Option<Outcome>,
     progress: Counting,
@@ -193,6 +202,23 @@ impl<'w> Lists<'w> {
             Some(name) => Err(ExhaustError::Family { name: name.clone(), offered }),
             None => Ok(()),
         }
+    }
+
+    /// The gaps of a search in a cluster of this size that has found no failure.
+    fn gaps(&self, nodes: u32) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        if nodes > 1 && self.small.faults > 0 && !self.has_network_fault {
+            let remedy = match self.small.families.is_empty() {
+                true => "choose a seed, requests or a time with which the nodes send messages",
+                false => "add a family such as `message`",
+            };
+            gaps.push(Gap::new(GapKind::Unfaulted, "no fault of the network was tried", remedy));
+        }
+        if self.known > 0 {
+            let text = format!("{} ended early with a known defect", counted(self.known, "run"));
+            gaps.push(Gap::new(GapKind::Unchecked, text, ""));
+        }
+        gaps
     }
 
     fn plan(&self, faults: &[DeviationItem<'w>]) -> Vec<Deviation> {
@@ -263,8 +289,15 @@ impl<'w> Space<DeviationItem<'w>> for Lists<'w> {
                     self.families.entry(offer.variant()).or_insert_with(|| family(world, offer)),
                 )
         });
+        self.has_network_fault |= offers.iter().any(is_of_network);
         offers.into_iter().map(|deviation| DeviationItem { deviation, world }).collect()
     }
+}
+
+/// True for a fault of messages or of links.
+fn is_of_network(fault: &Deviation) -> bool {
+    use Deviation::*;
+    matches!(fault, Message(_) | Cut(_) | Clog(_) | Throttle(_) | SlowLink(_) | Plane(_))
 }
 
 /// The violation and the deviations of a log: a summary that takes no run.

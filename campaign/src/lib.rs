@@ -100,14 +100,14 @@ pub use registry::{
 };
 pub use report::{
     Between, BugRow, Change, Changes, Compared, Earlier, EarlierFailure, EarlierReports, Found,
-    Novelty, Omission, Recovery, Report, Scope, SweptShare, Trend, compare,
+    Gap, Novelty, Omission, Recovery, Report, Scope, SweptShare, Trend, compare,
     explains as chance_explains, rarest_failure, replace_columns,
 };
 pub use results::{Coverage, Job, Part, SeedSet, with_chain};
 pub use search::{ResumeError, campaign, campaign_with_sweep};
 pub use shrink::{Measured, Proof, Proving, Rank, Shrunk, ShrunkSize, Size, prove, rank, shrink};
 pub use stormglass_replay::{Catalogue, Planted};
-pub use stormglass_simulator::{NOT_DETERMINISTIC, STEP_RETURNS, Signature};
+pub use stormglass_simulator::{GapKind, NOT_DETERMINISTIC, STEP_RETURNS, Signature};
 pub use worker::{is_worker, step_limit};
 
 // Hidden items that 0.1.1 has at these paths.
@@ -131,7 +131,7 @@ pub mod internal {
     pub use crate::limit::Limit;
     pub use crate::needs::{strip_need, with_need_of};
     pub use crate::progress::phase;
-    pub use crate::report::junit;
+    pub use crate::report::{OPEN_SEEDS, junit};
     pub use crate::search::{Extras, Searchers, SweepSize, damage_of};
     pub use crate::worker::debug_log;
 }

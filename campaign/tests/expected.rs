@@ -72,7 +72,7 @@ fn seeds_that_miss_a_rare_state_by_chance_pass() {
     unlucky.iter().for_each(|report| assert!(report.passed, "{report}"));
     assert_eq!(
         unlucky[0].verdict().to_string(),
-        "lottery: passed; not seen, which may be chance in fewer than 1000 seeds: a node is lucky\n"
+        "lottery: passed, but no seed has reached this state, which may be chance: a node is lucky\n"
     );
     check(&scenario, unlucky[0].first_seed..unlucky[0].first_seed + 20);
 }

@@ -12,6 +12,7 @@ mod expected;
 mod explain;
 mod families;
 mod findings;
+mod gaps;
 mod isolation;
 mod limits;
 mod processes;

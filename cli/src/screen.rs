@@ -22,7 +22,7 @@ const BAD: Style = AnsiColor::Red.on_default().bold();
 const ODD: Style = AnsiColor::Yellow.on_default().bold();
 
 /// Coloured words. In each line, only the first match of this list is coloured.
-const COLOURS: [(&str, Style); 23] = [
+const COLOURS: [(&str, Style); 24] = [
     ("error[data]", BAD),
     ("error[stuck]", BAD),
     ("error[transient]", BAD),
@@ -45,6 +45,7 @@ const COLOURS: [(&str, Style); 23] = [
     ("CRASHES", ODD),
     ("✂", ODD),
     ("≈", ODD),
+    ("passed, but", ODD),
     ("passed", GOOD),
     ("exact", GOOD),
 ];

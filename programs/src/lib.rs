@@ -41,6 +41,7 @@ mod driver;
 mod ends;
 mod executable;
 mod format;
+mod gaps;
 mod groups;
 mod hooks;
 mod http;
@@ -112,6 +113,7 @@ pub mod internal {
     pub use crate::program::replacement::{Disk, Replacement};
     pub use crate::scenario::families_of;
     pub use crate::stop::signal_named;
+    pub use crate::wiretap::{Undecoded, undecoded_connections};
 
     /// The features of this computer, for `stormglass doctor`.
     pub mod computer {

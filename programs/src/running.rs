@@ -153,12 +153,16 @@ impl Running {
         }
     }
 
-    pub(crate) fn copy_files(&self) -> Files {
+    pub(crate) fn peek_kernel(&self) -> &Kernel {
         match self {
-            Running::Function(process) => process.copy_files(),
-            Running::Executable(processes) => processes.copy_files(),
-            Running::Waiting(kernel, _) => kernel.copy_files(),
+            Running::Function(process) => process.peek_kernel(),
+            Running::Executable(processes) => processes.peek_kernel(),
+            Running::Waiting(kernel, _) => kernel,
         }
+    }
+
+    pub(crate) fn copy_files(&self) -> Files {
+        self.peek_kernel().copy_files()
     }
 
     /// Lets all threads run until each waits, or until one asks for a fault.

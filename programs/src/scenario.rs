@@ -10,7 +10,7 @@ use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, HOLD_IN_CODE};
 use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::{Families, Family, Setting};
 use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, NodeId, Rng, Time};
-use stormglass_simulator::internal::{AnyHooks as _, CounterKind, ScopePart, USUAL_STEP_LIMIT};
+use stormglass_simulator::internal::{AnyHooks as _, CounterKind, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
     AIMED_FAULTS, Asked, Checker, Clients, Cluster, Counters, Event, Faults, Isolation, Knob,
     Knobs, LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
@@ -288,13 +288,8 @@ where
             let has_target = damage::has_target(&mut self.files_of(world, *node), folder);
             counters.add(&damage::counter(damaged), has_target.into());
         }
-        let servers = (0..self.server_count(world.count())).filter_map(|it| world.get(NodeId(it)));
-        for running in servers.filter_map(|it| it.running.as_ref()) {
-            let programs = self.servers.common.tables.without_sites(running.loaded());
-            for name in programs.into_iter().filter_map(|it| it.file_name()) {
-                counters.raise(ScopePart::WithoutSites.of(&name.to_string_lossy(), ""));
-            }
-        }
+        self.count_gaps(world, counters);
+        self.count_gap_of_last(world.history(), counters);
     }
 
     /// A misspelt folder would silently get no damage, and a misspelt aim no fault.

@@ -6,8 +6,13 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+pub use stormglass_conversations::Undecoded;
 use stormglass_conversations::{Conversation, Message, Victim};
-use stormglass_kernel::{Action, Packet, Segment};
+use stormglass_kernel::{Action, Kernel, Packet, Segment};
+use stormglass_machine::{Machine, NodeId};
+use stormglass_simulator::Cluster;
+
+use crate::program::Shared;
 
 /// The [work](stormglass_simulator::internal::execution::Observed::cost) of an input, besides its system calls.
 const WORK_OF_INPUT: u64 = 10;
@@ -25,6 +30,8 @@ struct State {
     /// Number of the messages with which clients have begun a request.
     requests: u32,
     work: u64,
+    /// The client and the server of each connection that it could not follow.
+    undecoded: BTreeMap<(NodeId, NodeId), Undecoded>,
 }
 
 #[derive(Default)]
@@ -47,6 +54,13 @@ pub(crate) struct Heard {
     pub(crate) message: Message,
     /// See [`Step::request`](stormglass_simulator::internal::steps::Step::request).
     pub(crate) request: Option<u32>,
+}
+
+/// The client and the server of each connection in a run whose messages have no meaning, with the reason.
+pub fn undecoded_connections<M: Machine>(
+    cluster: &Cluster<M>,
+) -> Vec<((NodeId, NodeId), Undecoded)> {
+    cluster.common::<Shared>().wiretap.state().undecoded.clone().into_iter().collect()
 }
 
 fn line_of(packet: &Packet, connection: u32) -> LineId {
@@ -194,18 +208,19 @@ impl Tap {
 
     /// Reads the packets that an input has caused. The node has made so many system calls, which may count as work.
     #[inline]
-    pub(crate) fn end_input(&mut self, actions: &[Action], calls: u64, is_work: bool) {
+    pub(crate) fn end_input(&mut self, kernel: &Kernel, calls: u64, is_work: bool) {
         let Some(wiretap) = self.wiretap().cloned() else { return };
         let (mut state, earlier) = (wiretap.state(), std::mem::replace(&mut self.calls, calls));
         state.work += (calls.saturating_sub(earlier) + WORK_OF_INPUT) * u64::from(is_work);
-        for action in actions {
-            if let Action::Send { packet, .. } = action {
-                self.read(packet, &mut state);
+        for action in kernel.pending_actions() {
+            if let Action::Send { to, packet } = action {
+                self.read((kernel.node(), *to), packet, &mut state);
             }
         }
     }
 
-    fn read(&mut self, packet: &Packet, State { lines, requests, .. }: &mut State) {
+    fn read(&mut self, (from, to): (NodeId, NodeId), packet: &Packet, state: &mut State) {
+        let State { lines, requests, undecoded, .. } = state;
         let (connection, nth, bytes) = match packet.segment {
             Segment::Data { connection, nth, ref bytes } => (connection, nth, bytes),
             // The server may write first.
@@ -221,7 +236,12 @@ impl Tap {
             return;
         }
         line.read[usize::from(is_reply)] += 1;
+        let before = line.conversation.undecoded();
         let message = line.conversation.read(bytes, is_reply);
+        if let Some(reason) = line.conversation.undecoded().filter(|now| Some(*now) != before) {
+            let known = undecoded.entry(if is_reply { (to, from) } else { (from, to) });
+            known.and_modify(|known| *known = reason.max(*known)).or_insert(reason);
+        }
         if is_reply {
             self.serving.retain(|it| it.0 != id);
         } else if !self.is_client {

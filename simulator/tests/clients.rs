@@ -429,6 +429,8 @@ fn a_history_that_is_too_hard_is_no_violation_and_counted() {
             busy().finally_fn("clients read a register", move |world| judge(world, bounds));
         let mut world = World::new(&scenario);
         let failures = (0..20).filter(|seed| world.search(*seed).failure.is_some()).count();
+        let has_gap = world.facts().iter().any(|(name, _)| name.starts_with("scope: undecided: "));
+        assert_eq!(has_gap, world.facts().get(UNDECIDED).runs > 0);
         (failures, world.facts().get(UNDECIDED))
     };
     let (failures, undecided) = judged(Bounds::default());

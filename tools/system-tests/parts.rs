@@ -79,7 +79,10 @@ fn parts_that_do_not_fit_are_refused() {
 #[test]
 fn a_state_is_missed_by_the_seeds_of_all_parts_together() {
     let project = Project::with_bugs("hopes");
-    project.run("campaign bank* --seeds 0..500").exits(0).prints("1 not seen, which may be chance");
+    project
+        .run("campaign bank* --seeds 0..500")
+        .exits(0)
+        .prints("but no seed has reached this state, which may be chance: a fine");
     for share in ["1/2", "2/2"] {
         project.run(&format!("campaign bank* --out parts --part {share}")).exits(0);
     }

@@ -206,7 +206,8 @@ impl<'n> Night<'n> {
     /// Keeps a report for the next comparison, unless it is incomplete or much smaller than the last one.
     fn remember(&mut self, report: &Report, now: &Now) {
         let earlier = self.ledger.report(&report.into()).and_then(|last| last.earlier().ok());
-        if Searched::of(report).gap().is_some()
+        if report.seeds_run == 0
+            || Searched::of(report).gap().is_some()
             || earlier.is_some_and(|earlier| report.seeds_run < earlier.seeds_run / 4)
         {
             return;

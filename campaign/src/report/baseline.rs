@@ -1,8 +1,9 @@
 //! The lines of a report on the test itself: a failure without any fault, and warnings of gaps.
 
-use stormglass_simulator::Tally;
 use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::internal::strategy::effort::SEEDS;
+use stormglass_simulator::{GapKind, Tally};
 
 use super::data::Report;
 use crate::words::counted;
@@ -30,10 +31,18 @@ impl Report {
         self
     }
 
-    /// Adds a warning if requests of the fault-free run have had an unknown outcome.
-    pub(crate) fn with_unanswered(mut self, requests: u64) -> Report {
-        if requests > 0 {
-            let requests = counted(requests, "request");
+    /// Adds a warning if requests of the fault-free run have had an unknown outcome. If no seed was run, the gaps of the
+    /// fault-free run stand for those of the seeds.
+    pub(crate) fn with_gaps_of(mut self, baseline: &Baseline) -> Report {
+        if self.seeds_run == 0 {
+            baseline.warnings.iter().for_each(|text| self.add_gap(GapKind::Workload, text, ""));
+            for reason in baseline.unjudged.iter().filter(|it| !baseline.warnings.contains(it)) {
+                self.add_gap(GapKind::Workload, &format!("without any fault, {reason}"), "");
+            }
+        }
+        // A known failure may be their cause.
+        if baseline.unanswered > 0 && baseline.outcome.failure.is_none() {
+            let requests = counted(baseline.unanswered, "request");
             let gap = format!(
                 "without any fault, {requests} ended with a timeout or an error of the server"
             );

@@ -51,7 +51,8 @@ pub struct Report {
     /// A digest of the run hashes of all seeds ([`with_chain`](crate::with_chain)), in hexadecimal. It is equal in two
     /// campaigns over the same seeds if each seed was the same run in both.
     pub chains: String,
-    /// No failure, and nothing [missed](Report::missed) or [unjudged](Report::unjudged).
+    /// It has made runs, and has no failure and nothing [missed](Report::missed) or [unjudged](Report::unjudged). It may
+    /// have [gaps](crate::Scope::gaps).
     pub passed: bool,
     /// The user ended it before all seeds were run.
     pub interrupted: bool,
@@ -201,7 +202,9 @@ impl Report {
             report.facts.extend(share.facts.unjudged(seeds).into_iter().map(|name| (name, in_all)));
         }
         report.facts.extend(of_sweep.into_iter().flatten());
-        report.passed = report.seeds_run > 0
+        report.add_time_limit(end, options.seeds.end - options.seeds.start);
+        let has_swept = report.swept_runs() > 0 && !report.interrupted;
+        report.passed = (report.seeds_run > 0 || has_swept)
             && report.failures.is_empty()
             && report.unjudged().next().is_none()
             && report.missed().next().is_none()

@@ -5,17 +5,21 @@ use std::fmt::{self, Formatter};
 
 use serde::Serialize;
 use stormglass_replay::write_line;
+use stormglass_simulator::GapKind;
 use stormglass_simulator::internal::{CounterKind, Excuse, ScopePart};
 
 use super::data::Report;
+use super::gaps::Gap;
 
 /// Most names on a line of the short form.
 const MOST_NAMES: usize = 6;
 
-/// The scope of a verdict on executables. `Display` writes a few lines, and `{:#}` all names.
+/// The scope of a verdict. `Display` writes a few lines, and `{:#}` all names and gaps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct Scope {
+    /// The places at which the search or a checker has given up, the largest first.
+    pub gaps: Vec<Gap>,
     /// The tables and outside calls that were compared.
     pub compared: Vec<Compared>,
     /// The stores, tables and columns that were not compared.
@@ -32,7 +36,7 @@ pub struct Scope {
     /// The executables whose threads can be preempted only at system calls.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub without_sites: Vec<String>,
-    /// The other gaps of the test.
+    /// The texts of the gaps that no other field of the scope or of its report shows.
     pub warnings: Vec<String>,
     /// `None` without a sweep.
     pub sweep: Option<SweptShare>,
@@ -71,7 +75,7 @@ pub struct SweptShare {
 }
 
 impl Report {
-    /// The scope of its verdict. That of state machines is empty.
+    /// The scope of its verdict. That of state machines has only gaps.
     pub fn scope(&self) -> Scope {
         let mut scope = Scope::of(self.kinds().map(|(kind, _)| kind));
         let excused =
@@ -80,6 +84,8 @@ impl Report {
             let (start, end) = line.split_once('*').unwrap_or((line, line));
             !excused.iter().any(|it| it.starts_with(start) && it.ends_with(end))
         });
+        scope.gaps.splice(..0, self.gaps_of_search());
+        scope.gaps.sort_by_key(|gap| gap.kind);
         Scope { sweep: self.swept_share(), ..scope }
     }
 }
@@ -87,7 +93,6 @@ impl Report {
 impl Scope {
     pub(crate) fn of<'n>(counters: impl Iterator<Item = CounterKind<'n>>) -> Scope {
         let (counters, mut scope) = (Vec::from_iter(counters), Scope::default());
-        scope.warnings.extend(counters.iter().filter_map(|it| it.warning()).map(str::to_owned));
         for counter in &counters {
             let CounterKind::Scope { part, name, detail } = *counter else { continue };
             let lacks = |part: ScopePart| !counters.contains(&part.of(name, ""));
@@ -97,38 +102,48 @@ impl Scope {
                 ScopePart::LeftOut => scope.left_out.push(Omission { name, reason }),
                 ScopePart::Dropped => scope.dropped_requests.push(Omission { name, reason }),
                 ScopePart::Promised if lacks(ScopePart::Checked) => {
+                    let text = format!("no run has checked that {name}");
+                    scope.gaps.push(Gap::new(GapKind::Unchecked, text, ""));
                     scope.unchecked.push(Omission { name, reason });
                 }
                 ScopePart::Accepts if lacks(ScopePart::Matched) => scope.unused_accepts.push(name),
                 ScopePart::Excused => scope.excused.push(Omission { name, reason }),
-                ScopePart::Gap(_) if !scope.warnings.contains(&name) => scope.warnings.push(name),
-                ScopePart::WithoutSites => scope.without_sites.push(name),
+                ScopePart::Gap(kind) => scope.warn(Gap::new(kind, name, &reason)),
+                ScopePart::WithoutSites => {
+                    let text = format!("the threads of {name} are preempted only at system calls");
+                    scope.gaps.push(Gap::new(GapKind::Unfaulted, text, "keep its symbols"));
+                    scope.without_sites.push(name);
+                }
                 _ => {}
             }
         }
+        for text in counters.iter().filter_map(|counter| counter.warning()) {
+            scope.warn(Gap::new(GapKind::Workload, text, ""));
+        }
+        scope.gaps.sort_by_key(|gap| gap.kind);
         scope
+    }
+
+    /// Adds a gap with a line of its own, unless it has one with that text.
+    fn warn(&mut self, gap: Gap) {
+        if !self.warnings.contains(&gap.text) {
+            self.warnings.push(gap.text.clone());
+            self.gaps.push(gap);
+        }
     }
 
     /// True if it says nothing.
     pub fn is_empty(&self) -> bool {
         *self == Scope::default()
     }
-
-    /// The reasons why a pass says less than it seems to.
-    pub fn reservations(&self) -> Vec<String> {
-        let sweep = self.sweep.filter(|it| !it.complete).map(|it| match it.left {
-            0 => "the sweep is incomplete".to_owned(),
-            left => format!("the sweep has made only {} of {} runs", it.runs, it.runs + left),
-        });
-        let unchecked =
-            self.unchecked.iter().map(|it| format!("no run has checked that {}", it.name));
-        sweep.into_iter().chain(self.warnings.iter().cloned()).chain(unchecked).collect()
-    }
 }
 
 impl fmt::Display for Scope {
     fn fmt(&self, out: &mut Formatter<'_>) -> fmt::Result {
-        self.warnings.iter().try_for_each(|it| write_line!(out, "  WARNING: {it}"))?;
+        let is_whole = out.alternate();
+        for gap in self.gaps.iter().filter(|gap| is_whole || self.warnings.contains(&gap.text)) {
+            write_line!(out, "  WARNING: {gap}")?;
+        }
         write_groups(out, "compared in", self.compared.iter().map(|it| (&it.store, &it.name)))?;
         for (heading, all) in [
             ("not compared, since", &self.left_out),

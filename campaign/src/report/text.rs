@@ -251,15 +251,10 @@ impl Report {
             true => "nothing is violated",
             false => "only known defects occur",
         };
-        if self.seeds_run == 0 && self.failures.is_empty() {
+        if self.seeds_run == 0 && self.failures.is_empty() && !self.passed {
             return match self.swept_runs() {
                 0 => "FAILED: no seed was run".to_owned(),
-                runs if self.interrupted => {
-                    format!("interrupted; {found} in {}", counted(runs, "swept run"))
-                }
-                runs => {
-                    format!("FAILED: no seed was run; {found} in {}", counted(runs, "swept run"))
-                }
+                runs => format!("interrupted; {found} in {}", counted(runs, "swept run")),
             };
         }
         if self.fails_without_faults() {
@@ -280,20 +275,7 @@ impl Report {
             );
         }
         match (self.passed, self.failures.len(), unseen) {
-            (true, ..) => {
-                let mut text = "passed".to_owned();
-                let reservations = self.scope().reservations();
-                if !reservations.is_empty() {
-                    text += &format!(", but {}", listed(reservations.iter().map(String::as_str)));
-                }
-                if let Some(seeds) = self.inconclusive().map(|(_, seeds)| seeds).max() {
-                    let names = listed(self.inconclusive().map(|(name, _)| name));
-                    text += &format!(
-                        "; not seen, which may be chance in fewer than {seeds} seeds: {names}"
-                    );
-                }
-                text
-            }
+            (true, ..) => self.scope().pass(),
             (false, 0, 1..) => format!(
                 "FAILED: {found}, but never seen in {} seeds: {}",
                 self.seeds_run,

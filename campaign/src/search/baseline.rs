@@ -35,9 +35,7 @@ pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> R
     for warning in baseline.warnings.iter().chain(&baseline.hints).filter(|_| options.progress) {
         note(&format!("{}: without faults, {warning}", scenario.name()));
     }
-    // A known failure may be their cause.
-    let unanswered = if baseline.outcome.failure.is_some() { 0 } else { baseline.unanswered };
-    search().with_unanswered(unanswered)
+    search().with_gaps_of(baseline)
 }
 
 /// Prints a new failure at once, and then shrinks it. Returns nothing if a replay differs: the seeds explain that.

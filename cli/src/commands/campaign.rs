@@ -7,12 +7,14 @@ mod junit;
 mod morning;
 mod output;
 mod parts;
+mod sarif;
 mod search;
 mod text;
 
 use std::ops::Range;
 use std::time::Duration;
 
+use stormglass_campaign::internal::OPEN_SEEDS;
 use stormglass_campaign::{Entry, Job, Options, UnknownName};
 use stormglass_exchange::Coordinator;
 use stormglass_nightly::Ledger;
@@ -33,10 +35,6 @@ const SEEDS_OF_FLOWS: Range<u64> = 0..3;
 
 /// The seeds that must find a canary: those of the command `planted`.
 const CANARY_SEEDS: Range<u64> = 0..2_000;
-
-/// Number of seeds of a night in parts with a time limit. Parts divide their range, so they must leave
-/// some for later.
-const NIGHT_IN_PARTS: u64 = 1_000_000_000_000;
 
 /// Time between two checkpoints, and so the work that is lost if the process is killed.
 const CHECKPOINT: Duration = Duration::from_secs(30);
@@ -134,8 +132,9 @@ fn seeds(arguments: &Campaign, campaigns: usize) -> Result<Range<u64>, Problem> 
                  a time limit with --for"
             )))
         }
+        // Parts divide their range, so they must leave some seeds for later nights.
         Seeds { start, end: None } if is_part && is_night => {
-            Ok(start..start.saturating_add(NIGHT_IN_PARTS))
+            Ok(start..start.saturating_add(OPEN_SEEDS))
         }
         seeds => Ok(seeds.range()),
     }

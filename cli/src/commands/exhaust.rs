@@ -1,7 +1,7 @@
 use std::fmt::Write as _;
 
 use serde::Serialize;
-use stormglass_campaign::{Certificate, SmallWorld, counted, quoted, title};
+use stormglass_campaign::{Certificate, Gap, SmallWorld, counted, quoted, title};
 use stormglass_shrinker::Budget;
 
 use crate::arguments::Exhaust;
@@ -54,6 +54,8 @@ fn text(session: &Session, output: &Output) -> String {
         (None, 0) => "no list was run".to_owned(),
         (None, count) => format!("no failing run with at most {}", faults(count - 1)),
     };
+    let gap = Gap::first_of(&certificate.gaps).map(|gap| format!(", but {gap}"));
+    let verdict = verdict + &gap.unwrap_or_default();
     let families = Vec::from_iter(certificate.families.iter().map(String::as_str));
     let mut text = format!(
         "{}: {verdict}\n  faults: the candidates of the first {until_s} s: {}\n  \
@@ -66,7 +68,10 @@ fn text(session: &Session, output: &Output) -> String {
         counted(certificate.runs, "different run"),
         certificate.elapsed_s,
     );
-    if certificate.known > 0 {
+    for gap in &certificate.gaps {
+        let _ = writeln!(text, "  WARNING: {gap}");
+    }
+    if certificate.known > 0 && certificate.counterexample.is_some() {
         let known = counted(certificate.known, "run");
         let _ = writeln!(text, "  {known} ended early with a known defect");
     }

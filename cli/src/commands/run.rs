@@ -54,10 +54,7 @@ fn text(Output { run, scope, images, .. }: &Output, arguments: &Run, program: &s
     let campaign::Run { scenario, seed, events, simulated_s, chain, deviations, .. } = run;
     let mut detail = run.detail.as_deref().unwrap_or_default().lines();
     let verdict = match &run.signature {
-        None => scope
-            .reservations()
-            .first()
-            .map_or("passed".to_owned(), |it| format!("passed, but {it}")),
+        None => scope.pass(),
         Some(signature) => {
             let how = if run.known { "known defect" } else { "VIOLATED" };
             format!("{how}: {signature}: {}", detail.next().unwrap_or_default())

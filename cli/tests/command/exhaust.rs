@@ -45,6 +45,13 @@ fn a_bug_is_found_with_the_fewest_faults_of_the_family_that_it_needs() {
 }
 
 #[test]
+fn a_search_without_a_fault_of_the_network_says_so() {
+    let (code, result) = exhaust("--families=crash");
+    assert_eq!((code, &result["gaps"][0]["kind"]), (0, &json!("unfaulted")), "{result}");
+    assert_eq!(exhaust("--families=message").1["gaps"], Value::Null);
+}
+
+#[test]
 fn a_world_that_does_not_exist_is_refused() {
     let folder = tempdir().expect("a folder");
     for (option, advice) in [("--families=crush", "\"crash\""), ("--until=1h", "fault phase")] {

@@ -134,6 +134,10 @@ fn a_finding_has_its_line_in_each_form_and_shows_on_real_linux() {
         sarif["runs"][0]["results"][0]["locations"][0]["physicalLocation"]["region"]["startLine"],
         line
     );
+    assert_eq!(sarif["runs"][0]["invocations"][0]["executionSuccessful"], true);
+    let rule = &sarif["runs"][0]["tool"]["driver"]["rules"][0];
+    assert_eq!(rule["fullDescription"]["text"], "A failed request leaves a part of its changes.");
+    assert!(rule["help"]["text"].as_str().unwrap().contains("one transaction"), "{rule}");
     let [page, report] = [".html", ".md"].map(|it| log.replace(".json", it));
     for file in [&*page, &report, "out.sarif", "out.xml", "stormglass-logs/shop.findings"] {
         assert!(

@@ -51,7 +51,7 @@ fn an_incomplete_sweep_is_no_bare_pass_in_any_form() {
     let folder = shop("key");
     let report = stormglass(
         folder.path(),
-        "campaign stormglass.toml --seeds 1 --sweep 3 -j1 --json --junit a.xml",
+        "campaign stormglass.toml --seeds 1 --sweep 3 -j1 --json --junit a.xml --sarif a.sarif",
     )
     .object();
     assert!(
@@ -63,5 +63,16 @@ fn an_incomplete_sweep_is_no_bare_pass_in_any_form() {
         "{report}"
     );
     let xml = std::fs::read_to_string(folder.path().join("a.xml")).expect("it is written");
-    assert!(xml.contains("<system-out>  sweep: ") && xml.contains("more would take"), "{xml}");
+    assert!(xml.contains("\n  sweep: ") && xml.contains("more would take"), "{xml}");
+    let gap = &report["scope"]["gaps"][0];
+    assert_eq!(gap["kind"], "unfinished", "{report}");
+    let text = gap["text"].as_str().expect("a text");
+    assert!(xml.contains(&format!(r#"name="gap of shop: unfinished" value="{text}""#)), "{xml}");
+    let sarif = std::fs::read(folder.path().join("a.sarif")).expect("it is written");
+    let sarif: Value = serde_json::from_slice(&sarif).expect("it is JSON");
+    let invocation = &sarif["runs"][0]["invocations"][0];
+    assert_eq!(invocation["executionSuccessful"], false);
+    let notice = &invocation["toolExecutionNotifications"][0];
+    assert_eq!(notice["descriptor"]["id"], "unfinished");
+    assert_eq!(notice["message"]["text"], format!("shop: {text}"));
 }

@@ -20,10 +20,13 @@ export interface Options {
   signal?: AbortSignal;
 }
 
-/** The key `text` of `campaign --json`. */
-interface Report {
-  verdict: string;
-  failures: { summary: string; log: string | null; shrinkable: boolean }[];
+/** The output of `campaign --json`. */
+interface Results {
+  scope?: { gaps: unknown[] };
+  text: {
+    verdict: string;
+    failures: { summary: string; log: string | null; shrinkable: boolean }[];
+  };
 }
 
 /**
@@ -53,8 +56,12 @@ export async function check(manifest: string | URL = "stormglass.toml", options:
   const shrinkFor = process.env.STORMGLASS_SHRINK_FOR || (options.shrinkFor ?? "3min");
   const limits = ["--fail-fast", "--seeds", seeds, "--shrink-for", shrinkFor];
   const { status, output } = await stormglass("campaign", name, "--json", ...limits, ...(options.args ?? []));
-  if (status === 0) return;
-  const { verdict, failures }: Report = JSON.parse(output).text;
+  const { text: report, scope }: Results = JSON.parse(output);
+  const { verdict, failures } = report;
+  if (status === 0) {
+    if (scope?.gaps.length) process.emitWarning(verdict.trimEnd());
+    return;
+  }
   const into = shown(kept.find((it) => existsSync(join(folder, dirname(it)))) ?? kept[0]);
   const described = failures.map(({ summary, log, shrinkable }) => {
     if (log === null) return summary;

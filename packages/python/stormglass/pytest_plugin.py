@@ -138,6 +138,10 @@ class Simulation(pytest.Item):
         return shlex.quote(os.path.relpath(path, self.config.invocation_params.dir))
 
 
+class GapWarning(UserWarning):
+    """A test has passed, but has not checked a part of its system."""
+
+
 class Seeds(Simulation):
     """Runs the seeds of a manifest, up to the first failure."""
 
@@ -148,10 +152,13 @@ class Seeds(Simulation):
     def runtest(self) -> None:
         limits = ["--fail-fast", "--seeds", self.setting("seeds"), "--shrink-for", self.setting("shrink_for")]
         has_passed, report = self.run("campaign", self.path.name, "--json", *limits, *shlex.split(self.setting("args")))
-        text = json.loads(report)["text"]
+        results = json.loads(report)
+        text = results["text"]
         self.add_report_section("call", "report", text["figures"] + text["verdict"])
         if not has_passed:
             fail(text["verdict"] + "\n".join(map(self.describe, text["failures"])))
+        if results.get("scope", {}).get("gaps"):
+            self.warn(GapWarning(text["verdict"].rstrip()))
 
     def describe(self, failure: dict[str, Any]) -> str:
         """The summary of a failure, and the lines to paste."""

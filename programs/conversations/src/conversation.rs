@@ -1,7 +1,7 @@
 //! Recognises the protocol of a connection, and passes its bytes to the reader of that protocol.
 
 use crate::framing::Lost;
-use crate::head::Head;
+use crate::head::{Head, begins_record_of_tls};
 use crate::http::{self, Http};
 use crate::message::{Content, Message};
 use crate::mongodb::{self, MongoDb};
@@ -30,6 +30,17 @@ pub struct Conversation {
     request: Head,
     /// The next segment of the client continues that request.
     is_within_request: bool,
+    /// A segment of an unknown protocol has begun with a record of TLS.
+    is_encrypted: bool,
+}
+
+/// The reason why the messages of a connection have no meaning.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Undecoded {
+    /// No reader knows the protocol, or its reader has lost track of it.
+    Protocol,
+    /// The connection has TLS.
+    Encrypted,
 }
 
 enum State {
@@ -69,8 +80,18 @@ impl Conversation {
         matches!(&self.state, State::Known(reader) if reader.is_in_transaction())
     }
 
+    /// The reason why its further messages have no meaning, if that is so.
+    pub fn undecoded(&self) -> Option<Undecoded> {
+        match self.state {
+            State::Unknown if self.is_encrypted => Some(Undecoded::Encrypted),
+            State::Unknown => Some(Undecoded::Protocol),
+            State::Opening { .. } | State::Known(_) => None,
+        }
+    }
+
     /// Takes a request to end with a line, or when the server writes.
     fn read_unknown(&mut self, bytes: &[u8], is_reply: bool) -> Message {
+        self.is_encrypted |= begins_record_of_tls(bytes);
         let head = if is_reply { self.request } else { Head::of(bytes) };
         if !self.is_within_request {
             self.request = head;

@@ -54,13 +54,18 @@ impl Head {
     }
 }
 
+/// True if the bytes begin with the type and the version of a record of TLS.
+pub(crate) fn begins_record_of_tls(bytes: &[u8]) -> bool {
+    matches!(bytes, [20..=23, 3, 0..=4, ..])
+}
+
 fn words_of(bytes: &[u8], is_cut: bool) -> Option<String> {
     let is_line = !is_cut && bytes.is_ascii() && bytes.ends_with(b"\n");
     let bytes = if is_line { bytes.trim_ascii_end() } else { bytes };
     let is_binary = |byte: &&u8| !byte.is_ascii_graphic() && !byte.is_ascii_whitespace();
     let escapes = bytes.iter().filter(is_binary).count();
     // A short record of TLS may look like text by chance.
-    if 2 * escapes >= bytes.len() || matches!(bytes, [20..=23, 3, 0..=4, ..]) {
+    if 2 * escapes >= bytes.len() || begins_record_of_tls(bytes) {
         return None;
     }
     let mut words = Words::default();

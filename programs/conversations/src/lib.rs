@@ -27,7 +27,7 @@ mod words;
 mod work;
 
 #[doc(hidden)]
-pub use conversation::Conversation;
+pub use conversation::{Conversation, Undecoded};
 #[doc(hidden)]
 pub use message::Message;
 #[doc(hidden)]

@@ -394,7 +394,12 @@ fn the_texts_of_an_application_stay_text_in_each_form() {
     let annotation = output::annotation(&located);
     assert!(annotation.starts_with("::error file=a b%2Cc%3A[d].py,line=1,title="), "{annotation}");
     assert!(!annotation.contains('\n') && annotation.contains("%250A"), "{annotation}");
-    let sarif: serde_json::Value = serde_json::from_str(&output::sarif(&[located])).unwrap();
+    let notice = output::Notice { kind: "workload", is_error: false, text: "[a](b)".to_owned() };
+    let invocation = output::Invocation { is_complete: true, notices: vec![notice] };
+    let sarif = output::sarif(&[located], &invocation);
+    let sarif: serde_json::Value = serde_json::from_str(&sarif).unwrap();
+    let notices = &sarif["runs"][0]["invocations"][0]["toolExecutionNotifications"];
+    assert_eq!(notices[0]["message"]["text"], r"\[a\](b)");
     let result = &sarif["runs"][0]["results"][0];
     assert_eq!(
         result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"],

@@ -51,7 +51,9 @@ pub struct Dropped {
 /// The reason why a request is no step.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Obstacle {
-    /// It belongs to a WebSocket or an event stream.
+    /// It belongs to a WebSocket, whose messages may change data.
+    WebSocket,
+    /// It belongs to an event stream.
     Stream,
     /// It was cancelled or blocked.
     NoAnswer,
@@ -64,7 +66,7 @@ pub enum Obstacle {
 impl fmt::Display for Obstacle {
     fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
         out.write_str(match self {
-            Obstacle::Stream => "flows have no WebSockets and event streams",
+            Obstacle::WebSocket | Obstacle::Stream => "flows have no WebSockets and event streams",
             Obstacle::NoAnswer => "the recording has no answer",
             Obstacle::OtherOrigin => "a flow goes to one host and port",
             Obstacle::Prefetch => "it is a prefetch",
@@ -101,7 +103,7 @@ fn select(mut all: Vec<Exchange>) -> Result<(Vec<Exchange>, Vec<Dropped>), Error
     };
     let usable = Vec::from_iter(all.iter().filter(|it| obstacle(it).is_none()));
     let Some(origin) = application(&usable) else {
-        return Err(Error(match all.iter().any(|it| obstacle(it) == Some(Obstacle::Stream)) {
+        return Err(Error(match all.iter().any(|it| matches!(obstacle(it), Some(Obstacle::WebSocket | Obstacle::Stream))) {
                 true => "the recording has only WebSockets and event streams, which flows leave out. \
                          Test them with a client program",
                 false => "the recording has no answered request other than for static files. \
@@ -114,16 +116,29 @@ fn select(mut all: Vec<Exchange>) -> Result<(Vec<Exchange>, Vec<Dropped>), Error
         Some(obstacle) if it.origin == origin => {
             Dropped { label: it.label(), obstacle, is_write: !it.is_read() }
         }
-        _ => {
-            let host = it.origin.rsplit(['/', '@']).next().unwrap_or_default();
+        obstacle => {
+            let other = authority(&it.origin);
+            // Another port of the application's host probably belongs to the application.
+            let is_own = host(other) == host(authority(&origin));
+            let websocket = obstacle.filter(|it| is_own && *it == Obstacle::WebSocket);
             Dropped {
-                label: format!("{} {host}", it.method),
-                obstacle: Obstacle::OtherOrigin,
-                is_write: false,
+                label: format!("{} {other}", it.method),
+                obstacle: websocket.unwrap_or(Obstacle::OtherOrigin),
+                is_write: is_own && !it.is_read(),
             }
         }
     }));
     Ok((own, Vec::from_iter(dropped)))
+}
+
+/// The host and the port of an origin.
+fn authority(origin: &str) -> &str {
+    origin.rsplit(['/', '@']).next().unwrap_or_default()
+}
+
+fn host(authority: &str) -> &str {
+    let with_port = authority.rsplit_once(':').filter(|(_, port)| port.parse::<u16>().is_ok());
+    with_port.map_or(authority, |(host, _)| host)
 }
 
 impl Recording {
@@ -240,10 +255,11 @@ fn cookies_set(exchange: &Exchange) -> Vec<String> {
 }
 
 fn obstacle(exchange: &Exchange) -> Option<Obstacle> {
-    let is_stream = exchange.status == 101
-        || exchange.resource == "websocket"
-        || exchange.answer_type.contains("event-stream")
-            && (exchange.is_read() || exchange.answer.is_empty())
+    if exchange.status == 101 || exchange.resource == "websocket" {
+        return Some(Obstacle::WebSocket);
+    }
+    let is_stream = exchange.answer_type.contains("event-stream")
+        && (exchange.is_read() || exchange.answer.is_empty())
         || url::parameters(&exchange.target).any(|(name, _)| name == "EIO");
     is_stream.then_some(Obstacle::Stream).or((exchange.status < 200).then_some(Obstacle::NoAnswer))
 }

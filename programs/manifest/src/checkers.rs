@@ -9,7 +9,8 @@ use stormglass_process::Program;
 use stormglass_process::internal::Peers as _;
 use stormglass_simulator::internal::{CounterKind, NO_SUCCESS, ScopePart, UNJUDGED};
 use stormglass_simulator::{
-    Checker, ClientEvent, Cluster, Counters, Event, Holds, Property, Scenario, Verdict, Violation,
+    Checker, ClientEvent, Cluster, Counters, Event, GapKind, Holds, Property, Scenario, Verdict,
+    Violation,
 };
 
 use crate::antithesis::Timeline;
@@ -284,17 +285,15 @@ impl Checkers {
         findings.extend(self.timers.findings(manifest).map(|(name, _)| name));
         let mut count = |Notes { extent, doubts, accepted, unread, .. }: &Notes| {
             extent.count(manifest, counters);
-            doubts.iter().for_each(|it| crate::gaps::warn(counters, it));
+            doubts.iter().for_each(|it| crate::gaps::warn(counters, GapKind::Workload, it));
             findings.extend(accepted.clone());
             if let Some(problem) = unread {
                 counters.add(
                     "WARNING: the data cannot be read after the faults, and are not compared",
                     1,
                 );
-                counters.raise(
-                    stormglass_simulator::GapKind::Other
-                        .of("some runs have not compared their data", ""),
-                );
+                counters
+                    .raise(GapKind::Uncompared.of("some runs have not compared their data", ""));
                 counters.raise(ScopePart::LeftOut.of("the data of some runs", problem));
             }
         };

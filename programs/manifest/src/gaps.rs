@@ -1,11 +1,13 @@
-//! Finds the gaps of a test that passes while it tests little: a server that nothing uses, and requests that change nothing.
+//! Finds the gaps of a test that passes while it tests little: a server that nothing uses, requests that change nothing, and
+//! connections whose messages cannot be read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_kernel::Segment;
 use stormglass_machine::{Effect, NodeId};
+use stormglass_process::internal::{Undecoded, undecoded_connections};
 use stormglass_simulator::internal::CounterKind;
-use stormglass_simulator::{ClientEvent, Cluster, Counters, Event};
+use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, GapKind};
 
 use crate::checkers::Node;
 use crate::manifest::{Manifest, Role};
@@ -17,9 +19,9 @@ use crate::workload::type_of;
 const SAFE_METHODS: [&str; 4] = ["GET", "HEAD", "OPTIONS", "TRACE"];
 
 /// Reports a gap that does not depend on the run, so that swept runs and single seeds show it, too.
-pub(crate) fn warn(counters: &mut Counters, gap: &str) {
+pub(crate) fn warn(counters: &mut Counters, kind: GapKind, gap: &str) {
     counters.raise(CounterKind::Warning(gap));
-    counters.raise(stormglass_simulator::GapKind::Other.of(gap, ""));
+    counters.raise(kind.of(gap, ""));
 }
 
 /// The use that a run has made of its servers.
@@ -118,6 +120,33 @@ impl Usage {
 }
 
 impl Manifest {
+    /// Counts the connections between the services of an application whose messages have no meaning. The checks of flows
+    /// need those meanings, but not the ones of the replication within a store.
+    pub(crate) fn count_undecoded(&self, cluster: &Cluster<Node>, counters: &mut Counters) {
+        if self.flows.is_none() {
+            return;
+        }
+        for ((client, server), reason) in undecoded_connections(cluster) {
+            let (from, to) = (self.group_of(client), self.group_of(server));
+            let is_replication = from.name == to.name || self.replicas.contains_key(&client);
+            if from.role != Role::Server || to.role != Role::Server || is_replication {
+                continue;
+            }
+            let (from, to) = (&from.name, &to.name);
+            let (text, remedy) = match reason {
+                Undecoded::Encrypted => (
+                    format!("TLS hides the statements and messages from {from} to {to}"),
+                    "turn TLS off there, so that checks and findings can read them",
+                ),
+                Undecoded::Protocol => (
+                    format!("the messages from {from} to {to} have a protocol that is not decoded"),
+                    "if they store data, check those with a `finally` command",
+                ),
+            };
+            counters.raise(GapKind::Undecoded.of(&text, remedy));
+        }
+    }
+
     /// False for a read. A request with a safe method is one, unless a checker or `checks.work` expects an effect.
     fn is_change(&self, request: &Request) -> bool {
         if let Some((flows, body)) = self.flows.as_ref().zip(body(request)) {

@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 
 use stormglass_checkers::internal::{Draw, Keys};
+use stormglass_history::History;
 use stormglass_machine::Rng;
 use stormglass_process::internal::{Last, LastWorkload, Tries};
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::execution::Example;
 use stormglass_simulator::{Asked, Verdict};
 
@@ -149,6 +151,10 @@ impl LastWorkload<Request, Answer> for Clients {
 
     fn shows_changes(&self, tries: &Tries<'_, Request, Answer>) -> Verdict {
         self.workload.checker.as_deref().map_or(Ok(()), |checker| tries.show_changes(checker))
+    }
+
+    fn gap(&self, history: &History<Request, Answer>) -> Option<CounterKind<'static>> {
+        self.workload.checker.as_ref()?.gap(history)
     }
 
     fn is_declined(&self, answer: &Answer) -> bool {

@@ -461,6 +461,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         self.operators.platform.count(&checkers.operators.rollout, counters);
         checkers.count_unjudged(self, counters);
         checkers.usage.count(self, counters);
+        self.count_undecoded(cluster, counters);
         checkers.warnings.count(counters);
         self.count_defects(&checkers.signs, counters);
     }

@@ -53,7 +53,9 @@ fn a_refused_call_is_no_panic_and_names_its_key() {
         "{refused}"
     );
     assert!(refused.contains(&format!("`{key}` in [nodes.db]")), "{refused}");
-    with(&format!("{key}\nprepare = \"python3 -S main\"")).assert_passes(1);
+    let allowed = with(&format!("{key}\nprepare = \"python3 -S main\"")).report(1);
+    let gap = "db has got an error for setsockopt(UDP_CORK), which is not simulated".to_owned();
+    assert!(allowed.passed && allowed.scope().reservations().contains(&gap), "{allowed}");
 }
 
 #[test]

@@ -24,6 +24,7 @@ mod failovers;
 mod file_times;
 mod findings;
 mod flows;
+mod gaps;
 #[cfg(target_arch = "x86_64")]
 mod guide;
 mod http;

@@ -5,7 +5,9 @@ use std::hash::Hash;
 use std::time::Duration;
 
 use stormglass_checkers::internal::{Answer, Definition, Draw, Keys, Request};
+use stormglass_history::History;
 use stormglass_machine::Kind;
+use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Checker, LoggedRequest, Verdict};
 
 use crate::internal::{Last, LastWorkload, Tries};
@@ -101,6 +103,12 @@ impl<D: Definition, Q: Translated<A> + Kind, A> LastWorkload<Q, A> for Defined<D
 
     fn shows_changes(&self, tries: &Tries<'_, Q, A>) -> Verdict {
         tries.show_changes(&self.0)
+    }
+
+    fn gap(&self, history: &History<Q, A>) -> Option<CounterKind<'static>> {
+        // Only a checker that allows stale reads judges the last ones by itself.
+        let checker = Some(&self.0).filter(|it| it.allows_stale_reads())?;
+        checker.gap(&history.map(|it| Some(it.request()), |_, it| Q::answer(it)))
     }
 
     fn further_tries(&self) -> usize {

@@ -10,13 +10,14 @@ use std::hash::Hash;
 use std::ops::Range;
 use std::time::Duration;
 
+use stormglass_history::History;
 use stormglass_kernel::internal::Family;
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::execution::Example;
 use stormglass_simulator::internal::strategy::Workload;
-use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
-use stormglass_simulator::{Asked, Checker, Cluster, LoggedRequest, Scenario, Verdict};
+use stormglass_simulator::internal::{CounterKind, Demand, FollowUp, LastRequests};
+use stormglass_simulator::{Asked, Checker, Cluster, Counters, LoggedRequest, Scenario, Verdict};
 
 pub use self::tries::Tries;
 pub(crate) use self::tries::successes;
@@ -126,6 +127,11 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         Ok(())
     }
 
+    /// The gap of a run with this history, if its last reads cannot be judged.
+    fn gap(&self, _history: &History<Q, A>) -> Option<CounterKind<'static>> {
+        None
+    }
+
     /// True for an error with which a working system declines a change.
     fn is_declined(&self, _answer: &A) -> bool {
         false
@@ -185,6 +191,12 @@ where
 
     pub(crate) fn has_last(&self) -> bool {
         self.last.is_some() && self.workload.later != Some(0)
+    }
+
+    pub(crate) fn count_gap_of_last(&self, history: &History<Q, A>, counters: &mut Counters) {
+        if let Some(gap) = self.last.as_ref().and_then(|last| last.workload.gap(history)) {
+            counters.raise(gap);
+        }
     }
 
     fn last(&self) -> &Last<Q, A> {

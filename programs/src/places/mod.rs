@@ -279,7 +279,7 @@ impl Places {
         let calls = if let Running::Executable(it) = running { it.call_count() } else { 0 };
         self.is_cheap = calls <= CHEAP;
         let kernel = running.kernel();
-        self.tap.end_input(kernel.pending_actions(), calls, self.now >= warm_up);
+        self.tap.end_input(kernel, calls, self.now >= warm_up);
         if let Some(sites) = env.sites().filter(|_| self.is_active()) {
             self.try_actions(kernel, sites);
         }

@@ -104,10 +104,16 @@ impl Process {
         unsafe { &mut (*self.0).kernel }
     }
 
+    /// The operating system, for reading.
+    #[doc(hidden)]
+    pub fn peek_kernel(&self) -> &Kernel {
+        // SAFETY: no thread of the process runs while the simulation does.
+        unsafe { &(*self.0).kernel }
+    }
+
     /// See [`Kernel::copy_files`].
     pub fn copy_files(&self) -> Files {
-        // SAFETY: no thread of the process runs while the simulation does.
-        unsafe { (*self.0).kernel.copy_files() }
+        self.peek_kernel().copy_files()
     }
 
     /// The last value of this type that the program has [published](publish).

@@ -1,7 +1,9 @@
 //! Accounts on one node.
 
 use serde::{Deserialize, Serialize};
+use stormglass_checkers::internal::{Definition as _, OfBank, Request};
 use stormglass_checkers::{AccountStore, Bank};
+use stormglass_history::{ClientId, History};
 use stormglass_machine::{Env, Input, Kind, Machine};
 use stormglass_simulator::Reply;
 
@@ -99,4 +101,15 @@ fn each_property_finds_a_bug_that_no_other_finds() {
     assert_only_finds(Bank::TOTAL, &bank(|_| Accounts::new(Bug::Torn)));
     assert_only_finds(Bank::COVERED, &bank(|_| Accounts::new(Bug::Overdraws)));
     assert_only_finds(Bank::PROGRESS, &bank(|_| Accounts::new(Bug::Silent)));
+}
+
+#[test]
+fn too_many_transfers_of_unknown_outcome_are_a_gap() {
+    let mut history = History::new();
+    for client in (0..25).map(ClientId) {
+        assert_eq!(OfBank.gap(&history), None);
+        history.invoke(client, 0, Request::Transfer { from: 0, to: 1, amount: 1 }).unwrap();
+        history.unknown(client, 0).unwrap();
+    }
+    assert!(OfBank.gap(&history).is_some());
 }

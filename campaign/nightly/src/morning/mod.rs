@@ -163,7 +163,11 @@ pub struct Searched {
 
 impl Searched {
     pub(crate) fn of(report: &Report) -> Searched {
-        let (seeds_run, missing) = (report.seeds_run, report.missing.clone());
+        let (seeds_run, mut missing) = (report.seeds_run, report.missing.clone());
+        // A sweep may take all the time of a night, but a campaign without any run owes its first seed.
+        if seeds_run + report.swept_runs() == 0 && missing.is_empty() {
+            missing = SeedSet::from(report.first_seed..report.first_seed + 1);
+        }
         Searched {
             subject: report.into(),
             seeds_run,

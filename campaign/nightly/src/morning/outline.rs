@@ -162,8 +162,8 @@ impl Searched {
     /// A sentence on the seeds that were not run, if there are any.
     pub(crate) fn gap(&self) -> Option<String> {
         match self.missing.is_empty() {
-            true if self.ended_early => Some("ended early: too many runs do not end".to_owned()),
-            true => (self.seeds_run == 0).then(|| "no seed was run".to_owned()),
+            true => self.ended_early.then(|| "ended early: too many runs do not end".to_owned()),
+            false if self.seeds_run == 0 => Some("no seed was run".to_owned()),
             false => Some(format!("the seeds {} are missing", self.missing)),
         }
     }

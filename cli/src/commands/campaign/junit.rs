@@ -1,7 +1,7 @@
 //! JUnit reports, which CI servers read: one test case per campaign.
 
 use stormglass_campaign::internal::junit::{Case, Status, Suite, xml};
-use stormglass_campaign::{Report, title};
+use stormglass_campaign::{Gap, Report, title};
 
 use super::findings::Findings;
 use super::search::Results;
@@ -19,8 +19,19 @@ pub(super) fn report(
         reports.iter().zip(findings).map(|it| case(it, program)).chain(unbegun.iter().map(skipped));
     xml(
         &[Suite { name: "stormglass".to_owned(), cases: cases.collect() }],
-        &TestedImage::properties(images),
+        &[TestedImage::properties(images), gaps(reports)].concat(),
     )
+}
+
+/// A property for each gap, such as `gap of shop: unfinished`.
+pub(super) fn gaps(reports: &[Report]) -> Vec<(String, String)> {
+    let of_report = |report: &Report| {
+        let title = title(&report.scenario, report.planted.as_deref());
+        let property =
+            move |gap: Gap| (format!("gap of {title}: {}", gap.kind.name()), gap.to_string());
+        report.scope().gaps.into_iter().map(property)
+    };
+    reports.iter().flat_map(of_report).collect()
 }
 
 fn case((report, findings): (&Report, &Findings), program: &str) -> Case {

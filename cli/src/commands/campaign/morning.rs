@@ -3,8 +3,9 @@
 use std::path::Path;
 
 use serde::Serialize;
+use stormglass_campaign::Gap;
 use stormglass_nightly::{Morning, Night, Overview};
-use stormglass_replay::{write_new, write_whole};
+use stormglass_replay::{shown, write_new, write_whole};
 
 use super::output::Scoped;
 use super::search::Results;
@@ -34,18 +35,18 @@ pub(super) fn report(
     let (mut morning, mut ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
     morning.canary = results.canary;
     morning.warnings.extend(results.warnings);
-    let (mut scopes, mut has_gaps) = (Vec::new(), false);
+    let (mut scopes, mut gaps) = (super::junit::gaps(&results.reports), Vec::new());
     for report in &results.reports {
         let (name, scope) = (&report.scenario, report.scope());
-        let reservations = scope.reservations();
-        morning.warnings.extend(reservations.iter().map(|it| format!("{name}: {it}")));
-        has_gaps |= !reservations.is_empty();
+        morning.warnings.extend(scope.gaps.iter().map(|gap| format!("{name}: {}", gap.text)));
         let lines = report.whole_scope();
         scopes.extend(lines.lines().map(|it| (format!("scope of {name}"), it.trim().to_owned())));
         if !session.json && !scope.to_string().is_empty() {
             session.screen.text(format!("{name}\n{scope}"));
         }
+        gaps.extend(scope.gaps);
     }
+    gaps.sort_by_key(|gap| gap.kind);
     let program = &session.program.clone();
     if !session.json {
         session.screen.text(morning.text(program));
@@ -69,12 +70,12 @@ pub(super) fn report(
         (morning.sentence(), results.reports.iter().map(Scoped::of).collect());
     let json = Json { sentence, passed, valid, page, morning: &morning, scenarios };
     session.print(&json, || {
-        let verdict = match (passed, has_gaps) {
-            (false, _) => "FAILED",
-            (true, false) => "passed",
-            (true, true) => "passed, with gaps",
-        };
-        format!("\n{verdict}: {}", page.display())
+        let page = page.display();
+        match (passed, Gap::first_of(&gaps)) {
+            (false, _) => format!("\nFAILED: {page}"),
+            (true, None) => format!("\npassed: {page}"),
+            (true, Some(gap)) => format!("\npassed, but {}: {page}", shown(&gap)),
+        }
     });
     Ok(session.exit(passed, morning.failures.iter().any(|failure| failure.status.is_worse())))
 }

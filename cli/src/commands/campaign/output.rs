@@ -9,7 +9,7 @@ use stormglass_replay::write_whole;
 
 use super::findings::Findings;
 use super::search::Results;
-use super::{compare, junit, morning, text};
+use super::{compare, junit, morning, sarif, text};
 use crate::arguments::Reporting;
 use crate::exit::Exit;
 use crate::manifests::TestedImage;
@@ -128,7 +128,8 @@ impl<'o> Output<'o> {
         if session.json || self.night.is_some() {
             return;
         }
-        let has_remarks = !report.passed || !report.scope().is_empty();
+        let scope = report.scope();
+        let has_remarks = !report.passed || scope.sweep.is_some() || !scope.to_string().is_empty();
         if self.single || has_remarks || self.arguments.coverage {
             session.screen.text(text::figures(report));
             if self.arguments.coverage {
@@ -179,12 +180,11 @@ impl<'o> Output<'o> {
         images: &[TestedImage],
     ) -> Result<(), Problem> {
         let (Results { reports, findings, .. }, program) = (results, &session.program);
-        let located = || Vec::from_iter(findings.iter().flat_map(Findings::located));
         if let Some(path) = &self.arguments.junit {
             write_whole(path, junit::report(results, images, program).as_bytes())?;
         }
         if let Some(path) = &self.arguments.sarif {
-            write_whole(path, output::sarif(&located()).as_bytes())?;
+            write_whole(path, sarif::report(results).as_bytes())?;
         }
         if self.arguments.github {
             let ending = text::Ending {
@@ -195,13 +195,15 @@ impl<'o> Output<'o> {
                 form: session.form(false),
             };
             let text = String::from_iter(reports.iter().map(text::figures)) + &ending.text();
-            let summary = github::job_summary(
-                if passed { "Stormglass: passed" } else { "Stormglass: FAILED" },
-                &text,
-            );
+            let heading = match passed {
+                false => "Stormglass: FAILED",
+                true if reports.iter().all(|it| it.scope().gaps.is_empty()) => "Stormglass: passed",
+                true => "Stormglass: passed, with gaps",
+            };
+            let located = findings.iter().flat_map(Findings::located);
             super::github::annotate(
-                &Vec::from_iter(located().iter().map(output::annotation)),
-                &summary,
+                &Vec::from_iter(located.map(|it| output::annotation(&it))),
+                &github::job_summary(heading, &text),
             )?;
         }
         Ok(())

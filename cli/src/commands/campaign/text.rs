@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use serde::Serialize;
-use stormglass_campaign::{Found, Report, counted, title};
+use stormglass_campaign::{Found, Gap, Report, counted, title};
 use stormglass_replay::{Form, write_line};
 
 use super::findings::{Findings, failure_of, is_explained};
@@ -25,7 +25,14 @@ pub(super) fn figures(report: &Report) -> String {
 /// One line on a campaign that has passed.
 pub(super) fn passed(report: &Report) -> String {
     let (seeds, events) = (counted(report.seeds_run, "seed"), counted(report.events, "event"));
-    format!("{}: passed, {seeds}, {events} in {:.2} s", title_of(report), report.elapsed_s)
+    let (title, time) = (title_of(report), report.elapsed_s);
+    format!("{title}: passed, {seeds}, {events} in {time:.2} s{}", reservation(report))
+}
+
+/// The end of a line on a campaign that has passed with gaps. For any other campaign it is empty.
+fn reservation(report: &Report) -> String {
+    let gap = Gap::first_of(&report.scope().gaps).filter(|_| report.passed);
+    gap.map(|gap| format!(", but {gap}")).unwrap_or_default()
 }
 
 /// A line for each of several campaigns, and their totals.
@@ -34,25 +41,21 @@ pub(super) fn summary(reports: &[Report], unbegun: usize, fail_fast: bool) -> St
     let mut text = "\n".to_owned();
     for report in reports {
         let verdict = if report.passed { "passed" } else { "FAILED" };
-        let never = match (report.missed().count(), report.inconclusive().count()) {
-            (0, 0) => String::new(),
-            (0, unseen) => format!(", {unseen} not seen, which may be chance"),
-            (never, _) => format!(", {never} never seen"),
+        let never = match report.missed().count() {
+            0 => String::new(),
+            never => format!(", {never} never seen"),
         };
         let missing = match &report.missing {
             seeds if seeds.is_empty() => String::new(),
             seeds => format!("; the seeds {seeds} are missing"),
         };
-        let reservation = match report.scope().reservations().first() {
-            Some(first) if report.passed => format!(", but {first}"),
-            _ => String::new(),
-        };
         let _ = write_line!(
             text,
-            "{verdict}  {:widest$}  {}, {}{never}{missing}{reservation}",
+            "{verdict}  {:widest$}  {}, {}{never}{missing}{}",
             title_of(report),
             counted(report.seeds_run, "seed"),
-            counted(report.failures.len() as u64, "distinct failure")
+            counted(report.failures.len() as u64, "distinct failure"),
+            reservation(report),
         );
     }
     let passed = reports.iter().filter(|report| report.passed).count();

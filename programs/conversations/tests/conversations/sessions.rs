@@ -1,6 +1,6 @@
 //! Transactions and prepared statements of SQL.
 
-use stormglass_conversations::{Conversation, Message};
+use stormglass_conversations::{Conversation, Message, Undecoded};
 use stormglass_simulator::internal::steps::{Protocol, Status};
 
 use crate::support::Server::{self, MySql, Postgres};
@@ -195,4 +195,21 @@ fn a_message_without_its_connection_is_understood_as_far_as_possible() {
             bytes.escape_ascii()
         );
     }
+}
+
+#[test]
+fn an_unknown_connection_has_its_reason() {
+    let reason = |segments: &[(&[u8], bool)]| {
+        let mut conversation = Conversation::default();
+        segments.iter().for_each(|(bytes, is_reply)| _ = conversation.read(bytes, *is_reply));
+        conversation.undecoded()
+    };
+    let (ssl_request, hello): (&[u8], &[u8]) = (b"\0\0\0\x08\x04\xd2\x16\x2f", b"\x16\x03\x01\0\0");
+    assert_eq!(reason(&[(ssl_request, false), (b"N", true)]), None);
+    let encrypted = Some(Undecoded::Encrypted);
+    assert_eq!(reason(&[(ssl_request, false), (b"S", true), (hello, false)]), encrypted);
+    let (greeting, with_tls, compressed) =
+        (mysql_greeting(), mysql_login(0xa01), mysql_login(0x221));
+    assert_eq!(reason(&[(&greeting, true), (&with_tls, false), (hello, true)]), encrypted);
+    assert_eq!(reason(&[(&greeting, true), (&compressed, false)]), Some(Undecoded::Protocol));
 }

@@ -32,8 +32,12 @@ fn only_requests_to_the_application_are_steps() {
     let dropped =
         Vec::from_iter(flow.dropped().iter().map(|it| format!("{} {:?}", it.label, it.obstacle)));
     let others = ["GET localhost:5173 OtherOrigin", "POST stats.example OtherOrigin"];
-    assert_eq!(dropped[..3], ["GET /cancelled NoAnswer", "GET /events Stream", "GET /live Stream"]);
+    assert_eq!(
+        dropped[..3],
+        ["GET /cancelled NoAnswer", "GET /events Stream", "GET /live WebSocket"]
+    );
     assert_eq!(dropped[3..], others);
+    assert!(flow.dropped().iter().all(|it| !it.is_write));
     let request = "POST /checks/12/pause/ | Host: web:8000 | Authorization: Bearer hunter22 | Content-Length: 0 || ";
     assert_eq!(User::of(&flow).request(), request);
     assert_eq!(
@@ -151,4 +155,25 @@ fn titles_in_other_scripts_are_fresh() {
             "{all:?}"
         );
     }
+}
+
+#[test]
+fn another_port_of_the_host_may_change_the_data() {
+    let flow = recorded(&[
+        ("POST /a", "200"),
+        ("POST /b", "200"),
+        ("GET wss://localhost:4000/live", "101"),
+        ("POST https://localhost:4000/upload", "200"),
+        ("GET wss://chat.example/live", "101"),
+    ]);
+    let describe =
+        |it: &stormglass_flows::Dropped| format!("{} {:?} {}", it.label, it.obstacle, it.is_write);
+    assert_eq!(
+        Vec::from_iter(flow.dropped().iter().map(describe)),
+        [
+            "GET chat.example OtherOrigin false",
+            "GET localhost:4000 WebSocket false",
+            "POST localhost:4000 OtherOrigin true"
+        ]
+    );
 }

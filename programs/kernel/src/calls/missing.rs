@@ -1,5 +1,7 @@
 //! Calls that fail for lack of a feature or a privilege, and those that are refused.
 
+use std::collections::BTreeSet;
+
 use super::attempts::negated;
 use super::{Call, Done, Outcome};
 use crate::{Errno, Kernel};
@@ -16,6 +18,8 @@ pub(crate) struct MissingFeatures {
     taken: usize,
     /// A call that would be refused fails instead.
     allows_unsimulated: bool,
+    /// The calls that have failed so.
+    unsimulated: BTreeSet<String>,
 }
 
 impl MissingFeatures {
@@ -53,7 +57,20 @@ impl Kernel {
     /// The value of a call that is not simulated, if it may fail. Otherwise it ends the run.
     #[doc(hidden)]
     pub fn fail_unsimulated(&mut self, name: &str) -> Option<i64> {
-        self.missing.allows_unsimulated.then(|| self.lack(name, Errno::EOPNOTSUPP))
+        let MissingFeatures { allows_unsimulated, unsimulated, .. } = &mut self.missing;
+        if !*allows_unsimulated {
+            return None;
+        }
+        if unsimulated.len() < MOST_NAMES && !unsimulated.contains(name) {
+            unsimulated.insert(name.to_owned());
+        }
+        Some(self.lack(name, Errno::EOPNOTSUPP))
+    }
+
+    /// The calls that have failed because they are not simulated.
+    #[doc(hidden)]
+    pub fn unsimulated_calls(&self) -> impl Iterator<Item = &str> {
+        self.missing.unsimulated.iter().map(String::as_str)
     }
 
     #[cold]

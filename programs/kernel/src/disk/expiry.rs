@@ -22,7 +22,7 @@ pub(crate) struct DiskTime {
     /// Time since the start of the run.
     pub(crate) now: Duration,
     /// The faults have not begun. The changes of this time are on the disk before they do.
-    pub(super) is_warming_up: bool,
+    pub(crate) is_warming_up: bool,
 }
 
 /// The ages of the newest records of a disk, oldest first. All records before them have expired.

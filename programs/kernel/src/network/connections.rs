@@ -140,12 +140,21 @@ impl Kernel {
         Ok(count)
     }
 
+    /// True if a program has written to a TCP connection within the node since the warm-up. No fault reaches such data.
+    #[doc(hidden)]
+    pub fn has_inner_traffic(&self) -> bool {
+        self.network.has_inner_traffic
+    }
+
     /// Sends bytes, in the segment of this step if there is one.
     fn send_data(&mut self, id: ObjectId, bytes: &[u8]) {
         let (step, place, now) = (self.step, self.actions.len(), self.network.now);
         let stream = self.stream(id);
         let (names, unsent, connection) = (stream.names, stream.output.unsent, stream.connection);
         let is_internal = stream.is_internal();
+        if is_internal && stream.is_of_program && !self.write_back.time.is_warming_up {
+            self.network.has_inner_traffic = true;
+        }
         let kind = if is_internal { names.to.data } else { self.name_data(id, bytes) };
         if let Some((written, unsent)) = unsent
             && written == step

@@ -63,6 +63,8 @@ pub(crate) struct Network {
     answered: Option<u32>,
     /// The time without packets after which the network may drop a connection.
     idle_timeout: Option<Duration>,
+    /// See [`Kernel::has_inner_traffic`](crate::Kernel::has_inner_traffic).
+    has_inner_traffic: bool,
 }
 
 impl Network {
@@ -82,6 +84,7 @@ impl Network {
             abandoned: None,
             answered: None,
             idle_timeout: None,
+            has_inner_traffic: false,
         }
     }
 
@@ -93,6 +96,7 @@ impl Network {
             moves: self.moves.clone(),
             time_wait: self.time_wait.clone(),
             idle_timeout: self.idle_timeout,
+            has_inner_traffic: self.has_inner_traffic,
             ..Network::new()
         }
     }

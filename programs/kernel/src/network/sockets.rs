@@ -45,7 +45,11 @@ impl Kernel {
 
     pub(crate) fn connect_ip(&mut self, id: ObjectId, to: SocketAddr) -> Result<()> {
         match self.descriptors.get(id).object {
-            Object::Stream(_) => self.connect_stream(id, to),
+            Object::Stream(_) => {
+                let is_command = self.processes[self.processes.running].inherited.command.is_some();
+                self.stream(id).is_of_program = !is_command;
+                self.connect_stream(id, to)
+            }
             Object::Datagrams(_) => self.connect_datagrams(id, Some(to)),
             Object::Listener(_) => Err(Errno::EISCONN),
             _ => Err(Errno::ENOTSOCK),

@@ -30,6 +30,8 @@ pub(crate) struct Stream {
     pub(super) names: &'static Names,
     /// The socket accepted the connection; the other side asked for it.
     pub(super) is_service: bool,
+    /// A program has asked for the connection, and no command or probe of the test.
+    pub(super) is_of_program: bool,
     /// The acceptance of the other side has arrived.
     pub(super) is_accepted: bool,
     /// `connect` or `accept` has told the program that the connection exists.
@@ -128,6 +130,7 @@ impl Stream {
             connection: 0,
             names: names_of(0),
             is_service: false,
+            is_of_program: false,
             is_accepted: false,
             is_reported: false,
             is_forgotten: false,

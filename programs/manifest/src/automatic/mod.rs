@@ -14,7 +14,7 @@ use std::collections::BTreeSet;
 use stormglass_decoders::secrets::masked;
 use stormglass_simulator::internal::strategy::Damage;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
-use stormglass_simulator::{Counters, Violation};
+use stormglass_simulator::{Counters, GapKind, Violation};
 
 /// The unit of the bound that tells the runs of seeds from the fault-free run.
 const REQUESTS: &str = "HTTP requests";
@@ -117,10 +117,7 @@ impl Warnings {
             counters.add(&format!("WARNING: an automatic check finds `{name}`"), 1);
         }
         for name in &self.later_mild {
-            counters.raise(
-                stormglass_simulator::GapKind::Other
-                    .of(&format!("a run has a further warning: {name}"), ""),
-            );
+            counters.raise(GapKind::Other.of(&format!("a run has a further warning: {name}"), ""));
         }
     }
 }

@@ -14,13 +14,13 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use stormglass_decoders::secrets::SHORTEST as SHORTEST_SECRET;
-use stormglass_flows::{Dropped, Flow, Reading, Replay, Step};
+use stormglass_flows::{Dropped, Flow, Obstacle, Reading, Replay, Step};
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::HttpRequest;
-use stormglass_simulator::Counters;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
+use stormglass_simulator::{Counters, GapKind};
 
 pub(crate) use self::double::double_click;
 pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId, Stranded};
@@ -102,9 +102,14 @@ impl Flows {
             BTreeSet::from_iter(self.all().flat_map(Flow::dropped))
         {
             counters.raise(ScopePart::Dropped.of(label, &obstacle.to_string()));
-            if *is_write {
-                crate::gaps::warn(counters, &format!("the recorded write {label} is not replayed"));
-            }
+            let gap = match obstacle {
+                Obstacle::WebSocket => {
+                    format!("the messages of the WebSocket {label} are not replayed")
+                }
+                _ if *is_write => format!("the recorded write {label} is not replayed"),
+                _ => continue,
+            };
+            crate::gaps::warn(counters, GapKind::Unreplayed, &gap);
         }
     }
 

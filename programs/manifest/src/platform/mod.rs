@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::internal::{Names, ScopePart};
-use stormglass_simulator::{Asked, Counters};
+use stormglass_simulator::{Asked, Counters, GapKind};
 
 pub(crate) use self::promise::NO_DROPS;
 pub(crate) use self::rollout::Rollout;
@@ -137,7 +137,7 @@ impl Platform {
 
     /// Adds its gaps and its promise to the scope of a run.
     pub(crate) fn count(&self, rollout: &Rollout, counters: &mut Counters) {
-        self.gaps.iter().for_each(|gap| crate::gaps::warn(counters, gap));
+        self.gaps.iter().for_each(|gap| crate::gaps::warn(counters, GapKind::Workload, gap));
         if self.deploy.as_ref().is_some_and(|it| it.drops_nothing) {
             let reason =
                 "no deploy has ended without another fault (the sweep of 10 seeds makes one)";

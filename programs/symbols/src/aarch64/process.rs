@@ -50,6 +50,10 @@ impl Process {
         &mut self.0
     }
 
+    pub fn peek_kernel(&self) -> &Kernel {
+        &self.0
+    }
+
     pub fn copy_files(&self) -> Files {
         self.0.copy_files()
     }

@@ -4,8 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
-use stormglass_simulator::Counters;
 use stormglass_simulator::internal::{CounterKind, ScopePart};
+use stormglass_simulator::{Counters, GapKind};
 
 use super::bench::Bench;
 use crate::Manifest;
@@ -206,22 +206,27 @@ impl Extent {
         let mut gaps = self.left_out.iter().filter(|it| it.1.is_gap()).map(|it| it.0);
         match (gaps.next(), gaps.count()) {
             (None, _) => {}
-            (Some(first), 0) => warn(counters, &format!("the comparison lacks {first}")),
-            (Some(first), others) => {
-                warn(counters, &format!("the comparison lacks {first} and {others} more"))
+            (Some(first), 0) => {
+                warn(counters, GapKind::Uncompared, &format!("the comparison lacks {first}"))
             }
+            (Some(first), others) => warn(
+                counters,
+                GapKind::Uncompared,
+                &format!("the comparison lacks {first} and {others} more"),
+            ),
         }
         match (self.nothing, self.problem(manifest)) {
             (None, _) => {}
             (Some(Nothing::OldSide), _) => warn(
                 counters,
+                GapKind::Uncompared,
                 "no data and no answers are compared, since the deploy changes the code",
             ),
             (_, None) => {
                 counters.raise(ScopePart::LeftOut.of("all data", "`checks.stores` is empty"))
             }
             (_, Some(problem)) => {
-                warn(counters, &problem);
+                warn(counters, GapKind::Uncompared, &problem);
                 counters.raise(CounterKind::Unjudged(&problem));
             }
         }

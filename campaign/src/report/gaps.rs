@@ -1,0 +1,128 @@
+//! The gaps of a verdict: the places at which a search or a checker has given up.
+
+use std::fmt;
+
+use serde::Serialize;
+use stormglass_simulator::{GapKind, Tally};
+
+use super::data::Report;
+use super::scope::Scope;
+use crate::results::End;
+use crate::words::counted;
+
+/// No campaign runs so many seeds. A range of this size only says where the seeds begin.
+pub const OPEN_SEEDS: u64 = 1_000_000_000_000;
+
+/// A part of a system that a test has not checked, although its verdict seems to cover it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize)]
+#[non_exhaustive]
+pub struct Gap {
+    /// The reason.
+    pub kind: GapKind,
+    /// A sentence for people, which continues "passed, but".
+    pub text: String,
+    /// The way to close the gap, if there is one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub remedy: Option<String>,
+}
+
+impl Gap {
+    /// An empty remedy stands for none.
+    pub(crate) fn new(kind: GapKind, text: impl Into<String>, remedy: &str) -> Gap {
+        Gap { kind, text: text.into(), remedy: (!remedy.is_empty()).then(|| remedy.to_owned()) }
+    }
+
+    /// The words that follow "but" in a verdict: the first gap, and the number of the others.
+    #[doc(hidden)]
+    pub fn first_of(gaps: &[Gap]) -> Option<String> {
+        let (Gap { text, .. }, others) = gaps.split_first()?;
+        Some(match others.len() as u64 {
+            0 => text.clone(),
+            others => format!("{text}; and {}", counted(others, "more gap")),
+        })
+    }
+}
+
+/// Its text with its remedy.
+impl fmt::Display for Gap {
+    fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        out.write_str(&self.text)?;
+        self.remedy.iter().try_for_each(|remedy| write!(out, "; {remedy}"))
+    }
+}
+
+impl Scope {
+    /// The verdict of a test with this scope that has found no failure: `passed`, or `passed, but` with its largest gap.
+    pub fn pass(&self) -> String {
+        Gap::first_of(&self.gaps).map_or("passed".to_owned(), |gap| format!("passed, but {gap}"))
+    }
+
+    /// The texts of its [gaps](Scope::gaps).
+    pub fn reservations(&self) -> Vec<String> {
+        self.gaps.iter().map(|gap| gap.text.clone()).collect()
+    }
+}
+
+impl Report {
+    /// True if its search has made all planned runs, and its checkers have judged them. A failure that an incomplete
+    /// report lacks may still be there.
+    pub fn is_complete(&self) -> bool {
+        let has_verdict = self.passed || !self.failures.is_empty();
+        has_verdict && self.scope().gaps.iter().all(|gap| gap.kind != GapKind::Unfinished)
+    }
+
+    /// Stores a gap that the fields of the report do not show.
+    pub(super) fn add_gap(&mut self, kind: GapKind, text: &str, remedy: &str) {
+        self.facts.insert(kind.of(text, remedy).to_string(), Tally { runs: 1, total: 1, most: 1 });
+    }
+
+    /// Adds the gap of a search whose time has ended before the `wanted` number of seeds.
+    pub(super) fn add_time_limit(&mut self, end: Option<End>, wanted: u64) {
+        let text = match self.seeds_run {
+            _ if end != Some(End::Whole) => return,
+            0 => "no seed was run".to_owned(),
+            run if run < wanted && wanted < OPEN_SEEDS => {
+                format!("only {run} of {wanted} seeds were run")
+            }
+            _ => return,
+        };
+        self.add_gap(GapKind::Unfinished, &text, "raise the time limit");
+    }
+
+    /// The gaps that its fields show. The text of the report has a line for each.
+    pub(super) fn gaps_of_search(&self) -> Vec<Gap> {
+        let mut gaps = Vec::new();
+        let mut unfinished = |text: &str| gaps.push(Gap::new(GapKind::Unfinished, text, ""));
+        if self.fails_without_faults() {
+            unfinished("no fault was tried, since the run without faults fails");
+            return gaps;
+        }
+        let seeds = counted(self.seeds_run, "seed");
+        if self.interrupted {
+            unfinished(&format!("the search was stopped after {seeds}"));
+        } else if self.ended_early {
+            unfinished(&format!("the search has ended after {seeds}, since too many do not end"));
+        }
+        if !self.missing.is_empty() {
+            unfinished(&format!("the seeds {} are missing", self.missing));
+        }
+        match self.swept_share().filter(|sweep| !sweep.complete) {
+            None => {}
+            Some(sweep) if sweep.left == 0 => unfinished("the sweep is incomplete"),
+            Some(sweep) => {
+                let (runs, all) = (sweep.runs, sweep.runs + sweep.left);
+                unfinished(&format!("the sweep has made only {runs} of {all} runs"));
+            }
+        }
+        if self.seeds_run > 0 && self.stuck_by_design == self.seeds_run {
+            let text = "no seed has checked liveness, since each was unrecoverable by design";
+            gaps.push(Gap::new(GapKind::Unchecked, text, "run more seeds"));
+        }
+        for (state, enough) in self.inconclusive() {
+            let text = format!("no seed has reached this state, which may be chance: {state}");
+            let remedy = format!("run {enough} seeds");
+            gaps.push(Gap::new(GapKind::Unchecked, text, &remedy));
+        }
+        gaps
+    }
+}

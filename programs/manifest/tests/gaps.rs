@@ -1,0 +1,116 @@
+//! A pass names the parts of its system that it has not checked.
+
+use serde_json::json;
+use stormglass_campaign::internal::Extras;
+use stormglass_campaign::{JobResult, Options, Part, Report, Reporter, Runnable as _, SeedSet};
+use stormglass_simulator::GapKind;
+
+use crate::Project;
+use crate::designs::{service, service_with};
+
+/// For each request, it sends the bytes of its second argument to the echo server of the host in its first one.
+const RELAY: &str = r#"import socket, sys, threading
+def serve(port, answer):
+    listener = socket.create_server(("", port))
+    while client := listener.accept()[0]:
+        with client:
+            client.sendall(answer(client.recv(999)))
+def relay(request):
+    with socket.create_connection((sys.argv[1], 81)) as peer:
+        peer.sendall(bytes.fromhex(sys.argv[2]))
+        peer.recv(999)
+    return b"HTTP/1.0 204 X\r\n\r\n"
+threading.Thread(target=serve, args=(81, lambda _: b"+OK\r\n")).start()
+serve(80, relay)"#;
+
+const PING_OF_REDIS: &[u8] = b"*1\r\n$4\r\nPING\r\n";
+
+/// The gaps of a relay that sends a message to a host. The second node has further keys.
+fn gaps_of_relay(host: &str, message: &[u8], keys: &str) -> Vec<(GapKind, String)> {
+    let hex = String::from_iter(message.iter().map(|byte| format!("{byte:02x}")));
+    let project = Project::new(&format!(
+        "name = 'relay'
+        nodes.web = {{ run = '/usr/bin/python3 -S relay.py {host} {hex}', ready.url = 'http://web/', depends_on = 'store' }}
+        nodes.store = {{ run = '/usr/bin/python3 -S relay.py', ready.port = 81, {keys} }}
+        clients = {{ url = 'http://web', flow.save = ['POST /'], operations = 1, count = 1 }}
+        checks.stores = []
+        faults = {{ only = ['delay'], lasts = '1s' }}"
+    ));
+    gaps(&project.with("relay.py", RELAY).report(1))
+}
+
+#[track_caller]
+fn gaps(report: &Report) -> Vec<(GapKind, String)> {
+    assert!(report.passed, "{report}");
+    report.scope().gaps.into_iter().map(|gap| (gap.kind, gap.text)).collect()
+}
+
+fn gap(kind: GapKind, text: &str) -> (GapKind, String) {
+    (kind, text.to_owned())
+}
+
+#[test]
+#[ignore = "slow"]
+fn messages_that_cannot_be_read_are_a_gap() {
+    assert_eq!(gaps_of_relay("store", PING_OF_REDIS, ""), []);
+    let hidden = "TLS hides the statements and messages from web to store";
+    assert_eq!(gaps_of_relay("store", &[22, 3, 1, 0, 1, 1], ""), [gap(GapKind::Undecoded, hidden)]);
+    let unknown = "the messages from web to store have a protocol that is not decoded";
+    assert_eq!(gaps_of_relay("store", &[0, 0, 0, 1, 7], ""), [gap(GapKind::Undecoded, unknown)]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn connections_without_faults_are_a_gap() {
+    let unused = "store is never contacted, and contacts no other node (check the addresses that your programs read)";
+    assert_eq!(
+        gaps_of_relay("127.0.0.1", PING_OF_REDIS, ""),
+        [
+            gap(GapKind::Workload, unused),
+            gap(GapKind::Unfaulted, "no fault can reach the TCP connections within web")
+        ]
+    );
+    assert_eq!(
+        gaps_of_relay("store", PING_OF_REDIS, "faults.only = []"),
+        [gap(GapKind::Unfaulted, "no fault may hit store or its connections")]
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_websocket_is_a_gap_unlike_an_event_stream() {
+    let entry = |method: &str, target: &str, status: u16, kind: &str| {
+        let request = json!({ "method": method, "url": format!("http://localhost{target}") });
+        json!({ "request": request, "response": { "status": status, "content": { "mimeType": kind } } })
+    };
+    let entries = [
+        entry("POST", "/abc", 200, ""),
+        entry("GET", "/events", 200, "text/event-stream"),
+        entry("GET", "/chat", 101, ""),
+    ];
+    let project = service_with("plain none", "clients.flows = ['buy.har']")
+        .with("buy.har", json!({ "log": { "entries": entries } }).to_string());
+    let text = "the messages of the WebSocket GET /chat are not replayed";
+    assert_eq!(gaps(&project.report(1)), [gap(GapKind::Unreplayed, text)]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_sweep_that_takes_all_the_time_passes_with_its_gaps() {
+    let project = service("plain none", "'POST /orders'");
+    let scenario = project.open().expect("it is valid").scenario().expect("it starts");
+    let options = |seeds| Options { out: project.0.path().join("logs"), ..Options::new(seeds) };
+    let report_after = |swept_runs| {
+        let extras = Extras { swept_runs, ..Extras::default() };
+        let part = Part::search_with(&scenario, &options(0..0), extras);
+        let (missing, deadly) = (SeedSet::default(), SeedSet::default());
+        Reporter::new(&scenario, &options(0..3)).report(JobResult { part, missing, deadly })
+    };
+    let report = report_after(1);
+    assert_eq!((report.seeds_run, report.swept_runs(), report.is_complete()), (0, 1, false));
+    assert_eq!(gaps(&report).last(), Some(&gap(GapKind::Unfinished, "no seed was run")));
+    let verdict = report.verdict().to_string();
+    assert!(verdict.starts_with("shop: passed, but the sweep has made only 1 of "), "{verdict}");
+    assert!(verdict.ends_with(" runs; and 1 more gap\n"), "{verdict}");
+    assert_eq!(report_after(0).verdict().to_string(), "shop: FAILED: no seed was run\n");
+}

@@ -1,0 +1,45 @@
+//! Counts the parts of a cluster that faults cannot reach, and the calls that were not simulated.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+
+use stormglass_machine::Kind;
+use stormglass_simulator::internal::{AnyHooks as _, ScopePart};
+use stormglass_simulator::{Checker, Cluster, Counters, Faults, GapKind, LoggedRequest};
+
+use crate::groups::nodes_of;
+use crate::{Program, Programs};
+
+impl<Q, A, C> Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    /// Raises the gaps of the servers in a run.
+    pub(crate) fn count_gaps(&self, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters) {
+        let limits = self.strategy().map(|strategy| &strategy.limits);
+        for (group, node) in nodes_of(&self.servers.groups) {
+            let server = cluster.get(node.id).filter(|program| program.duty.is_none());
+            let Some(running) = server.and_then(|program| program.running.as_ref()) else {
+                continue;
+            };
+            let (group, kernel) = (group.name, running.peek_kernel());
+            if limits.is_some_and(|limits| *limits.of(node.id) == Faults::NONE) {
+                let text = format!("no fault may hit {group} or its connections");
+                counters.raise(GapKind::Unfaulted.of(&text, ""));
+            } else if kernel.has_inner_traffic() {
+                let text = format!("no fault can reach the TCP connections within {group}");
+                counters.raise(GapKind::Unfaulted.of(&text, "run their ends on different nodes"));
+            }
+            for call in kernel.unsimulated_calls() {
+                let text = format!("{group} has got an error for {call}, which is not simulated");
+                counters.raise(GapKind::Unsimulated.of(&text, ""));
+            }
+            let programs = self.servers.common.tables.without_sites(running.loaded());
+            for name in programs.into_iter().filter_map(|path| path.file_name()) {
+                counters.raise(ScopePart::WithoutSites.of(&name.to_string_lossy(), ""));
+            }
+        }
+    }
+}
