@@ -92,6 +92,14 @@ def test_a_kept_log_fails_until_the_repair(installed: Shell, runner: str) -> Non
 
 
 @pytest.mark.parametrize("runner", RUNNERS.values(), ids=RUNNERS.keys())
+def test_a_pass_shows_its_gap(installed: Shell, runner: str) -> None:
+    installed.run("rm -rf 'my app'")
+    manifest = MANIFEST.replace("sh check", "true")
+    installed.write("my app/stormglass.toml", manifest + '[nodes.unused]\nrun = "sleep 1000"\n')
+    assert "tiny: passed, but " in installed.run(runner)
+
+
+@pytest.mark.parametrize("runner", RUNNERS.values(), ids=RUNNERS.keys())
 def test_the_command_ends_with_its_runner(installed: Shell, runner: str) -> None:
     installed.run("rm -rf 'my app'")
     installed.write("my app/stormglass.toml", MANIFEST.replace("sh check", "true"))

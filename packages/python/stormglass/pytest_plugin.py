@@ -25,6 +25,8 @@ MANIFESTS = ("stormglass.toml", "*.stormglass.toml")
 COMPOSE_FILES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
 LOG_SUFFIXES = (".json", ".bin")
 TEST_FOLDERS = ("tests", "test")
+# The property of a test that has passed with gaps. A warning would fail it in projects that turn warnings into errors.
+GAPS = f"{NAME}_gaps"
 
 # Each is an option, a variable and a key of the configuration, in this order. All have a default and a help text.
 SETTINGS = {
@@ -42,6 +44,13 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 def pytest_configure(config: pytest.Config) -> None:
     config.addinivalue_line("markers", f"{NAME}: the seeds of a manifest, or the replay of a log")
+
+
+def pytest_terminal_summary(terminalreporter: Any) -> None:
+    properties = (pair for report in terminalreporter.getreports("passed") for pair in report.user_properties)
+    if verdicts := [value for name, value in properties if name == GAPS]:
+        terminalreporter.section(f"gaps of {NAME}", yellow=True)
+        terminalreporter.write_line("\n".join(verdicts))
 
 
 def pytest_collect_file(file_path: Path, parent: pytest.Collector) -> pytest.Collector | None:
@@ -138,10 +147,6 @@ class Simulation(pytest.Item):
         return shlex.quote(os.path.relpath(path, self.config.invocation_params.dir))
 
 
-class GapWarning(UserWarning):
-    """A test has passed, but has not checked a part of its system."""
-
-
 class Seeds(Simulation):
     """Runs the seeds of a manifest, up to the first failure."""
 
@@ -158,7 +163,7 @@ class Seeds(Simulation):
         if not has_passed:
             fail(text["verdict"] + "\n".join(map(self.describe, text["failures"])))
         if results.get("scope", {}).get("gaps"):
-            self.warn(GapWarning(text["verdict"].rstrip()))
+            self.user_properties.append((GAPS, text["verdict"].rstrip()))
 
     def describe(self, failure: dict[str, Any]) -> str:
         """The summary of a failure, and the lines to paste."""

@@ -84,7 +84,7 @@ fn a_websocket_is_a_gap_unlike_an_event_stream() {
         json!({ "request": request, "response": { "status": status, "content": { "mimeType": kind } } })
     };
     let entries = [
-        entry("POST", "/abc", 200, ""),
+        entry("POST", "/orders", 200, ""),
         entry("GET", "/events", 200, "text/event-stream"),
         entry("GET", "/chat", 101, ""),
     ];
