@@ -6,7 +6,7 @@ use stormglass_campaign::{PartError, ResumeError, UnknownName};
 use stormglass_exchange::ExchangeError;
 use stormglass_nightly::LedgerError;
 use stormglass_replay::LogError;
-use stormglass_replay::internal::shown_line;
+use stormglass_replay::internal::{is_disk_full, shown_line};
 
 /// An error of the command, printed as one line that says what to do.
 #[derive(Debug)]
@@ -25,8 +25,17 @@ impl Problem {
         Problem { line: line.into(), details: details.to_owned() }
     }
 
-    /// An error of the file system.
+    /// An error in writing files. The advice is for other causes than a full disk.
+    pub(crate) fn unwritten(error: LogError, advice: &str) -> Problem {
+        match error {
+            LogError::File { path, source } => Problem::file(&path, &source, advice),
+            other => other.into(),
+        }
+    }
+
+    /// An error of the file system. The advice is for other causes than a full disk.
     pub(crate) fn file(path: &Path, error: &std::io::Error, advice: &str) -> Problem {
+        let advice = if is_disk_full(error) { "free some space" } else { advice };
         Problem::new(format!("{}: {error}; {advice}", path.display()))
     }
 }
@@ -59,9 +68,7 @@ from_advice!(UnknownName, ResumeError, PartError, ExchangeError, LedgerError);
 impl From<LogError> for Problem {
     fn from(error: LogError) -> Problem {
         let advice = match &error {
-            LogError::File { source, .. } if source.kind() == std::io::ErrorKind::StorageFull => {
-                "; free some space, or name another file"
-            }
+            LogError::File { source, .. } if is_disk_full(source) => "",
             LogError::NoFile { .. } | LogError::LostLink { .. } => "; name a file",
             LogError::File { .. } => "; check the path and its permissions",
             LogError::Malformed { .. } => "; correct it there, or restore the log from a backup",

@@ -115,7 +115,9 @@ pub mod internal {
     pub use crate::dynamic::totals::as_list;
     pub use crate::executor::interface::{Engine, Executed, Executor, Paused, View};
     pub use crate::executor::kept::KeptStart;
+    pub use crate::files::error::is_disk_full;
     pub use crate::files::read::unicode;
+    pub use crate::files::write::{Readers, WholeFiles};
     pub use crate::matching::repair::OtherSearch;
     pub use crate::matching::replay::is_story;
     pub use crate::story::clues::{Clues, Role};

@@ -3,6 +3,7 @@
 
 use std::os::unix::fs::PermissionsExt;
 
+use stormglass_replay::internal::{Readers, WholeFiles};
 use stormglass_replay::{LogError, write, write_whole};
 
 use crate::common::empty_log;
@@ -36,4 +37,29 @@ fn writing_to_a_link_changes_its_target() {
     assert!([&link, &chain, &lost].into_iter().all(|link| link.is_symlink()), "links remain links");
     let left = std::fs::read_dir(folder.path()).expect("it is there").count();
     assert_eq!(left, 4, "no temporary file remains");
+}
+
+#[test]
+fn files_that_belong_together_are_all_written_or_none() {
+    let folder = tempfile::tempdir().expect("there is room for a folder");
+    let [old, first, second] = ["old", "first", "second"].map(|name| folder.path().join(name));
+    let write_all = || {
+        let mut files = WholeFiles::default();
+        files.replace(&old, b"new")?;
+        files.create(&first, b"new", Readers::Owner)?;
+        files.create(&second, b"new", Readers::All)?;
+        files.commit()
+    };
+    let (read, mode) = (std::fs::read_to_string, std::fs::Permissions::from_mode);
+    [&old, &second].iter().for_each(|it| std::fs::write(it, "old").expect("it can be written"));
+    std::fs::set_permissions(&old, mode(0o640)).expect("it is our file");
+    assert!(matches!(write_all(), Err(LogError::File { path, .. }) if path == second));
+    assert_eq!(std::fs::read_dir(folder.path()).expect("it is there").count(), 2);
+    assert!([&old, &second].into_iter().all(|it| read(it).is_ok_and(|text| text == "old")));
+    std::fs::remove_file(&second).expect("it is there");
+    write_all().expect("no file is in the way");
+    assert!([&old, &first, &second].into_iter().all(|it| read(it).is_ok_and(|text| text == "new")));
+    let modes =
+        [&old, &first].map(|it| it.metadata().expect("it is there").permissions().mode() & 0o777);
+    assert_eq!(modes, [0o640, 0o600]);
 }

@@ -13,7 +13,8 @@ use std::path::{Path, PathBuf};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use stormglass_campaign::{Earlier, Job, Report, Signature};
-use stormglass_replay::{LogError, write_whole};
+use stormglass_replay::LogError;
+use stormglass_replay::internal::WholeFiles;
 
 pub(crate) use self::added::Added;
 use crate::finding::{Finding, Subject};
@@ -142,24 +143,26 @@ impl Ledger {
     ///
     /// # Errors
     ///
-    /// If a file cannot be written, or if an edit has made a finding invalid. Each file is replaced as a whole,
-    /// and logs before the lines that name them.
+    /// If a file cannot be written, or if an edit has made a finding invalid. No file changes before all are
+    /// written, and logs take their places before the lines that name them.
     pub fn save(&self) -> Result<(), LedgerError> {
         let findings = self.with_edits(read_findings(&self.folder)?);
-        let attributes = self.folder.join(".gitattributes");
+        let (attributes, mut files) = (self.folder.join(".gitattributes"), WholeFiles::default());
         if !attributes.exists() {
-            write_whole(&attributes, ATTRIBUTES.as_bytes())?;
+            files.replace(&attributes, ATTRIBUTES.as_bytes())?;
         }
         for (name, log) in &self.new_logs {
-            write_whole(&self.log(name), log)?;
+            files.replace(&self.log(name), log)?;
         }
-        lines::write(&self.folder.join(FINDINGS), findings.values().map(|it| (it, &it.added)))?;
-        lines::write(&self.folder.join(REPORTS), self.reports.values().map(|it| (it, &it.added)))?;
-        lines::write(
-            &self.folder.join(NIGHTS),
-            self.nights.values().map(|(it, added)| (it, added)),
-        )?;
-        lines::write(&self.folder.join(SEEDS), self.seeds.values().map(|it| (it, &it.added)))
+        for (name, text) in [
+            (FINDINGS, lines::text(findings.values().map(|it| (it, &it.added)))),
+            (REPORTS, lines::text(self.reports.values().map(|it| (it, &it.added)))),
+            (NIGHTS, lines::text(self.nights.values().map(|(it, added)| (it, added)))),
+            (SEEDS, lines::text(self.seeds.values().map(|it| (it, &it.added)))),
+        ] {
+            files.replace(&self.folder.join(name), text.as_bytes())?;
+        }
+        Ok(files.commit()?)
     }
 
     /// The findings, with the notes and the new lines of those that the file has now.

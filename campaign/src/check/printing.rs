@@ -7,7 +7,7 @@
 use std::fs;
 use std::path::PathBuf;
 
-use stormglass_replay::RawLog;
+use stormglass_replay::{RawLog, write_whole};
 use stormglass_simulator::STEP_RETURNS;
 
 use super::environment::{self, Chosen};
@@ -26,7 +26,7 @@ pub(super) fn note_failure(scenario: Tested<'_>, test: &str, found: &Found) {
     let can_print = scenario.isolation().is_none() && found.property != STEP_RETURNS;
     if let Some(log) = found.log.as_ref().and_then(|log| log.to_str()).filter(|_| can_print) {
         // Without the file the next run prints more, and no test fails for that.
-        let _ = fs::write(last_failure(scenario, test), log);
+        let _ = write_whole(&last_failure(scenario, test), log.as_bytes());
     }
 }
 

@@ -88,7 +88,8 @@ pub(crate) fn record(session: &mut Session, arguments: &Record) -> Result<Exit, 
     let failure = wait(child, stop);
     let has_failed = failure.is_some();
     let (has_entries, mut notes) = proxy.finish().map_err(|error| {
-        Problem::file(out, &error, "it has the requests until then; name another file with --out")
+        let problem = Problem::file(out, &error, "name another file with --out");
+        Problem::new(format!("{problem}. The recording has ended at that request"))
     })?;
     notes.extend(failure);
     if !has_entries {

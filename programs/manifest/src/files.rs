@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 
 use stormglass_kernel::files::{Files, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG};
 use stormglass_machine::NodeId;
+use stormglass_replay::internal::is_disk_full;
 use stormglass_replay::{RawLog, Timeline};
 use stormglass_simulator::{Cluster, Event, Watch};
 
@@ -57,8 +58,12 @@ impl Manifest {
             return Err(Error::new(into, None, "exists already; name a new folder with --into"));
         }
         let files = self.files_at(log, node, step)?;
-        write(&files, into).map_err(|error| {
-            Error::new(into, None, format!("{error}; name another folder with --into"))
+        write_all_or_none(&files, into).map_err(|error| {
+            let advice = match is_disk_full(&error) {
+                true => "free some space",
+                false => "name another folder with --into",
+            };
+            Error::new(into, None, format!("{error}; {advice}"))
         })
     }
 
@@ -86,6 +91,14 @@ impl Manifest {
 fn inputs_up_to(timeline: &Timeline, step: usize) -> Result<u64, String> {
     timeline.check_step(step)?;
     Ok(timeline.inputs_up_to(step))
+}
+
+/// Writes a folder under another name, which it loses when it is complete.
+fn write_all_or_none(files: &Files, into: &Path) -> io::Result<Vec<PathBuf>> {
+    let partial = into.with_file_name(format!(".stormglass-files-{}", std::process::id()));
+    let written = write(files, &partial).and_then(|all| fs::rename(&partial, into).map(|()| all));
+    // The first error is the one to report.
+    written.inspect_err(|_| _ = fs::remove_dir_all(&partial))
 }
 
 /// Writes files, folders and links. No path leads through a link, so nothing is written outside of `into`.

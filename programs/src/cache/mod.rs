@@ -12,6 +12,7 @@ use std::fs::{self, DirBuilder, File, TryLockError};
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use serde::Serialize;
@@ -47,8 +48,10 @@ impl Entry {
 
     fn of_any_build(kind: &str, owner: Key, inputs: Key) -> Entry {
         let name = format!("{kind}-{:.32}", Key::of((FORMAT, owner)));
-        let folder = folder()
-            .filter(|folder| DirBuilder::new().recursive(true).mode(0o700).create(folder).is_ok());
+        let folder = folder().filter(|folder| {
+            let created = DirBuilder::new().recursive(true).mode(0o700).create(folder);
+            created.inspect_err(|error| mention_if_full(folder, error)).is_ok()
+        });
         Entry(folder.map(|folder| (folder.join(name), inputs)))
     }
 
@@ -116,7 +119,8 @@ impl Entry {
             file.write_all(&checksum.finalize().to_le_bytes())?;
             fs::rename(&partial, path)
         });
-        if written.is_err() {
+        if let Err(error) = written {
+            mention_if_full(path.parent().unwrap_or(path), &error);
             let _ = fs::remove_file(partial);
         }
     }
@@ -131,6 +135,20 @@ impl Entry {
             std::thread::park_timeout(LOCK_PAUSE);
         }
         Some(Lock { file, path })
+    }
+}
+
+/// Tells the user once that the cache has no room. No verdict depends on it, but each command repeats its work.
+fn mention_if_full(folder: &Path, error: &io::Error) {
+    static IS_MENTIONED: AtomicBool = AtomicBool::new(false);
+    let is_full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
+    if is_full && !IS_MENTIONED.swap(true, Ordering::Relaxed) {
+        // The reader may be gone.
+        let _ = writeln!(
+            io::stderr(),
+            "the cache in {folder:?} is full, so the next command repeats the preparation; free some space, or name \
+             another folder in STORMGLASS_CACHE"
+        );
     }
 }
 

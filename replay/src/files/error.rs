@@ -4,13 +4,18 @@ use std::path::PathBuf;
 use crate::files::limits::{LARGEST, MOST_DEVIATIONS};
 use crate::text::escape::shown;
 
+/// True if a disk or a user's quota has no room for a write.
+pub fn is_disk_full(error: &io::Error) -> bool {
+    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
+}
+
 /// An error in reading, writing or using a log. Its message names the file, the place and what to
 /// do.
 #[derive(Debug, thiserror::Error)]
 #[non_exhaustive]
 pub enum LogError {
     /// The file system returned an error.
-    #[error("{path}: {source}")]
+    #[error("{path}: {source}{}", if is_disk_full(source) { "; free some space" } else { "" })]
     File {
         /// Its path.
         path: PathBuf,

@@ -5,7 +5,7 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
 use crate::files::error::LogError;
-use crate::files::write::{temporary, without_path};
+use crate::files::write::{Readers, temporary, without_path};
 
 /// The path itself, then the path with 2, 3 and so on before its extension.
 pub fn numbered(path: &Path) -> impl Iterator<Item = PathBuf> {
@@ -36,7 +36,7 @@ pub fn free_name(path: &Path) -> PathBuf {
 /// If the file system refuses.
 pub fn write_new(path: &Path, content: &[u8]) -> Result<PathBuf, LogError> {
     let failed = |source| LogError::File { path: path.to_owned(), source: without_path(source) };
-    let mut file = temporary(path, content).map_err(failed)?;
+    let mut file = temporary(path, content, Readers::All).map_err(failed)?;
     loop {
         let free = free_name(path);
         match file.persist_noclobber(&free) {

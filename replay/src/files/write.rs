@@ -3,6 +3,8 @@
 use std::io::{self, Write as _};
 use std::path::{Path, PathBuf};
 
+use tempfile::{NamedTempFile, TempPath};
+
 use crate::files::error::LogError;
 
 /// Writes a file completely or not at all. Creates missing folders. Follows links, because renaming
@@ -13,18 +15,95 @@ use crate::files::error::LogError;
 /// If the path leads to something other than a file, if it is a dangling link, or if the file
 /// cannot be written.
 pub fn write_whole(path: &Path, bytes: &[u8]) -> Result<(), LogError> {
-    let target = target(path)?;
-    let written = temporary(&target, bytes)
-        .and_then(|file| file.persist(&target).map_err(|error| error.error).map(drop));
-    written.map_err(|source| LogError::File { path: path.to_owned(), source: without_path(source) })
+    let mut files = WholeFiles::default();
+    files.replace(path, bytes)?;
+    files.commit()
+}
+
+/// Files that belong together. Each is written beside its place first, so a full disk leaves all of them unchanged.
+#[derive(Debug, Default)]
+pub struct WholeFiles {
+    /// Each temporary file with its place.
+    new: Vec<(TempPath, PathBuf)>,
+    replacing: Vec<(TempPath, PathBuf)>,
+}
+
+impl WholeFiles {
+    /// Adds a file as [`write_whole`] writes it. An existing file keeps its permissions.
+    ///
+    /// # Errors
+    ///
+    /// Those of [`write_whole`].
+    pub fn replace(&mut self, path: &Path, bytes: &[u8]) -> Result<(), LogError> {
+        let target = target(path)?;
+        let permissions = std::fs::metadata(&target).map(|old| old.permissions());
+        let readers = if permissions.is_ok() { Readers::Owner } else { Readers::All };
+        let file = temporary(&target, bytes, readers).map_err(|it| failed(path, it))?;
+        // Some file systems have no permissions.
+        let _ = permissions.and_then(|old| file.as_file().set_permissions(old));
+        self.replacing.push((file.into_temp_path(), target));
+        Ok(())
+    }
+
+    /// Adds a file that must not exist yet.
+    ///
+    /// # Errors
+    ///
+    /// If the file cannot be written.
+    pub fn create(&mut self, path: &Path, bytes: &[u8], readers: Readers) -> Result<(), LogError> {
+        let file = temporary(path, bytes, readers).map_err(|it| failed(path, it))?;
+        self.new.push((file.into_temp_path(), path.to_owned()));
+        Ok(())
+    }
+
+    /// Moves the files to their places: first the new ones, and each kind in the order of its calls.
+    ///
+    /// # Errors
+    ///
+    /// If a file cannot be moved, or if a new one exists already. None of the new files stays then.
+    pub fn commit(self) -> Result<(), LogError> {
+        let mut created = Vec::new();
+        let moved = self.new.into_iter().try_for_each(|(file, place)| {
+            file.persist_noclobber(&place).map_err(|it| failed(&place, it.error))?;
+            created.push(place);
+            Ok(())
+        });
+        let replace = |(file, place): (TempPath, PathBuf)| {
+            file.persist(&place).map_err(|it| failed(&place, it.error))
+        };
+        moved.and_then(|()| self.replacing.into_iter().try_for_each(replace)).inspect_err(|_| {
+            // The first error is the one to report.
+            created.iter().for_each(|place| _ = std::fs::remove_file(place));
+        })
+    }
+}
+
+/// The users who may read a new file.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Readers {
+    /// Those whom the umask allows.
+    All,
+    /// For a file with secrets.
+    Owner,
+}
+
+fn failed(path: &Path, source: io::Error) -> LogError {
+    LogError::File { path: path.to_owned(), source: without_path(source) }
 }
 
 /// Writes a temporary file to the folder of its target.
-pub(crate) fn temporary(target: &Path, bytes: &[u8]) -> io::Result<tempfile::NamedTempFile> {
+pub(crate) fn temporary(
+    target: &Path,
+    bytes: &[u8],
+    readers: Readers,
+) -> io::Result<NamedTempFile> {
     let folder = target.parent().filter(|folder| !folder.as_os_str().is_empty());
     let folder = folder.unwrap_or(Path::new("."));
     std::fs::create_dir_all(folder)?;
-    let mut file = readable_by_all().tempfile_in(folder)?;
+    let mut file = match readers {
+        Readers::All => readable_by_all().tempfile_in(folder)?,
+        Readers::Owner => NamedTempFile::new_in(folder)?,
+    };
     file.write_all(bytes)?;
     file.as_file().sync_all()?;
     Ok(file)
@@ -57,7 +136,7 @@ pub fn probe(folder: &Path) -> io::Result<()> {
         looked_up.is_err_and(|error| error.kind() == io::ErrorKind::NotFound)
     };
     let there = folder.ancestors().find(|folder| !is_missing(folder));
-    tempfile::NamedTempFile::new_in(there.unwrap_or(Path::new("."))).map(drop).map_err(without_path)
+    NamedTempFile::new_in(there.unwrap_or(Path::new("."))).map(drop).map_err(without_path)
 }
 
 /// Removes the name of a temporary file from an error. The message will name the requested file

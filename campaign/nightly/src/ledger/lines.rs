@@ -6,7 +6,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use stormglass_campaign::Signature;
-use stormglass_replay::{EMPTY_FILE, LogError, read_text, write_whole};
+use stormglass_replay::{EMPTY_FILE, LogError, read_text};
 
 use super::{Added, LedgerError};
 use crate::Subject;
@@ -74,11 +74,10 @@ fn json(entry: &impl Serialize) -> Value {
     serde_json::to_value(entry).expect("its keys are strings")
 }
 
-/// Replaces a file with these entries and their added fields.
-pub(super) fn write<'e, T: Serialize + 'e>(
-    path: &Path,
+/// The text of a file with these entries and their added fields.
+pub(super) fn text<'e, T: Serialize + 'e>(
     entries: impl Iterator<Item = (&'e T, &'e Added)>,
-) -> Result<(), LedgerError> {
+) -> String {
     let line = |(entry, added): (&T, &Added)| {
         let line = Line { format: FORMAT, entry };
         if added.is_empty() {
@@ -89,5 +88,5 @@ pub(super) fn write<'e, T: Serialize + 'e>(
         added.restore(&mut line);
         format!("{line}\n")
     };
-    Ok(write_whole(path, entries.map(line).collect::<String>().as_bytes())?)
+    entries.map(line).collect()
 }

@@ -8,8 +8,9 @@ use stormglass_campaign::internal::{Excuse, Tried, damage_of, strip_need};
 use stormglass_campaign::{Found, Report, quoted, say};
 use stormglass_findings::output::{self, Located};
 use stormglass_findings::{Finding, Harm, by_cause};
+use stormglass_replay::Form;
+use stormglass_replay::internal::WholeFiles;
 use stormglass_replay::internal::shown_line;
-use stormglass_replay::{Form, write_whole};
 
 use super::search::Prepared;
 use crate::manifests::explain_all;
@@ -36,8 +37,10 @@ fn signature_of(Found { signature, .. }: &Found) -> String {
 }
 
 /// A page or a report is not worth the verdict of its campaign.
-fn write(path: &Path, content: &str) {
-    if let Err(error) = write_whole(path, content.as_bytes()) {
+fn write(files: &[(&Path, &str)]) {
+    let mut whole = WholeFiles::default();
+    let added = files.iter().try_for_each(|(path, text)| whole.replace(path, text.as_bytes()));
+    if let Err(error) = added.and_then(|()| whole.commit()) {
         say(&shown_line(&error.to_string()));
     }
 }
@@ -107,10 +110,9 @@ impl Findings {
             let (page, verdict) =
                 (options.out.join(format!("{}.html", report.scenario)), verdict_of_flows(report));
             let table = with_routes(table, &|flow| manifest.requests_of(flow));
-            write(
-                &page,
-                &output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, &table),
-            );
+            let html =
+                output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, &table);
+            write(&[(&page, &html)]);
             findings.page = Some(page);
             findings.accept = format!("{} accept {}", session.program, quoted(manifest.file()));
             if options.out != Path::new(crate::arguments::DEFAULT_OUT) {
@@ -130,8 +132,8 @@ impl Findings {
         // The campaign has written the page of any other failure.
         if is_explained(finding) || !page.exists() {
             let story = [("story", format!("{} replay {} --story", self.program, quoted(log)))];
-            write(&page, &output::page(finding, &story));
-            write(&log.with_extension("md"), &output::markdown(finding));
+            let (html, markdown) = (output::page(finding, &story), output::markdown(finding));
+            write(&[(&page, &html), (&log.with_extension("md"), &markdown)]);
         }
     }
 

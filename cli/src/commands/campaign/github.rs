@@ -16,7 +16,9 @@ pub(super) fn annotate(annotations: &[String], summary: &str) -> Result<(), Prob
     };
     let file = std::fs::File::options().create(true).append(true).open(&path);
     let append = |mut file: std::fs::File| {
-        file.write_all(summary.as_bytes())?;
+        let length = file.metadata()?.len();
+        // Earlier steps of the job own the text before, so the file is not replaced.
+        file.write_all(summary.as_bytes()).inspect_err(|_| _ = file.set_len(length))?;
         // A network file system reports its errors only then. A pipe cannot be synced.
         if path.is_file() { file.sync_data() } else { Ok(()) }
     };

@@ -1,10 +1,11 @@
 //! `new` in an existing repository.
 
-use std::fs::{self, File};
-use std::io::{self, Write as _};
+use std::fs;
 use std::path::Path;
 
 use serde::Serialize;
+use stormglass_replay::LogError;
+use stormglass_replay::internal::{Readers, WholeFiles};
 
 use super::Created;
 use crate::exit::Exit;
@@ -16,6 +17,7 @@ use crate::session::Session;
 const MANIFEST: &str = "stormglass.toml";
 const IGNORED: &str = ".gitignore";
 const LOGS: &str = "stormglass-logs";
+const WRITABLE: &str = "run the command in a folder that can be written to";
 
 #[derive(Serialize)]
 struct Drafted<'d> {
@@ -29,21 +31,15 @@ struct Drafted<'d> {
 
 /// Writes a manifest into the current folder, with the nodes of these servers.
 pub(super) fn new(session: &mut Session, servers: &[String], tries: bool) -> Result<Exit, Problem> {
-    let failed = |file: &str, error: io::Error| match error.kind() {
-        io::ErrorKind::AlreadyExists => {
-            Problem::new(format!("{file}: exists already; edit it, or move it away first"))
-        }
-        _ => Problem::file(
-            Path::new(file),
-            &error,
-            "run the command in a folder that can be written to",
-        ),
-    };
-    let Draft { text, notes, can_be_tried, has_flows } =
-        manifests::draft(&std::env::current_dir().map_err(|it| failed(".", it))?, servers)?;
-    let written = File::create_new(MANIFEST).and_then(|mut file| file.write_all(text.as_bytes()));
-    written.map_err(|error| failed(MANIFEST, error))?;
-    let is_ignored_now = ignore_logs().map_err(|error| failed(IGNORED, error))?;
+    let folder =
+        std::env::current_dir().map_err(|it| Problem::file(Path::new("."), &it, WRITABLE))?;
+    let Draft { text, notes, can_be_tried, has_flows } = manifests::draft(&folder, servers)?;
+    if fs::symlink_metadata(MANIFEST).is_ok() {
+        return Err(Problem::new(format!(
+            "{MANIFEST}: exists already; edit it, or move it away first"
+        )));
+    }
+    let is_ignored_now = write(&text).map_err(|error| Problem::unwritten(error, WRITABLE))?;
 
     let files = [MANIFEST].into_iter().chain(is_ignored_now.then_some(IGNORED)).collect();
     // The user reads this part during the trial.
@@ -85,11 +81,14 @@ fn indented(texts: &[String]) -> String {
     lines(&Vec::from_iter(all.map(|line| format!("  {line}"))))
 }
 
-/// Adds the folder of logs to an existing `.gitignore`. Returns true if that has lacked it.
-fn ignore_logs() -> io::Result<bool> {
-    let Some(text) = fs::read_to_string(IGNORED).ok().filter(|it| !it.contains(LOGS)) else {
-        return Ok(false);
-    };
-    let before = if text.is_empty() || text.ends_with('\n') { "" } else { "\n" };
-    writeln!(File::options().append(true).open(IGNORED)?, "{before}{LOGS}/").map(|()| true)
+/// Writes the manifest, and adds the folder of logs to an existing `.gitignore`. Returns true if that has lacked it.
+fn write(manifest: &str) -> Result<bool, LogError> {
+    let mut files = WholeFiles::default();
+    files.create(Path::new(MANIFEST), manifest.as_bytes(), Readers::All)?;
+    let ignored = fs::read_to_string(IGNORED).ok().filter(|it| !it.contains(LOGS));
+    if let Some(text) = &ignored {
+        let before = if text.is_empty() || text.ends_with('\n') { "" } else { "\n" };
+        files.replace(Path::new(IGNORED), format!("{text}{before}{LOGS}/\n").as_bytes())?;
+    }
+    files.commit().map(|()| ignored.is_some())
 }

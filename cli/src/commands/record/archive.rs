@@ -8,6 +8,7 @@ use std::time::SystemTime;
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::{Value, json};
+use stormglass_replay::{LogError, write_whole};
 
 use super::message::{Answer, Message, Request};
 
@@ -16,7 +17,7 @@ const END: &str = "\n]}}\n";
 pub(super) struct Archive {
     path: PathBuf,
     file: File,
-    /// The first entry empties the file, so that an attempt without requests keeps an earlier recording.
+    /// The first entry replaces the file, so that an attempt without requests keeps an earlier recording.
     has_entries: bool,
 }
 
@@ -47,14 +48,10 @@ impl Archive {
     }
 
     pub(super) fn add(&mut self, entry: &Value) -> io::Result<()> {
-        let file = &mut self.file;
-        if !std::mem::replace(&mut self.has_entries, true) {
-            let creator = json!({ "name": "stormglass", "version": env!("CARGO_PKG_VERSION") });
-            let start =
-                format!(r#"{{"log": {{"version": "1.2", "creator": {creator}, "entries": ["#);
-            file.set_len(0)?;
-            return file.write_all(format!("{start}\n{entry}{END}").as_bytes());
+        if !self.has_entries {
+            return self.begin(entry);
         }
+        let file = &mut self.file;
         let end = file.seek(SeekFrom::End(-(END.len() as i64)))?;
         file.write_all(format!(",\n{entry}{END}").as_bytes()).or_else(|error| {
             file.seek(SeekFrom::Start(end))?;
@@ -62,6 +59,25 @@ impl Archive {
             file.set_len(end + END.len() as u64).and(Err(error))
         })
     }
+
+    /// Replaces an earlier recording, which stays if the first entry cannot be written.
+    fn begin(&mut self, entry: &Value) -> io::Result<()> {
+        write_whole(&self.path, whole_text([entry]).as_bytes()).map_err(|error| match error {
+            LogError::File { source, .. } => source,
+            other => io::Error::other(other),
+        })?;
+        self.file = File::options().write(true).open(&self.path)?;
+        self.has_entries = true;
+        Ok(())
+    }
+}
+
+/// The text of a HAR file with these entries.
+pub(super) fn whole_text<'e>(entries: impl IntoIterator<Item = &'e Value>) -> String {
+    let creator = json!({ "name": "stormglass", "version": env!("CARGO_PKG_VERSION") });
+    let start = format!(r#"{{"log": {{"version": "1.2", "creator": {creator}, "entries": ["#);
+    let entries = Vec::from_iter(entries.into_iter().map(Value::to_string));
+    format!("{start}\n{}{END}", entries.join(",\n"))
 }
 
 fn headers(message: &Message) -> Value {

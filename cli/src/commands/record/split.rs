@@ -5,8 +5,9 @@ use std::path::{Path, PathBuf};
 
 use serde_json::Value;
 use stormglass_flows::Test;
+use stormglass_replay::internal::{Readers, WholeFiles};
 
-use super::archive::Archive;
+use super::archive::whole_text;
 use crate::problem::Problem;
 
 /// Most characters of a test's name in that of its file.
@@ -34,6 +35,7 @@ pub(super) fn split(recording: &Path, text: &str) -> Result<Vec<PathBuf>, Proble
     let (folder, tests) = (folder_of(recording)?, Test::all_in(text).map_err(|it| problem(&it))?);
     let (whole, mut names) =
         (serde_json::from_str::<Value>(text).map_err(|it| problem(&it))?, BTreeSet::new());
+    let mut files = WholeFiles::default();
     let write = |(Test { name, entries }, number): (Test, usize)| {
         let name =
             String::from_iter(name.unwrap_or_default().to_lowercase().chars().take(LONGEST_NAME));
@@ -45,12 +47,10 @@ pub(super) fn split(recording: &Path, text: &str) -> Result<Vec<PathBuf>, Proble
             name = format!("{}-{number}", if name.is_empty() { "test" } else { &name });
         }
         let path = folder.join(format!("{name}.har"));
-        let written = Archive::open(&path).and_then(|mut it| {
-            entries.iter().try_for_each(|nth| it.add(&whole["log"]["entries"][nth - 1]))
-        });
-        written
-            .map_err(|it| Problem::file(&path, &it, "name another file with --out"))
-            .map(|()| path)
+        let text = whole_text(entries.iter().map(|nth| &whole["log"]["entries"][nth - 1]));
+        files.create(&path, text.as_bytes(), Readers::Owner).map(|()| path)
     };
-    tests.into_iter().zip(1..).map(write).collect()
+    let paths = tests.into_iter().zip(1..).map(write).collect::<Result<_, _>>();
+    let written = paths.and_then(|paths| files.commit().map(|()| paths));
+    written.map_err(|error| Problem::unwritten(error, "name another file with --out"))
 }

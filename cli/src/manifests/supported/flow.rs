@@ -1,8 +1,5 @@
 //! `flow`: lists the steps of flows, or turns recordings into their written form.
 
-use std::fs::File;
-use std::io::Write as _;
-use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
@@ -10,6 +7,8 @@ use stormglass_campaign::counted;
 use stormglass_campaign::internal::phase;
 use stormglass_flows::Converted;
 use stormglass_manifest::internal::{FlowView, StepView};
+use stormglass_replay::LogError;
+use stormglass_replay::internal::{Readers, WholeFiles};
 
 use crate::arguments::Flow;
 use crate::exit::Exit;
@@ -38,11 +37,11 @@ pub(crate) fn flow(
     let (mut flows, failure) = manifest.view_flows();
     phase::end();
     flows.retain(|it| only.as_ref().is_none_or(|name| it.name == *name));
-    let (mut text, mut written) = (Vec::new(), Vec::new());
+    let (mut text, mut written, mut whole) = (Vec::new(), Vec::new(), WholeFiles::default());
     for flow in &flows {
         match &flow.recording {
             Some((recording, converted)) if *write => {
-                let files = save(recording, converted)?;
+                let files = save(recording, converted, &mut whole)?;
                 text.push(format!(
                     "{}: written; name it in `flows` in place of the recording",
                     files[0].display()
@@ -59,6 +58,7 @@ pub(crate) fn flow(
             _ => text.extend(listing(flow)),
         }
     }
+    whole.commit().map_err(unwritten)?;
     text.extend(
         flows
             .iter()
@@ -103,8 +103,16 @@ fn listing(FlowView { name, steps, dropped, .. }: &FlowView) -> Vec<String> {
     all
 }
 
-/// Writes a flow beside its recording, and its secrets into a private file if it has any. Returns the paths.
-fn save(recording: &Path, converted: &Converted) -> Result<Vec<PathBuf>, Problem> {
+fn unwritten(error: LogError) -> Problem {
+    Problem::unwritten(error, "make its folder writable")
+}
+
+/// Adds the file of a flow beside its recording, and a private file with its secrets if it has any. Returns the paths.
+fn save(
+    recording: &Path,
+    converted: &Converted,
+    whole: &mut WholeFiles,
+) -> Result<Vec<PathBuf>, Problem> {
     let variable = |(name, value): &(String, String)| {
         format!("{name}={}\n", json!(value).to_string().replace('$', "\\$"))
     };
@@ -112,8 +120,8 @@ fn save(recording: &Path, converted: &Converted) -> Result<Vec<PathBuf>, Problem
     let path =
         |extension| recording.strip_prefix(&here).unwrap_or(recording).with_extension(extension);
     let mut files = vec![
-        (path("toml"), converted.to_string(), 0o666),
-        (path("env"), converted.secrets.iter().map(variable).collect(), 0o600),
+        (path("toml"), converted.to_string(), Readers::All),
+        (path("env"), converted.secrets.iter().map(variable).collect(), Readers::Owner),
     ];
     files.retain(|it| !it.1.is_empty());
     if let Some((path, ..)) = files.iter().find(|it| it.0.exists()) {
@@ -122,10 +130,8 @@ fn save(recording: &Path, converted: &Converted) -> Result<Vec<PathBuf>, Problem
             path.display()
         )));
     }
-    for (path, text, mode) in &files {
-        let file = File::options().write(true).create_new(true).mode(*mode).open(path);
-        file.and_then(|mut it| it.write_all(text.as_bytes()))
-            .map_err(|it| Problem::file(path, &it, "make its folder writable"))?;
+    for (path, text, readers) in &files {
+        whole.create(path, text.as_bytes(), *readers).map_err(unwritten)?;
     }
     Ok(files.into_iter().map(|it| it.0).collect())
 }
