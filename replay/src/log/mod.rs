@@ -9,4 +9,5 @@ pub(crate) mod name;
 pub(crate) mod processor;
 pub(crate) mod read;
 pub(crate) mod requests;
+pub(crate) mod reworded;
 pub(crate) mod write;

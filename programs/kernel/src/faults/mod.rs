@@ -100,10 +100,10 @@ row::families! {
 
     // The providers of a manifest's outside world.
 
-    /// An outside provider refuses a call with status 429, before any effect.
+    /// An outside provider refuses a call with status 429, or a mail with 450, before any effect.
     Error RATE_LIMIT: FaultFamily = FaultFamily::new("the provider refuses it with 429", []).at_most_one_in(4);
 
-    /// An outside provider refuses a call with status 503, before any effect.
+    /// An outside provider refuses a call with status 503, or a mail with 451, before any effect.
     Error UNAVAILABLE_PROVIDER: FaultFamily = FaultFamily::new("the provider refuses it with 503", []).at_most_one_in(4);
 
     /// A call takes effect at an outside provider, which closes the connection without an answer.

@@ -18,6 +18,13 @@ const MOST_SUBJECTS: usize = 8192;
 /// Stands between a subject and the description of its fault.
 const SEPARATOR: &str = ": ";
 
+/// The subject of all mail, and the descriptions that have the codes of SMTP in place of those of HTTP.
+const MAIL: &str = "mail";
+const OF_MAIL: [(Family, &str); 2] = [
+    (Family::RATE_LIMIT, "the provider refuses it with 450"),
+    (Family::UNAVAILABLE_PROVIDER, "the provider refuses it with 451"),
+];
+
 /// A fault of a program, read from the text that logs and events have for it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct NamedFault {
@@ -32,11 +39,16 @@ impl NamedFault {
     pub fn read(site: &str) -> Option<NamedFault> {
         let (subject, description) = site.rsplit_once(SEPARATOR).unwrap_or(("", site));
         let is_described = |family: &Family| {
-            without_values(family.row().point.description).eq(without_values(description))
+            without_values(description_of(*family, subject)).eq(without_values(description))
         };
         let family = Family::ALL.iter().copied().find(is_described)?;
         Some(NamedFault { family, port: port_in(subject).filter(|_| family.row().has_port) })
     }
+}
+
+fn description_of(family: Family, subject: &str) -> &'static str {
+    let of_mail = OF_MAIL.iter().find(|(own, _)| *own == family && subject == MAIL);
+    of_mail.map_or(family.row().point.description, |(_, description)| description)
 }
 
 /// The parts of a description that lie outside of braces.
@@ -83,7 +95,8 @@ impl Subject {
                 if point.description.contains("{}") {
                     name = name.replace('{', "(").replace('}', ")");
                 }
-                point.description = format!("{name}{SEPARATOR}{}", point.description).leak();
+                let description = description_of(family, &name);
+                point.description = format!("{name}{SEPARATOR}{description}").leak();
             }
             point
         })
