@@ -1,6 +1,7 @@
 //! The outside world: its names, the trust in its certificates, and the checker of its calls.
 
 use stormglass_campaign::Runnable as _;
+use stormglass_replay::RawLog;
 
 use crate::Project;
 use crate::http::assert_refused;
@@ -84,6 +85,53 @@ fn nodes_keep_their_names_and_only_bundles_get_the_authority() {
         .with("chain", chain)
         .with("source", source)
         .assert_passes(1);
+}
+
+/// A node that makes one call of Python again and again, and ends with an error if the call has one.
+fn calling(call: &str, keys: &str) -> Project {
+    let script = format!(
+        "import smtplib, time, http.client\nwhile True:\n    time.sleep(1)\n    try:\n        {call}\n    except ConnectionError:\n        pass"
+    );
+    let manifest = format!(
+        "name = 'caller'
+        outside = true
+        faults = {{ only = ['rate limit'], lasts = '3s' }}
+        nodes.caller.run = '/usr/bin/python3 -S call.py'
+        {keys}"
+    );
+    Project::new(&manifest).with("call.py", script)
+}
+
+#[test]
+fn a_call_that_is_not_simulated_is_no_bug_of_its_caller() {
+    let call = "(link := http.client.HTTPConnection('b.s3.amazonaws.com')).request('GET', '/a?versionId=7'); link.getresponse()";
+    let part = "does not simulate the parameter `versionId` of `GET b.s3.amazonaws.com/a`";
+    calling(call, "").assert_run_fails(&[], "Stormglass simulates each call", part);
+    let report = calling(call, "nodes.caller.allow_unsimulated_calls = true").report(1);
+    assert!(
+        report.passed && report.scope().reservations().iter().any(|it| it.contains(part)),
+        "{report}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_refused_mail_has_the_code_of_smtp_and_older_logs_keep_their_run() {
+    let call =
+        "smtplib.SMTP('mail.test', local_hostname='a').sendmail('a@a.test', 'b@b.test', 'Hi')";
+    let project = calling(call, "nodes.caller.fail_on_error_exit = true");
+    let report = project.report(20);
+    let log = report.failures.first().and_then(|it| it.log.as_ref()).expect("a seed fails");
+    let text = std::fs::read_to_string(log).expect("it is text");
+    assert!(
+        text.contains("mail: the provider refuses it with 450") && !text.contains("with 429"),
+        "{text}"
+    );
+    std::fs::write(log, text.replace("refuses it with 450", "refuses it with 429"))
+        .expect("it is writable");
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let replay = scenario.replay(&RawLog::open(log).expect("it opens")).expect("it is valid");
+    assert_eq!(replay.verdict, "exact");
 }
 
 #[test]

@@ -4,9 +4,9 @@ use serde_json::Value;
 use stormglass_http::url;
 
 use crate::aws;
+use crate::keys::Documented;
 use crate::tls::hash;
 
-/// The pattern of each mail.
 /// The pattern of all mail.
 pub const MAIL: &str = "mail";
 
@@ -118,7 +118,10 @@ impl Call {
             _ if aws::service(request) == Some("s3") => Repetition::Harmless,
             // Most of these set fields, and few add to them.
             "PATCH" => Repetition::Tolerated,
-            _ if names.any(is_event_id) => Repetition::Tolerated,
+            // A documented provider is no receiver of webhooks.
+            _ if names.any(is_event_id) && Documented::of(request).is_none() => {
+                Repetition::Tolerated
+            }
             _ => Repetition::Harmful,
         })
     }

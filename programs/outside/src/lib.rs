@@ -8,6 +8,7 @@
 //! | `providers` | carries out calls: faults and answers; begin here |
 //! | `keys` | idempotency keys |
 //! | `aws` | the objects of S3, and the other answers in XML |
+//! | `unsimulated` | the conditions that a provider refuses by name |
 //! | `session` | one connection, with or without TLS |
 //! | `http`, `smtp` | turn bytes into calls, and answers into bytes |
 //! | `call` | the name of a call, and the harm of its repetition |
@@ -29,10 +30,11 @@ mod providers;
 mod session;
 mod smtp;
 mod tls;
+mod unsimulated;
 
 pub use answers::{Answer, Config, Target};
 pub use authority::{authority_pem, java_store};
 pub use call::{MAIL, Repetition};
 pub use ledger::{Effect, Ledger, Repeat};
-pub use providers::{Fault, Providers, Served};
+pub use providers::{Fault, Providers, Refusal, Served};
 pub use session::{Caller, Session};

@@ -4,12 +4,15 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use serde_json::json;
+
 use crate::answers::{Answer, Config};
 use crate::aws::{self, Buckets};
 use crate::call::{Call, Repetition, Request};
 use crate::keys::{Key, Keys, Known};
 use crate::ledger::Ledger;
-use crate::session::Session;
+use crate::session::{Caller, Session};
+use crate::unsimulated::Unsimulated;
 
 /// The fault of a call.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -35,6 +38,18 @@ pub struct Served {
     pub outcome: String,
 }
 
+/// A call that was refused, since a part of it is not simulated.
+#[derive(Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Refusal {
+    /// The node and the connection of the first such call.
+    pub caller: Caller,
+    /// Its name without ids.
+    pub pattern: String,
+    /// Such as ``the parameter `versionId` ``.
+    pub part: String,
+}
+
 /// The state of all providers in one run.
 pub struct Providers {
     config: Arc<Config>,
@@ -42,6 +57,9 @@ pub struct Providers {
     buckets: Buckets,
     mismatches: BTreeSet<String>,
     repetitions: BTreeSet<String>,
+    refusals: Vec<Refusal>,
+    /// The time since 1970.
+    date: Duration,
     /// The effects so far.
     pub ledger: Ledger,
 }
@@ -49,8 +67,18 @@ pub struct Providers {
 impl Providers {
     /// Creates providers that know no idempotency key.
     pub fn new(config: Arc<Config>, ledger: Ledger) -> Providers {
-        let (keys, buckets, mismatches, repetitions) = Default::default();
-        Providers { config, keys, buckets, mismatches, repetitions, ledger }
+        let (keys, buckets, mismatches, repetitions, refusals, date) = Default::default();
+        Providers { config, keys, buckets, mismatches, repetitions, refusals, date, ledger }
+    }
+
+    /// Sets the wall clock of the providers, as the time since 1970.
+    pub fn set_date(&mut self, date: Duration) {
+        self.date = date;
+    }
+
+    /// The calls that were refused since they are not simulated, each once for a node.
+    pub fn refusals(&self) -> &[Refusal] {
+        &self.refusals
     }
 
     /// The patterns of the calls that were refused, since they had a known idempotency key with other parameters.
@@ -140,7 +168,13 @@ impl Providers {
         }
         let answer = match call {
             Call::Http(request) => self.answer_to(request, &session.fresh_id()),
-            Call::Mail { .. } => Answer::text(200, ""),
+            Call::Mail { .. } => Ok(Answer::text(200, "")),
+        };
+        let answer = match answer {
+            Ok(answer) => answer,
+            Err(part) => {
+                return (self.refuse(call, session.caller, &part), ", since it is not simulated");
+            }
         };
         let mut remark = "";
         // A form may answer its success with a redirect. The higher codes ask for the same call elsewhere, or refuse it.
@@ -157,12 +191,29 @@ impl Providers {
         (answer, remark)
     }
 
-    fn answer_to(&mut self, request: &Request, id: &str) -> Answer {
+    fn answer_to(&mut self, request: &Request, id: &str) -> Result<Answer, Unsimulated> {
         match self.config.answer_to(request, id) {
-            Some(answer) => answer,
-            None if aws::service(request) == Some("s3") => self.buckets.answer(request, id),
-            None => aws::answer_to_form(request, id).unwrap_or_else(|| Answer::json(200, "{}")),
+            Some(answer) => Ok(answer),
+            None if aws::service(request) == Some("s3") => {
+                self.buckets.answer(request, id, self.date)
+            }
+            None => {
+                Unsimulated::check_stateless(request)?;
+                Ok(aws::answer_to_form(request, id).unwrap_or_else(|| Answer::json(200, "{}")))
+            }
         }
+    }
+
+    fn refuse(&mut self, call: &Call, caller: Caller, part: &Unsimulated) -> Answer {
+        let (pattern, part) = (call.pattern(), part.to_string());
+        let message = format!("Stormglass does not simulate {part}");
+        let is_known = |known: &Refusal| {
+            (known.caller.node, &known.pattern, &known.part) == (caller.node, &pattern, &part)
+        };
+        if !self.refusals.iter().any(is_known) {
+            self.refusals.push(Refusal { caller, pattern, part });
+        }
+        refusal(call, 501, "NotImplemented", &message)
     }
 }
 
@@ -172,8 +223,10 @@ fn refusal(call: &Call, status: u16, code: &str, message: &str) -> Answer {
         Call::Http(request) => aws::refusal(request, status, code, message),
         Call::Mail { .. } => None,
     };
-    let in_json = || Answer::json(status, &format!(r#"{{"error":{{"message":"{message}"}}}}"#));
+    let in_json = || Answer::json(status, &json!({ "error": { "message": message } }).to_string());
     let mut answer = in_xml.unwrap_or_else(in_json);
-    answer.headers.extend((status != 400).then(|| ("Retry-After".to_owned(), "1".to_owned())));
+    answer
+        .headers
+        .extend(matches!(status, 429 | 503).then(|| ("Retry-After".to_owned(), "1".to_owned())));
     answer
 }

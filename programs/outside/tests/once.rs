@@ -83,6 +83,30 @@ fn the_kind_of_a_call_decides_the_harm() {
 }
 
 #[test]
+fn a_documented_provider_takes_only_its_own_key() {
+    const OF_AWS: &str = "Authorization: a/sqs/aws4_request\r\n";
+    for (host, headers, body, is_key) in [
+        ("api.stripe.com", "Idempotency-Key: 1\r\n", "", true),
+        ("api.stripe.com", "X-Idempotency-Key: 1\r\n", "", false),
+        ("api.stripe.com", "Idempotency_Key: 1\r\n", "", false),
+        ("api.stripe.com", "X-Event-Id: 1\r\n", "", false),
+        ("api.stripe.com", "", r#"{"idempotency_key":"1"}"#, false),
+        ("api-m.paypal.com", "PayPal-Request-Id: 1\r\n", "", true),
+        ("api-m.paypal.com", "Idempotency-Key: 1\r\n", "", false),
+        ("events.pagerduty.com", "", r#"{"dedup_key":"1"}"#, true),
+        ("events.pagerduty.com", "Idempotency-Key: 1\r\n", "", false),
+        ("aws.test", OF_AWS, r#"{"MessageDeduplicationId":"1"}"#, true),
+        ("aws.test", &format!("{OF_AWS}X-Amzn-Client-Token: 1\r\n"), "", true),
+        ("aws.test", &format!("{OF_AWS}Idempotency-Key: 1\r\n"), "", false),
+        ("other.test", "X-Idempotency-Key: 1\r\n", "", true),
+    ] {
+        let call = request("POST /a", headers, body).replace("pay.test", host);
+        let wanted = if is_key { &[][..] } else { &[Harmful] };
+        assert_eq!(verdicts(Config::default(), &call, "rla"), wanted, "{call}");
+    }
+}
+
+#[test]
 fn a_new_key_or_boundary_does_not_hide_a_retry() {
     let mut world = World::new(Config::default());
     world.providers.ledger.note_request("buy");

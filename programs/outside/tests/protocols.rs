@@ -156,6 +156,28 @@ fn a_known_idempotency_key_gets_the_first_answer() {
 }
 
 #[test]
+fn a_provider_without_state_refuses_a_condition_unless_the_manifest_answers() {
+    let of_table = "Authorization: a/dynamodb/aws4_request\r\n";
+    for (line, headers, body, status) in [
+        ("PUT /a", "If-Match: 1\r\n", "", "501"),
+        ("PUT /a", "If-None-Match: *\r\n", "", "501"),
+        ("POST /a?ifGenerationMatch=0", "", "", "501"),
+        ("POST /", of_table, r#"{"Put": {"ConditionExpression": "a = 1"}}"#, "501"),
+        ("POST /", of_table, r#"{"KeyConditionExpression": "a = 1"}"#, "200"),
+        ("GET /a", "If-None-Match: 1\r\n", "", "200"),
+        ("PUT /own", "If-Match: 1\r\n", "", "412"),
+    ] {
+        let mut world = World::new(config(&[("pay.test/own", 412, "")]));
+        assert_eq!(
+            &world.call(&request(line, headers, body), None)[9..12],
+            status,
+            "{line} {body}"
+        );
+        assert_eq!(world.providers.refusals().len(), usize::from(status == "501"));
+    }
+}
+
+#[test]
 fn mail_is_taken_after_any_login() {
     let mut world = World::new(Config::default());
     let session = &mut world.connect(25);

@@ -15,9 +15,11 @@ use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java
 use stormglass_process::Executable;
 use stormglass_process::internal::{Key, Peers, Rules, Service, ServicePlan};
 use stormglass_simulator::internal::CounterKind;
-use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Verdict, Violation};
+use stormglass_simulator::{
+    ClientEvent, Cluster, Counters, Event, GapKind, SIMULATED_CALLS, Verdict, Violation,
+};
 
-use self::node::Server;
+use self::node::{Server, not_simulated};
 use crate::change::Change;
 use crate::checkers::{Checkers, Node};
 use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
@@ -26,6 +28,10 @@ use crate::scenario::Simulated;
 use crate::workload::type_of;
 
 pub(crate) const ONCE: &str = "outside calls take effect once";
+
+/// The remedy for a call that is not simulated.
+const OWN_ANSWER: &str =
+    "give the call an answer in [outside.answers], or serve its host by a node with `aliases`";
 
 /// The name of its group, and that for a manifest which has taken the first.
 const NAMES: [&str; 2] = ["outside", "stormglass-outside"];
@@ -101,11 +107,13 @@ impl Manifest {
     }
 
     pub(crate) fn with_outside(&self, programs: Simulated) -> Simulated {
-        match self.outside {
-            Some(_) => programs
-                .finally(ONCE, |world| verdict(world).and(Checkers::verdict(world.ghost(), ONCE))),
-            None => programs,
+        if self.outside.is_none() {
+            return programs;
         }
+        let allows = Vec::from_iter(self.nodes().map(|(_, it)| it.rules.allows_unsimulated_calls));
+        programs
+            .always(SIMULATED_CALLS, move |world, _| is_simulated(world, &allows))
+            .finally(ONCE, |world| verdict(world).and(Checkers::verdict(world.ghost(), ONCE)))
     }
 
     /// Tells the outside world what no provider can see: the requests of clients, the arrival of its answers, and
@@ -172,7 +180,9 @@ pub(crate) fn latest_call(cluster: &Cluster<Node>) -> Option<(String, bool)> {
 
 /// The reasons for which providers have refused connections or calls so far, apart from faults.
 pub(crate) fn problems(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
-    ask(peers, outside, |it| it.mismatches().into_iter().chain(it.problems.clone()).collect())
+    ask(peers, outside, |it| {
+        [it.mismatches(), it.refusals(), Vec::from_iter(it.problems.clone())].concat()
+    })
 }
 
 /// The keys of all objects in S3.
@@ -183,6 +193,20 @@ pub(crate) fn objects(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
 /// The patterns of the calls that have had a known idempotency key so far.
 pub(crate) fn repeated(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
     ask(peers, outside, |it| it.providers.borrow().repetitions().map(str::to_owned).collect())
+}
+
+/// Ends the run at a call that is not simulated, before its error can look like a bug of the caller. `allows` has true
+/// for each node that takes the error instead.
+fn is_simulated(cluster: &Cluster<Node>, allows: &[bool]) -> Verdict {
+    let Some(providers) = server(cluster).map(|it| it.providers.borrow()) else { return Ok(()) };
+    let first = providers.refusals().iter().find(|it| !allows[it.caller.node as usize]);
+    let Some(refusal) = first else { return Ok(()) };
+    let detail = format!(
+        "{}.\nThis is a limit of Stormglass, and no bug of the program: {OWN_ANSWER}. \
+         `allow_unsimulated_calls = true` lets the caller get status 501 instead.",
+        not_simulated(refusal)
+    );
+    Err(Violation::new(detail).because(&refusal.part))
 }
 
 fn verdict(cluster: &Cluster<Node>) -> Verdict {
@@ -220,9 +244,7 @@ pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
         }
     }
     counts.iter().for_each(|(name, count)| counters.add(name, *count));
-    server
-        .mismatches()
-        .iter()
-        .for_each(|it| counters.raise(stormglass_simulator::GapKind::Other.of(it, "")));
+    server.refusals().iter().for_each(|it| counters.raise(GapKind::Unsimulated.of(it, OWN_ANSWER)));
+    server.mismatches().iter().for_each(|it| counters.raise(GapKind::Other.of(it, "")));
     server.problems.iter().for_each(|problem| counters.raise(CounterKind::Warning(problem)));
 }

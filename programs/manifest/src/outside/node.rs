@@ -9,7 +9,7 @@ use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Dialed, Family, Listening};
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::Time;
-use stormglass_outside::{Caller, Config, Fault, Ledger, Providers, Served, Session};
+use stormglass_outside::{Caller, Config, Fault, Ledger, Providers, Refusal, Served, Session};
 use stormglass_process::internal::{Fires, Service};
 
 /// Interval at which a node with a late answer checks if the faults have ended.
@@ -71,6 +71,11 @@ impl Server {
         self.providers.borrow().mismatches().map(describe).collect()
     }
 
+    /// Describes the calls that were refused, since they are not simulated.
+    pub(super) fn refusals(&self) -> Vec<String> {
+        self.providers.borrow().refusals().iter().map(not_simulated).collect()
+    }
+
     /// The name of a caller, if it is a server.
     pub(super) fn host_of(&self, caller: Caller) -> Option<&str> {
         self.servers.get(caller.node as usize).map(String::as_str)
@@ -95,7 +100,8 @@ impl Server {
     fn serve(&mut self, connection: &mut Connection, kernel: &mut Kernel, fires: &mut Fires<'_>) {
         let (now, session) = (kernel.now().since(Time::ZERO), &mut connection.session);
         let host = self.servers.get(connection.caller.node as usize);
-        let providers = self.providers.get_mut();
+        let (providers, [_, wall]) = (self.providers.get_mut(), kernel.clocks());
+        providers.set_date(wall);
         if session.deadline().is_some_and(|due| due <= now || self.is_healed.get()) {
             providers.release(session);
         }
@@ -163,6 +169,10 @@ impl Connection {
         // A caller that has only closed its own direction still gets a late answer.
         !self.session.is_ended() && (!self.is_at_end || self.session.deadline().is_some())
     }
+}
+
+pub(super) fn not_simulated(Refusal { pattern, part, .. }: &Refusal) -> String {
+    masked(&format!("Stormglass does not simulate {part} of `{pattern}`"))
 }
 
 /// Decides the fault of a call with this pattern.
