@@ -8,10 +8,12 @@
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt as _;
+use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::manifests::stormglass;
+use crate::Ran;
+use crate::manifests::{project, stormglass};
 
 const PASSWORD: &str = "a \"$ecret\" of Annie";
 const MANIFEST: &str = "name = 'club'
@@ -64,7 +66,8 @@ fn a_recording_that_fails_is_shown_and_one_line_repairs_it() {
         assert!(
             ran.code == code
                 && parts.iter().all(|it| all.contains(it))
-                && !all.contains("ecret\\\" of"),
+                && !all.contains("$ecret")
+                && !all.contains("%24ecret"),
             "{all}"
         );
     };
@@ -151,4 +154,74 @@ fn an_outdated_id_is_replaced_although_that_first_breaks_a_later_step() {
     let listed = stormglass(folder.path(), "flow");
     let is_followed = ["`post_ID` in answer 1", "p ← "].iter().all(|it| listed.out.contains(it));
     assert!(listed.code == 0 && is_followed, "{}{}", listed.out, listed.errors);
+}
+
+#[test]
+#[ignore = "slow"]
+fn no_output_has_a_secret_in_any_encoding() {
+    let folder = project(
+        "name = 'leaky'
+        env_file = 'web.env'
+        nodes.web.run = '/usr/bin/python3 -S leaky.py'
+        clients = { url = 'http://web', flows = ['order.toml'] }",
+    );
+    let write = |name: &str, text: &str| fs::write(folder.path().join(name), text).unwrap();
+    write("leaky.py", include_str!("leaky.py"));
+    write("web.env", "SG_OWN=own-zzzzzzzzzzzz");
+    write("order.env", "SG_KEY='a +\"b/é=zzzzzzzzzzzz'");
+    let flow = "[[step]]
+        request = 'POST /orders?key={key}'
+        values.key = { secret = 'SG_KEY' }
+        headers.Authorization = 'Basic {fresh}:{key}'
+        cookies.key = '{key}'
+        json = { key = '{key}', name = '{fresh}' }
+        [[step]]
+        request = 'PUT /form'
+        form.key = '{key}'
+        [[step]]
+        request = 'PUT /parts'
+        multipart = [{ name = 'key', value = '{key}' }]";
+    write("order.toml", flow);
+    let line = "campaign stormglass.toml -j1 --fail-fast --out all --sarif all/a.sarif --junit all/a.xml --github";
+    let mut ran = vec![stormglass(folder.path(), line), stormglass(folder.path(), "flow")];
+    let files = Vec::from_iter(
+        fs::read_dir(folder.path().join("all")).unwrap().map(|it| it.unwrap().path()),
+    );
+    let mut all = String::from_iter(files.iter().flat_map(fs::read_to_string));
+    let page = files.iter().find(|it| it.extension().is_some_and(|it| it == "md"));
+    let log = page.unwrap_or_else(|| panic!("{ran:?}")).with_extension("json");
+    ran.push(stormglass(folder.path(), &format!("replay {} --story --full", log.display())));
+    all.extend(ran.iter().flat_map(|it| [&*it.out, &it.errors]));
+    assert!(all.contains("HTTP 500 ******") && all.contains("/orders?key=******"), "{all}");
+    // Base64 spells `zzzz` in one of three ways.
+    let leaks = all
+        .lines()
+        .filter(|line| ["zzzz", "enp6e", "p6enp", "6enp6"].iter().any(|it| line.contains(it)));
+    assert_eq!(Vec::from_iter(leaks), [""; 0]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_full_disk_gets_all_files_of_a_flow_or_none() {
+    let folder = project(MANIFEST);
+    let login = entry("POST", "/login", (None, r#"{"password": "open sesame"}"#), "ok");
+    fs::write(folder.path().join("join.har"), json!({ "log": { "entries": [login] } }).to_string())
+        .unwrap();
+    fs::write(folder.path().join("club.py"), include_str!("club.py")).unwrap();
+    // The disk has room for one of the two files, and the cache has none.
+    let script = r#"set -e; mkdir disk cache
+        mount -t tmpfs -o size=256k disk disk; mount -t tmpfs -o nr_inodes=1 cache cache
+        cp *.* disk; cd disk; echo >room; ! cat /dev/zero >rest 2>/dev/null; rm room
+        ! "$0" flow --write; echo left: $(ls -A); rm rest; "$0" flow --write"#;
+    let mut command = Command::new("unshare");
+    command.args(["-rm", "sh", "-c", script, env!("CARGO_BIN_EXE_stormglass")]);
+    let ran =
+        Ran::of(command.env("STORMGLASS_CACHE", folder.path().join("cache")).current_dir(&folder));
+    assert!(
+        ran.errors.contains("join.env: ") && ran.errors.contains("; free some space\n"),
+        "{ran:?}"
+    );
+    assert!(ran.out.contains("left: club.py join.har rest stormglass.toml\n"), "{ran:?}");
+    assert!(ran.code == 0 && ran.out.contains("join.env: has its secrets"), "{ran:?}");
+    assert_eq!(ran.errors.matches(" is full, ").count(), 2, "once for each command: {ran:?}");
 }

@@ -1,6 +1,6 @@
 use std::fmt;
 
-/// Why a recording or a written flow is refused. It names the entry or step and the fix, but not the file.
+/// Why a recording is refused. It names the entry and the fix, but not the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Error(pub(crate) String);
 

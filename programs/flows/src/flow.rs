@@ -12,9 +12,9 @@ use crate::recording::{Dropped, MAX_STEPS, Recording};
 use crate::secrets::{self, Secret};
 use crate::sign::Signature;
 use crate::source::Channel;
-use crate::template::{Piece, Slot, Template};
+use crate::template::{Encoding, Piece, Slot, Template};
 use crate::words::letters;
-use crate::written::{self, WrittenStep};
+use crate::written::{self, Slip, WrittenStep};
 
 /// The requests of one or several users, in their order.
 #[derive(Clone, Debug)]
@@ -78,7 +78,7 @@ impl Flow {
     }
 
     /// Makes a flow of the steps that a manifest spells out.
-    pub fn written(name: &str, steps: Vec<WrittenStep>) -> Result<Self, Error> {
+    pub fn written(name: &str, steps: Vec<WrittenStep>) -> Result<Self, Slip> {
         let plan = written::plan(steps)?;
         Ok(Self {
             name: name.to_owned(),
@@ -144,6 +144,11 @@ impl Flow {
     pub(crate) fn first_use(&self, typed: &str) -> Option<usize> {
         let is_it = |it: &Piece| matches!(it, Piece::Fresh(it) if letters(it) == letters(typed));
         self.steps().iter().position(|it| it.pieces().any(is_it))
+    }
+
+    /// True if a step sends a value in Base64, as `Authorization: Basic` does.
+    pub fn sends_base64(&self) -> bool {
+        self.steps().iter().flat_map(Step::slots).any(|slot| slot.encoding == Encoding::Base64)
     }
 
     /// True if a step needs a link or a code from a mail.

@@ -63,5 +63,5 @@ pub use {
     sight::{Sign, shows},
     sign::Signature,
     suite::Test,
-    written::{Converted, Definition, Part, WrittenBody, WrittenStep},
+    written::{Converted, Definition, Part, Slip, WrittenBody, WrittenStep},
 };

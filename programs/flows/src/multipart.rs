@@ -80,6 +80,7 @@ pub(crate) fn written(body: &[u8], boundary: &str) -> Option<Vec<Part>> {
             kind: kind.map(|it| it.1.trim().to_owned()),
             value: value.map(str::to_owned),
             base64: value.is_none().then(|| BASE64_STANDARD.encode(content)),
+            content: Vec::new(),
         }
     };
     Some(split(body, boundary)?.0.into_iter().map(part).collect())

@@ -16,9 +16,14 @@ use crate::scripts::is_built;
 use crate::source::{Channel, Source};
 use crate::template::{Piece, Place, Slot};
 use crate::words::{
-    evades_caches, is_distinctive, is_email, is_number, is_password_key, may_be_id_key, mentions,
+    evades_caches, is_distinctive, is_email, is_id, is_number, is_password_key, may_be_id_key,
+    mentions,
 };
+use crate::written::literal_names;
 use crate::{header, url};
+
+/// A shorter word is a number of a setting or a version.
+const SHORTEST_RANDOM: usize = 6;
 
 /// A value of a request that differs between replays, or that looks as if it should.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
@@ -63,8 +68,12 @@ pub(crate) fn name_of(slot: &Slot) -> String {
 }
 
 fn is_unexplained(Slot { value, pieces, key, place, .. }: &Slot) -> bool {
-    let looks_random =
-        is_distinctive(value) && value.contains(|it: char| it.is_ascii_digit()) && !is_email(value);
+    // Words and small numbers between signs are a setting, such as `max-age=0` or `iso-8859-1`.
+    let mut words = value.split(|it: char| !it.is_alphanumeric());
+    let looks_random = is_distinctive(value)
+        && value.contains(|it: char| it.is_ascii_digit())
+        && words.any(|word| word.len() >= SHORTEST_RANDOM && is_id(word))
+        && !is_email(value);
     let has_syntax = value.contains(['{', '[', '%', ':', ',']) || value.starts_with('/');
     pieces.is_empty()
         && looks_random
@@ -124,6 +133,10 @@ impl Flow {
             }
             let own = slot.pieces.iter().filter_map(words).chain(
                 (is_unexplained(slot) || is_fixed_id(slot)).then(|| "as recorded".to_owned()),
+            );
+            let literal = literal_names(slot).filter(|_| self.recording.is_none());
+            let own = own.chain(
+                literal.map(|name| format!("the text `{{{name}}}`, which is no placeholder")),
             );
             all.extend(
                 own.map(|from| Origin { value: name_of(slot), from })

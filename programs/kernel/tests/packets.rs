@@ -1,6 +1,8 @@
 //! The data of packets as summaries show it.
 
-use stormglass_decoders::secrets::{add_secret, piece_without_secrets, without_secrets};
+use stormglass_decoders::secrets::{
+    Mask, add_secret, in_base64, piece_without_secrets, without_secrets,
+};
 use stormglass_kernel::{Packet, Segment};
 use stormglass_machine::Rng;
 
@@ -125,5 +127,23 @@ fn the_credentials_of_a_url_are_hidden_also_after_their_decoding() {
         add_secret(url);
         let hidden = without_secrets(format!("a {sent} b").as_bytes());
         assert_eq!(hidden, format!("a {} b", "*".repeat(sent.len())).as_bytes(), "{url}");
+    }
+}
+
+#[test]
+fn a_secret_is_hidden_in_each_encoding_of_a_client() {
+    let (secret, mut mask) = ("k y+\"/\n\u{1}é=", Mask::default());
+    mask.add(secret);
+    in_base64(secret).iter().for_each(|it| mask.add(it));
+    for (sent, shown) in [
+        ("?k%20y%2B%22%2F%0A%01%C3%A9%3D&", "?*****************************&"),
+        ("/k%20y+\"/%20%01%C3%A9=&", "/*********************&"),
+        (r#""k y+\"/\n\u0001é=""#, r#""******************""#),
+        // `a:`, `an:` and `ann:` precede it.
+        ("YTprIHkrIi8KAcOpPQ==", "YTp**************Q=="),
+        ("YW46ayB5KyIvCgHDqT0=", "YW46**************0="),
+        ("YW5uOmsgeSsiLwoBw6k9", "YW5uOm**************"),
+    ] {
+        assert_eq!(mask.text(sent), shown);
     }
 }

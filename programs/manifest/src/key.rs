@@ -72,8 +72,9 @@ impl Hash for Command {
 
 impl Hash for Flows {
     fn hash<H: Hasher>(&self, into: &mut H) {
-        let Flows { site, listed, latest: _, files, secrets } = self;
-        (site, Vec::from_iter(listed.iter().map(|it| it.name())), files, secrets).hash(into);
+        let Flows { site, listed, latest: _, files, uploads, secrets } = self;
+        (site, Vec::from_iter(listed.iter().map(|it| it.name())), files, uploads, secrets)
+            .hash(into);
     }
 }
 

@@ -43,6 +43,7 @@ mod known;
 mod last;
 mod logs;
 mod manifest;
+mod mask;
 mod operators;
 mod outside;
 mod parent_files;

@@ -104,7 +104,8 @@ impl Manifest {
         let mut paths = BTreeSet::from_iter(self.compose.iter().flat_map(|it| it.files.clone()));
         paths.extend(self.outside.iter().flat_map(|it| it.recordings.clone()));
         paths.remove(&self.folder.join(&self.file_name));
-        paths.extend(self.flows.iter().flat_map(|it| &it.files).map(|(file, _)| file.clone()));
+        let of_flows = self.flows.iter().flat_map(|it| it.files.iter().chain(&it.uploads));
+        paths.extend(of_flows.map(|(file, _)| file.clone()));
         for (_, node) in self.nodes() {
             let words =
                 node.commands().filter(|_| !node.is_service).flat_map(|command| &command.words);

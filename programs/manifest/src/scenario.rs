@@ -252,9 +252,12 @@ impl Manifest {
                     Some(all) => {
                         Box::new(RefCell::new(flows::client::Client::new(self, all, index)))
                     }
-                    None => {
-                        Box::new(RefCell::new(Client::new(self.http.clone()?, index, patience)))
-                    }
+                    None => Box::new(RefCell::new(Client::new(
+                        self.http.clone()?,
+                        self.mask(),
+                        index,
+                        patience,
+                    ))),
                 }
             }
             _ => return None,

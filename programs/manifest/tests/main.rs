@@ -54,6 +54,7 @@ mod servers;
 mod shapes;
 mod spellings;
 mod starts;
+mod steps;
 mod summaries;
 mod time;
 mod uptime;

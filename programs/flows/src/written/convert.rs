@@ -8,6 +8,7 @@ use base64::prelude::BASE64_STANDARD;
 
 use super::bodies::{FORM, JSON};
 use super::placeholders::{OF_SITE, is_built_in, parts};
+use super::slip::resembled_built_in;
 use super::{Definition, WrittenBody, WrittenStep};
 use crate::document::Document;
 use crate::flow::{Flow, Step};
@@ -198,8 +199,9 @@ impl Converter<'_> {
                             .iter()
                             .any(|it| text.contains(it)))
         });
-        let braced =
-            parts(text).filter(|it| is_built_in(it.1.1)).map(|it| format!("{{{}}}", it.1.1));
+        let braced = parts(text)
+            .filter(|it| is_built_in(it.1.1) || resembled_built_in(it.1.1).is_some())
+            .map(|it| format!("{{{}}}", it.1.1));
         let hidden = BTreeSet::from_iter(secrets.cloned().chain(braced));
         let places = hidden.iter().flat_map(|it| text.match_indices(it));
         let (mut all, mut done) = (Vec::new(), 0);

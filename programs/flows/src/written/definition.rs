@@ -19,6 +19,9 @@ const WANTED: &str = "{}";
 pub struct Definition {
     #[serde(skip)]
     pub(super) text: Option<String>,
+    /// The JSON of a constant that is no string.
+    #[serde(skip)]
+    pub(super) bare: Option<String>,
     /// The variable that has the value. The caller replaces it with a [constant](Self::constant).
     pub secret: Option<String>,
     pub(super) fresh: Option<String>,
@@ -58,6 +61,17 @@ impl Definition {
     /// A value that is the same in all replays.
     pub fn constant(text: String) -> Self {
         Self { text: Some(text), ..Self::default() }
+    }
+
+    /// A number or a boolean that is the same in all replays. It keeps its type in JSON.
+    pub fn typed_constant(text: String, json: &serde_json::Value) -> Self {
+        Self { bare: Some(json.to_string()), ..Self::constant(text) }
+    }
+
+    /// The names of the values by which it chooses among several matches.
+    pub(super) fn anchors(&self) -> impl Iterator<Item = &String> {
+        let single = [&self.within, &self.precedes, &self.follows].into_iter().flatten();
+        single.chain(self.near.iter().flatten())
     }
 
     pub(super) fn with(change: impl FnOnce(&mut Self)) -> Self {

@@ -4,9 +4,10 @@ mod bodies;
 mod convert;
 mod definition;
 mod placeholders;
+mod slip;
 mod toml;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use base64::Engine;
@@ -16,14 +17,15 @@ use stormglass_http::har::is_token;
 pub use self::bodies::{Part, WrittenBody};
 pub use self::convert::Converted;
 pub use self::definition::Definition;
-use self::placeholders::Scope;
+use self::placeholders::{Scope, parts};
+pub use self::slip::Slip;
 use crate::bind::Plan;
 use crate::expected::Expected;
 use crate::flow::Step;
 use crate::operation::Protocol;
 use crate::sign::Signature;
-use crate::template::{Encoding, Place, Template};
-use crate::{Error, header, json, url};
+use crate::template::{Encoding, Piece, Place, Slot, Template};
+use crate::{header, json, url};
 
 /// One request. Its path, headers and body may hold placeholders such as `{fresh}` and `{1.id}`.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -64,44 +66,114 @@ pub struct WrittenStep {
     pub values: Vec<(String, Definition)>,
 }
 
-pub(crate) fn plan(steps: Vec<WrittenStep>) -> Result<Plan, Error> {
+/// The words in braces that a slot sends as they are, since they name no value.
+pub(crate) fn literal_names(slot: &Slot) -> impl Iterator<Item = &str> {
+    let is_literal =
+        |part: &str| slot.pieces.iter().any(|it| matches!(it, Piece::Text(text) if text == part));
+    let is_word = |name: &str| {
+        name.starts_with(char::is_alphabetic)
+            && name.chars().all(|it| it.is_alphanumeric() || "_-.".contains(it))
+    };
+    parts(&slot.value)
+        .filter(move |(part, (_, name))| is_word(name) && is_literal(part))
+        .map(|(_, (_, name))| name)
+}
+
+pub(crate) fn plan(steps: Vec<WrittenStep>) -> Result<Plan, Slip> {
     if steps.iter().all(|it| it.skip) {
-        return Err(Error("the flow has no step. Add one, such as `request = \"GET /\"`".into()));
+        return Err(Slip::at(&[], "the flow has no step. Add one, such as `request = \"GET /\"`"));
     }
     let (mut scope, mut users) = (Scope::of(&steps), BTreeMap::new());
-    for (written, number) in steps.into_iter().zip(1..) {
-        let request = format!("{} {}", written.method, written.path);
-        let wrong = |problem| Error(format!("step {number} ({}): {problem}", request.trim()));
-        scope.begin_step(&written).map_err(wrong)?;
+    let in_step = |position: usize, slip: Slip| {
+        slip.in_step(position, &format!("{} {}", steps[position].method, steps[position].path))
+    };
+    for (position, written) in steps.iter().enumerate() {
+        scope.begin_step(written).map_err(|slip| in_step(position, slip))?;
         if written.skip {
             scope.plan.skipped.push(scope.plan.steps.len());
         } else {
             let count = users.len();
-            let user = *users.entry(written.user.clone()).or_insert(count);
-            let step = step(written, &mut scope).map_err(wrong)?;
+            let user = *users.entry(&written.user).or_insert(count);
+            let step = step(written, &mut scope).map_err(|slip| in_step(position, slip))?;
             scope.plan.steps.push(Step { user, ..step });
+        }
+    }
+    // A recording may have a text such as `{Name}` beside a value `name`. But its written form uses each of its values,
+    // unless a step is skipped.
+    let unused = if scope.plan.skipped.is_empty() { scope.unused_names() } else { BTreeSet::new() };
+    let sent = steps.iter().enumerate().filter(|(_, written)| !written.skip);
+    for ((position, written), step) in sent.zip(&scope.plan.steps) {
+        for slot in step.slots() {
+            let checked = scope.check_spelling(&slot.value, &unused);
+            checked.map_err(|problem| in_step(position, written.slip_in(slot, problem)))?;
         }
     }
     Ok(scope.plan)
 }
 
-fn check(
-    WrittenStep { method, path, headers, cookies, status, .. }: &WrittenStep,
-) -> Result<(), String> {
-    if !is_token(method) || !path.starts_with(['/', '{']) {
-        return Err("write a method and a path, such as \"POST /items\"".into());
-    }
-    if let Some(status) = status.filter(|status| !(200..600).contains(status)) {
-        return Err(format!("no answer has the status {status}. Write one from 200 to 599"));
-    }
-    if let Some((name, _)) = cookies.iter().find(|(name, _)| name.contains([';', '='])) {
-        return Err(format!("{name:?} cannot name a cookie. Leave out `;` and `=`"));
-    }
-    match headers.iter().find(|(name, _)| !is_token(name)) {
-        Some((name, _)) => {
-            Err(format!("{name:?} cannot name a header. Use letters, digits and hyphens"))
+impl WrittenStep {
+    fn check(&self) -> Result<(), Slip> {
+        let WrittenStep { method, path, headers, cookies, status, .. } = self;
+        let in_request = |problem: &str| Err(Slip::at(&["request"], problem));
+        if !is_token(method) || !path.starts_with(['/', '{']) {
+            return in_request("write a method and a path, such as \"POST /items\"");
         }
-        None => Ok(()),
+        if path.rsplit_once(' ').is_some_and(|(_, end)| end.to_uppercase().starts_with("HTTP/")) {
+            return in_request("the client chooses the version of HTTP. Remove it");
+        }
+        // The name of a field in an answer may have the sign.
+        if parts(path)
+            .any(|(part, (text, name))| if name.is_empty() { part } else { text }.contains('#'))
+        {
+            return in_request("no browser sends the part from `#` on. Remove it, or write `%23`");
+        }
+        if let Some(status) = status.filter(|status| !(200..600).contains(status)) {
+            let problem = format!("no answer has the status {status}. Write one from 200 to 599");
+            return Err(Slip::at(&["status"], problem));
+        }
+        if let Some((name, _)) = cookies.iter().find(|(name, _)| name.contains([';', '='])) {
+            let problem = format!("{name:?} cannot name a cookie. Leave out `;` and `=`");
+            return Err(Slip::at(&["cookies", name], problem));
+        }
+        if let Some((name, _)) = headers.iter().find(|(name, _)| !is_token(name)) {
+            let problem = format!("{name:?} cannot name a header. Use letters, digits and hyphens");
+            return Err(Slip::at(&["headers", name], problem));
+        }
+        Ok(())
+    }
+
+    fn body_key(&self) -> &'static str {
+        self.body.as_ref().map_or("body", WrittenBody::key)
+    }
+
+    /// A mistake in one of its values.
+    fn slip_in(&self, slot: &Slot, problem: String) -> Slip {
+        match slot.place {
+            Place::Path | Place::Query => Slip::at(&["request"], problem),
+            Place::Header | Place::Referer => Slip::at(&["headers", &slot.key], problem),
+            Place::Cookie => Slip::at(&["cookies", &slot.key], problem),
+            Place::Body | Place::Name => Slip::at(&[self.body_key(), &slot.key], problem),
+        }
+    }
+
+    /// Splits the value of a slot at its placeholders.
+    fn resolve(&self, slot: &mut Slot, scope: &mut Scope) -> Result<(), String> {
+        slot.pieces = scope.pieces(&slot.value, slot.place)?;
+        if !matches!(self.body, Some(WrittenBody::Json(_))) || slot.encoding != Encoding::JsonString
+        {
+            return Ok(());
+        }
+        // No recording becomes this kind of body. But a query of GraphQL may have `{ id }` beside a value `id`.
+        if slot.name() != "query" {
+            scope.check_spelling(&slot.value, &scope.names())?;
+        }
+        if slot.place != Place::Name && slot.pieces.len() == 1 {
+            slot.encoding = Encoding::JsonValue;
+            if let Some((text, json)) = scope.bare_constant(&slot.value) {
+                (slot.value, slot.recorded) = (text, json.into());
+            }
+        }
+        Ok(())
     }
 }
 
@@ -142,13 +214,13 @@ fn header_template(name: &str, value: &str) -> Template {
     template
 }
 
-fn step(written: WrittenStep, scope: &mut Scope) -> Result<Step, String> {
-    check(&written)?;
+fn step(written: &WrittenStep, scope: &mut Scope) -> Result<Step, Slip> {
+    written.check()?;
     let WrittenStep { method, path, mut headers, cookies, body, status, redirect, until, .. } =
-        written;
-    let (takes_types, given) =
-        (matches!(body, Some(WrittenBody::Json(_))), header(&headers, "content-type"));
-    let (kind, body) = body.map(|it| it.template(given)).transpose()?.unzip();
+        written.clone();
+    let given = header(&headers, "content-type");
+    let body = body.map(|it| it.template(given)).transpose();
+    let (kind, body) = body.map_err(|problem| Slip::at(&[written.body_key()], problem))?.unzip();
     headers.extend(kind.filter(|_| given.is_none()).map(|it| ("Content-Type".to_owned(), it)));
     let cookie = |(name, it): &(String, String)| {
         (name.clone(), Template::single(Place::Cookie, name, it, Encoding::Percent))
@@ -169,25 +241,22 @@ fn step(written: WrittenStep, scope: &mut Scope) -> Result<Step, String> {
         expected: Expected { status, redirect, is_polled, states, protocol: None },
         wait: written.wait,
         is_event: written.event,
-        signature: written.sign,
+        signature: written.sign.clone(),
         ..Step::default()
     };
     for slot in step.slots_mut() {
-        slot.pieces = scope.pieces(&slot.value, slot.place)?;
-        let is_value = slot.encoding == Encoding::JsonString && slot.place != Place::Name;
-        if takes_types && is_value && slot.pieces.len() == 1 {
-            slot.encoding = Encoding::JsonValue;
-        }
+        written.resolve(slot, scope).map_err(|problem| written.slip_in(slot, problem))?;
     }
     if let Some(signature) = &mut step.signature {
-        signature.secret = scope.constant(&signature.secret)?;
-        signature.check()?;
+        let wrong = |problem| Slip::at(&["sign"], problem);
+        signature.secret = scope.constant(&signature.secret).map_err(wrong)?;
+        signature.check().map_err(wrong)?;
     }
     if let Some((protocol, name)) = Protocol::of(&step, &path) {
         let must_succeed = !written.may_fail && status.is_none_or(|it| it < 400);
         (step.expected.protocol, step.operation) = (must_succeed.then_some(protocol), name);
     }
-    if let Some(name) = written.name {
+    if let Some(name) = &written.name {
         let (label, operation) =
             name.split_at(name.match_indices(' ').nth(1).map_or(name.len(), |it| it.0));
         (step.label, step.operation) =

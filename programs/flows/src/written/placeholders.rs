@@ -1,7 +1,8 @@
 //! Resolves the placeholders of written steps.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use super::slip::{Slip, resembled_built_in, resembles};
 use super::{Definition, WrittenStep};
 use crate::bind::Plan;
 use crate::fresh::can_vary;
@@ -28,6 +29,8 @@ pub(super) struct Scope {
     defined_by: BTreeMap<String, usize>,
     /// The sources of those that are in use.
     sources: BTreeMap<String, usize>,
+    /// The names that the steps so far have in braces.
+    used: BTreeSet<String>,
 }
 
 /// Splits a text after each closing brace. A part that ends in `{NAME}` comes with the text before that, and the name.
@@ -52,26 +55,65 @@ impl Scope {
         Self { defined_by: names.collect(), ..Self::default() }
     }
 
-    pub(super) fn begin_step(&mut self, step: &WrittenStep) -> Result<(), String> {
+    pub(super) fn begin_step(&mut self, step: &WrittenStep) -> Result<(), Slip> {
         self.positions.push((!step.skip).then_some(self.plan.steps.len()));
-        for (name, definition) in &step.values {
-            definition.check().map_err(|problem| format!("the value `{name}` {problem}"))?;
-            if definition.fresh.as_ref().is_some_and(|it| !can_vary(it) && !is_email(it)) {
+        step.values.iter().try_for_each(|(name, definition)| {
+            self.define(name, definition).map_err(|problem| Slip::at(&["values", name], problem))
+        })
+    }
+
+    fn define(&mut self, name: &str, definition: &Definition) -> Result<(), String> {
+        definition.check().map_err(|problem| format!("the value `{name}` {problem}"))?;
+        if definition.fresh.as_ref().is_some_and(|it| !can_vary(it) && !is_email(it)) {
+            return Err(format!(
+                "the value `{name}` is too short to be fresh. Give it three letters or more"
+            ));
+        }
+        let is_word = name.starts_with(char::is_alphabetic)
+            && name.chars().all(|it| it.is_alphanumeric() || "_-".contains(it));
+        if !is_word || is_built_in(name) || self.definitions.contains_key(name) {
+            return Err(format!("`{name}` cannot name a further value. Choose a new word"));
+        }
+        if definition.add_digit == Some(false) {
+            self.plan.mends = vec![Mend::NoDigits];
+        }
+        self.definitions.insert(name.to_owned(), (self.positions.len(), definition.clone()));
+        Ok(())
+    }
+
+    /// The names of all values of the flow.
+    pub(super) fn names(&self) -> BTreeSet<String> {
+        self.defined_by.keys().cloned().collect()
+    }
+
+    /// The names of the values that nothing has used so far.
+    pub(super) fn unused_names(&self) -> BTreeSet<String> {
+        let anchors = self.definitions.values().flat_map(|(_, definition)| definition.anchors());
+        &(&self.names() - &self.used) - &anchors.cloned().collect()
+    }
+
+    /// Refuses a text in braces that is no placeholder, but resembles a built-in one or one of these names.
+    pub(super) fn check_spelling(
+        &self,
+        value: &str,
+        names: &BTreeSet<String>,
+    ) -> Result<(), String> {
+        let is_placeholder = |name: &str| is_built_in(name) || self.defined_by.contains_key(name);
+        for (_, (_, written)) in parts(value).filter(|(_, (_, name))| !is_placeholder(name)) {
+            let own = names.iter().map(String::as_str).find(|name| resembles(written, name));
+            if let Some(name) = resembled_built_in(written).or(own) {
                 return Err(format!(
-                    "the value `{name}` is too short to be fresh. Give it three letters or more"
+                    "`{{{written}}}` is no placeholder. Write `{{{name}}}`, or define this text in `values` to send it as it is"
                 ));
             }
-            let is_word = name.starts_with(char::is_alphabetic)
-                && name.chars().all(|it| it.is_alphanumeric() || "_-".contains(it));
-            if !is_word || is_built_in(name) || self.definitions.contains_key(name) {
-                return Err(format!("`{name}` cannot name a further value. Choose a new word"));
-            }
-            if definition.add_digit == Some(false) {
-                self.plan.mends = vec![Mend::NoDigits];
-            }
-            self.definitions.insert(name.clone(), (self.positions.len(), definition.clone()));
         }
         Ok(())
+    }
+
+    /// The text and the JSON of a number or a boolean, if a value is only its placeholder.
+    pub(super) fn bare_constant(&self, value: &str) -> Option<(String, String)> {
+        let (_, definition) = self.definitions.get(value.strip_prefix('{')?.strip_suffix('}')?)?;
+        definition.text.clone().zip(definition.bare.clone())
     }
 
     /// A path with `{id}` for each named value, as the label of a recorded step has it.
@@ -130,6 +172,7 @@ impl Scope {
 
     fn placeholder(&mut self, name: &str) -> Result<Option<Piece>, String> {
         let needed_by = self.plan.steps.len();
+        self.used.insert(name.to_owned());
         let source = match (name.split_once('.'), self.definitions.get(name).cloned()) {
             _ if let Some(source) = self.sources.get(name) => {
                 return Ok(Some(Piece::Taken(*source)));

@@ -71,6 +71,29 @@ fn a_mistake_names_its_step() {
 }
 
 #[test]
+fn words_in_braces_of_a_recording_stay_text() {
+    let body = r#"{"email": "annie@example.com", "note": "{Email} { email } {Fresh} { 1.id }"}"#;
+    let steps = converted(&[(&format!("POST /a || {body}"), "200")]).steps;
+    let flow = Flow::written("test", steps).expect("it is valid");
+    User::of(&flow).sends(&["{Email} { email } {Fresh} { 1.id }"], "200");
+    let note = "the text `{Email}`, which is no placeholder";
+    assert!(flow.origins(0).iter().any(|it| it.from == note), "{:?}", flow.origins(0));
+}
+
+#[test]
+fn a_number_keeps_its_type_where_it_is_a_whole_value_of_json() {
+    let values = vec![
+        ("n".to_owned(), Definition::typed_constant("5".into(), &json!(5))),
+        ("on".to_owned(), Definition::typed_constant("true".into(), &json!(true))),
+        ("text".to_owned(), Definition::constant("7".into())),
+    ];
+    let body = WrittenBody::Json(json!(["{n}", "{on}", "{text}", "no. {n}"]));
+    let steps = vec![WrittenStep { values, ..step("POST /{n}", Some(body)) }];
+    User::of(&Flow::written("test", steps).expect("it is valid"))
+        .sends(&["POST /5 ", r#"[5,true,"7","no. 5"]"#], "200");
+}
+
+#[test]
 fn a_converted_recording_sends_the_same_requests() {
     let list = |rows: &str| format!("200 || {rows}");
     let flow = recorded(&[

@@ -13,9 +13,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use stormglass_decoders::secrets::SHORTEST as SHORTEST_SECRET;
+use stormglass_decoders::secrets::in_base64;
 use stormglass_flows::{Dropped, Flow, Obstacle, Reading, Replay, Step};
-use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::HttpRequest;
@@ -42,6 +41,8 @@ pub(crate) struct Flows {
     pub(crate) latest: Arc<Mutex<Vec<Arc<Flow>>>>,
     /// The files of the first flows, each with its checksum.
     pub(crate) files: Vec<(PathBuf, u32)>,
+    /// The files that steps send, each with its checksum.
+    pub(crate) uploads: Vec<(PathBuf, u32)>,
     /// Their passwords and tokens.
     pub(crate) secrets: Vec<String>,
 }
@@ -113,12 +114,10 @@ impl Flows {
         }
     }
 
-    /// An answer for a message, which is part of the run. So it must not depend on the secrets of other manifests.
-    fn without_secrets(&self, response: &Response) -> Response {
-        let text = String::from_utf8_lossy(&response.body).into_owned();
-        let secrets = self.secrets.iter().filter(|it| it.len() >= SHORTEST_SECRET);
-        let body = secrets.fold(text, |text, it| text.replace(it, &"*".repeat(it.len()))).into();
-        Response { body, ..response.clone() }
+    /// The secrets as a login in Base64 has them, if a step sends such a login. Its user may be new in each replay.
+    pub(crate) fn secrets_in_base64(&self) -> impl Iterator<Item = String> {
+        let has_login = self.all().any(Flow::sends_base64);
+        self.secrets.iter().filter(move |_| has_login).flat_map(|secret| in_base64(secret))
     }
 
     /// The host and the port by which the application knows itself.

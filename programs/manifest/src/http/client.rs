@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
+use stormglass_decoders::secrets::Mask;
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
@@ -14,6 +15,7 @@ use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest};
 use super::{Endpoint, Meaning};
 use crate::error::excerpt;
 use crate::json::{at, make_integers, parse, plain, write};
+use crate::mask::shown;
 use crate::protocol::{answer, body};
 use crate::requests::{Answer, Request, Text};
 
@@ -28,6 +30,7 @@ const RETRY_AFTER: Duration = Duration::from_millis(200);
 
 pub(crate) struct Client {
     endpoints: Endpoints,
+    mask: Mask,
     index: usize,
     patience: Duration,
     open: Vec<Open>,
@@ -47,8 +50,13 @@ struct Open {
 }
 
 impl Client {
-    pub(crate) fn new(endpoints: Endpoints, index: usize, patience: Duration) -> Client {
-        Client { endpoints, index, patience, open: Vec::new() }
+    pub(crate) fn new(
+        endpoints: Endpoints,
+        mask: Mask,
+        index: usize,
+        patience: Duration,
+    ) -> Client {
+        Client { endpoints, mask, index, patience, open: Vec::new() }
     }
 }
 
@@ -95,7 +103,9 @@ impl Agent<Request, Answer> for Client {
                 Some(Err(Failure::TimedOut)) => return false,
                 Some(Err(Failure::NotSent(reason))) => Ok(Answer::Failed(open.describe(&reason))),
                 Some(Err(Failure::Broken(reason))) => Ok(Answer::Unknown(open.describe(&reason))),
-                Some(Ok(response)) => open.answer(&self.endpoints[&open.kind], &response),
+                Some(Ok(response)) => {
+                    open.answer(&self.endpoints[&open.kind], &response, &self.mask)
+                }
             };
             let is_unknown = matches!(answer, Ok(Answer::Unknown(_)));
             open.is_in_doubt |= is_unknown;
@@ -145,8 +155,13 @@ impl Open {
         Text(format!("{}: {end}", self.exchange))
     }
 
-    fn answer(&self, endpoint: &Endpoint, response: &Response) -> Result<Answer, String> {
-        let (status, text) = (response.status, self.describe(response));
+    fn answer(
+        &self,
+        endpoint: &Endpoint,
+        response: &Response,
+        mask: &Mask,
+    ) -> Result<Answer, String> {
+        let (status, text) = (response.status, self.describe(&shown(response, mask)));
         let is_usual = !endpoint.statuses.contains_key(&status);
         Ok(match (endpoint.meaning(status), &self.request) {
             (_, Request::Read { .. }) if status == 404 && is_usual => Answer::Value(None),

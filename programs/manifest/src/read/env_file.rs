@@ -50,10 +50,7 @@ pub(crate) fn text_of(file: &Path, largest: usize, too_large: &str) -> Result<St
 /// Counts a value against the room of its file, and hides it from stories.
 pub(crate) fn keep(value: &str, room: &mut usize) -> Result<(), &'static str> {
     *room = room.checked_sub(value.len()).ok_or(TOO_LARGE)?;
-    // Each request names these.
-    if !["localhost", "127.0.0.1"].contains(&value) {
-        add_secret(value);
-    }
+    add_secret(value);
     Ok(())
 }
 

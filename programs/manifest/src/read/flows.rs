@@ -3,9 +3,11 @@
 use std::path::Path;
 use std::sync::{Arc, Mutex};
 
+use stormglass_decoders::secrets::add_secret;
 use stormglass_stores::Address;
 
 use super::recording::{self, Recording};
+use super::uploads::Uploads;
 use super::values::{Table, Value};
 use super::{http, steps};
 use crate::Error;
@@ -56,7 +58,7 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
         return Err(url.error("flows have whole paths; write only the host and the port"));
     }
     let (mut listed, mut files, recorded) = (Vec::new(), Vec::new(), clients.items("flows").len());
-    let mut secrets = Vec::new();
+    let (mut secrets, mut uploads) = (Vec::new(), Uploads::default());
     for (position, (name, value)) in named(clients)?.into_iter().enumerate() {
         let flow = if position < recorded {
             let file = folder.join(value.string()?);
@@ -67,22 +69,29 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
             }
             let Recording { flow, checksum, secrets: own } =
                 match file.extension().is_some_and(|it| it.eq_ignore_ascii_case("toml")) {
-                    true => steps::file(&name, &file)?,
+                    true => steps::file(&name, &file, &mut uploads)?,
                     false => recording::flow(&name, &file)?,
                 };
             secrets.extend(own);
             files.push((file, checksum));
             flow
         } else {
-            let (flow, own) = steps::flow(&name, &value, &[], &folder.join(format!("{name}.env")))?;
+            let (flow, own) = steps::flow(
+                &name,
+                &value,
+                &[],
+                (folder, &folder.join(format!("{name}.env"))),
+                &mut uploads,
+            )?;
             secrets.extend(own);
             flow
         };
         listed.push(Arc::new(flow));
     }
-    Ok(Some(
-        Flows { site, latest: Mutex::new(listed.clone()).into(), listed, files, secrets }.into(),
-    ))
+    let latest = Mutex::new(listed.clone()).into();
+    let flows = Flows { site, latest, listed, files, uploads: uploads.files, secrets };
+    flows.secrets_in_base64().for_each(|secret| add_secret(&secret));
+    Ok(Some(flows.into()))
 }
 
 pub(super) fn stores(checks: &Table) -> Result<Option<Vec<Address>>, Error> {

@@ -27,6 +27,7 @@ pub(crate) mod recording;
 mod rules;
 mod settings;
 mod steps;
+mod uploads;
 mod values;
 mod volumes;
 mod words;

@@ -162,6 +162,7 @@ impl<'d> Flow<'d> {
             let value = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
             match parameter["in"].as_str() {
                 Some("query") => {
+                    let value = value.replace('#', "%23");
                     target +=
                         &format!("{}{name}={value}", if target.contains('?') { '&' } else { '?' });
                 }

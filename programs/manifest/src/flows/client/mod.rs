@@ -10,6 +10,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_decoders::secrets::Mask;
 use stormglass_flows::{Difference, Flow, Form, Marks, Progress, Replay};
 use stormglass_history::History;
 use stormglass_http::Response;
@@ -37,6 +38,7 @@ const RETRY_AFTER: Duration = Duration::from_secs(1);
 
 pub(crate) struct Client {
     flows: Arc<Flows>,
+    mask: Mask,
     index: usize,
     patience: Duration,
     studied: Studied,
@@ -109,6 +111,7 @@ impl Client {
         others.remove(index);
         Client {
             flows,
+            mask: manifest.mask(),
             index,
             patience,
             studied,
@@ -319,6 +322,7 @@ impl Client {
     }
 
     fn at(&self, step: StepId, problem: &dyn std::fmt::Display) -> Text {
+        let problem = self.mask.text(&problem.to_string());
         Text(format!("step {}, {}: {problem}", self.flows.number(step), self.flows.label(step)))
     }
 
@@ -382,14 +386,12 @@ impl Client {
             let attempt = Attempt { step, replay: open.number, replay_began: open.began, sent };
             self.ledger.refusals.extend(self.studied.refusal(attempt, *status));
         }
-        let shown = || self.flows.without_secrets(response);
+        let shown = || crate::mask::shown(response, &self.mask);
         match (progress, meaning) {
             (Progress::Next, _) => Sequel::NextStep,
             (Progress::Again(pause), _) => Sequel::Poll(pause),
-            (Progress::Differs(Difference::Error(_)), _) => Sequel::Error(shown().to_string()),
-            (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => {
-                Sequel::Error(shown().to_string())
-            }
+            (Progress::Differs(Difference::Error(_)), _) => Sequel::Error(shown()),
+            (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => Sequel::Error(shown()),
             (Progress::Differs(_), Meaning::Declined) if !is_retry => {
                 Sequel::End(Answer::Declined(self.at(step, &shown())))
             }
