@@ -14,7 +14,6 @@ use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
 use stormglass_process::Executable;
 use stormglass_process::internal::{Key, Peers, Rules, Service, ServicePlan};
-use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{
     ClientEvent, Cluster, Counters, Event, GapKind, SIMULATED_CALLS, Verdict, Violation,
 };
@@ -181,7 +180,11 @@ pub(crate) fn latest_call(cluster: &Cluster<Node>) -> Option<(String, bool)> {
 /// The reasons for which providers have refused connections or calls so far, apart from faults.
 pub(crate) fn problems(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
     ask(peers, outside, |it| {
-        [it.mismatches(), it.refusals(), Vec::from_iter(it.problems.clone())].concat()
+        let refusals = it
+            .refusals()
+            .into_iter()
+            .map(|text| format!("{text}, which is no bug of the program; {OWN_ANSWER}"));
+        it.mismatches().into_iter().chain(refusals).chain(it.problems.clone()).collect()
     })
 }
 
@@ -246,5 +249,5 @@ pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
     counts.iter().for_each(|(name, count)| counters.add(name, *count));
     server.refusals().iter().for_each(|it| counters.raise(GapKind::Unsimulated.of(it, OWN_ANSWER)));
     server.mismatches().iter().for_each(|it| counters.raise(GapKind::Other.of(it, "")));
-    server.problems.iter().for_each(|problem| counters.raise(CounterKind::Warning(problem)));
+    server.problems.iter().for_each(|problem| counters.raise(GapKind::Unsimulated.of(problem, "")));
 }
