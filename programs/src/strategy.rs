@@ -185,7 +185,7 @@ fn kind_of(site: &str) -> Option<SiteKind> {
             Some(SiteKind::Reset)
         }
         Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
-        Family::RANDOM_CHOICE => Some(SiteKind::Choice),
+        Family::RANDOM_CHOICE | Family::SHARED_PORT => Some(SiteKind::Choice),
         family => (!matches!(family.row().class, Class::Error)).then_some(SiteKind::Noise),
     }
 }

@@ -3,11 +3,12 @@
 use std::time::Duration;
 
 use stormglass_campaign::Runnable as _;
+use stormglass_process::faults::SHARED_PORT;
 use stormglass_process::{Node, Programs};
 use stormglass_simulator::Faults;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
-use tokio::net::{TcpListener, TcpStream, UdpSocket};
-use tokio::time::sleep;
+use tokio::net::{TcpListener, TcpSocket, TcpStream, UdpSocket};
+use tokio::time::{sleep, timeout};
 
 use crate::{assert_contains, search, with};
 
@@ -72,4 +73,30 @@ fn a_classifier_names_the_data_of_its_port() {
         .classify(7000, |bytes| ["Ask", "Answer", "Ping"].get(usize::from(bytes[0])).copied());
     let story = pair.run(0, true).story.join("\n");
     assert_contains(&story, &["Ask <00>", "Answer <01>", "Ping <02>", "from 7000 <03>"]);
+}
+
+/// Expects that each of two listeners on one port gets one of three connections, which Linux does not promise.
+async fn share_port(_: Node) {
+    let listeners = [(); 2].map(|()| {
+        let socket = TcpSocket::new_v4().unwrap();
+        socket.set_reuseport(true).unwrap();
+        socket.bind("127.0.0.1:7000".parse().unwrap()).unwrap();
+        socket.listen(8).unwrap()
+    });
+    let _clients = [(); 3].map(|()| std::net::TcpStream::connect("127.0.0.1:7000").unwrap());
+    for listener in &listeners {
+        let accepted = timeout(Duration::from_millis(100), listener.accept()).await;
+        assert!(accepted.is_ok(), "one listener has all connections");
+    }
+    std::future::pending().await
+}
+
+#[test]
+fn a_seed_chooses_how_listeners_share_a_port() {
+    let server = || Programs::new("server", 1, share_port).settings(with(Faults::NONE));
+    assert_eq!(search(&server(), 4), []);
+    // Linux fails one run in four.
+    let failures = search(&server().switch(SHARED_PORT.on()), 40);
+    assert!((4..=18).contains(&failures.len()), "{}", failures.len());
+    assert!(failures.iter().all(|it| it.violation.detail.contains("has all connections")));
 }

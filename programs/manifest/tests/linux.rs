@@ -1,6 +1,6 @@
 //! Features of Linux that nodes lack, and the calls of a start that fails.
 
-use stormglass_campaign::{Options, campaign};
+use stormglass_campaign::{Options, Runnable as _, campaign};
 
 use crate::Project;
 
@@ -81,5 +81,31 @@ fn the_calls_of_a_start_that_fails_are_shown() {
             "{calls:?}"
         );
         assert!(!error.to_string().contains("chdir("), "{error}");
+    }
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn urgent_data_reaches_another_node_under_faults() {
+    let manifest = "name = 'test'
+        faults = { only = ['delay', 'duplicate', 'split segment', 'short read', 'slow segment'], lasts = '1s' }
+        nodes.receiver = { run = 'python3 -S receiver', allow_exit = [0] }
+        nodes.sender = { run = 'python3 -S sender' }";
+    let receiver = "import select, socket
+peer, _ = socket.create_server(('', 80)).accept()
+select.select([], [], [peer])
+urgent = peer.recv(1, socket.MSG_OOB)
+raise SystemExit(urgent + b''.join(iter(lambda: peer.recv(9), b'')))";
+    let sender = "import socket, time
+time.sleep(0.1)
+with socket.create_connection(('receiver', 80)) as peer:
+    peer.send(b'ab!', socket.MSG_OOB)
+    peer.send(b'cd')
+time.sleep(99)";
+    let project = Project::new(manifest).with("receiver", receiver).with("sender", sender);
+    let scenario = project.open().unwrap().scenario().unwrap();
+    for seed in 0..8 {
+        let detail = scenario.run(seed, false).detail.unwrap_or_default();
+        assert!(detail.contains("b'!abcd'"), "{detail}");
     }
 }

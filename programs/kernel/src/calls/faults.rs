@@ -17,6 +17,7 @@ use crate::faults::row::Effect;
 use crate::faults::subjects::Subject;
 use crate::files::{FileId, Handle, S_IFREG};
 use crate::internal::{Family, Reason};
+use crate::network::kinds::names_of;
 use crate::process::threads::{Answer, Thread};
 use crate::processor::EPOLL_WAIT;
 use crate::{DiskCall, Errno, Kernel, ThreadId};
@@ -41,6 +42,7 @@ pub(super) enum About {
     Nothing,
     File(FileId),
     Socket(ObjectId),
+    Port(u16),
     Sync(Target),
     SynchronousWrite,
 }
@@ -192,6 +194,7 @@ impl Kernel {
                 Some(Subject::of(Some(name.as_deref().unwrap_or("a file without a name"))))
             }
             About::Socket(id) => Some(self.subject(self.service_of(id))),
+            About::Port(port) => Some(self.subject(names_of(port).plane)),
             About::Nothing | About::Sync(_) | About::SynchronousWrite => None,
         }
     }

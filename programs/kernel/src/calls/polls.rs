@@ -276,11 +276,10 @@ fn wait_for_sets(
     let open = call.kernel.descriptors.table.entries().map(|(descriptor, _)| descriptor);
     let count =
         count.min((open.filter(|descriptor| *descriptor < count).last().unwrap_or(0) | 63) + 1);
-    // No object has urgent data, which is the third set.
     let wanted = [
         Readiness::IN | Readiness::HUP | Readiness::ERR,
         Readiness::OUT | Readiness::ERR,
-        Readiness::default(),
+        Readiness::PRI,
     ];
     let words =
         sets.into_iter().zip(wanted).filter(|(set, _)| *set != 0).flat_map(|(set, wanted)| {

@@ -88,7 +88,7 @@ calls! {
     getsockopt(Int, Int, Int, Hex, Hex) => sockets::options::getsockopt;
     setsockopt(Int, Int, Int, Hex, Hex) => sockets::options::setsockopt, refuses("`UDP_CORK`");
     sendto(Int, Data, Long, Hex, Address, Int) => sockets::messages::sendto, sigpipe(ByFlags(3)),
-        refuses("`MSG_OOB`; `MSG_MORE` of UDP; a broadcast address with `SO_BROADCAST`");
+        refuses("`MSG_OOB` of Unix streams; `MSG_MORE` of UDP; a broadcast address with `SO_BROADCAST`");
     sendmsg(Int, Hex, Hex) => sockets::messages::sendmsg, sigpipe(ByFlags(2)),
         refuses("as `sendto`; `SCM_RIGHTS` to another node");
     sendmmsg(Int, Hex, Int, Hex) => sockets::messages::sendmmsg, sigpipe(ByFlags(3)),

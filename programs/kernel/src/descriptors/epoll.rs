@@ -13,6 +13,7 @@ pub struct Readiness(pub u32);
 #[expect(missing_docs, reason = "the names are those of epoll_ctl(2)")]
 impl Readiness {
     pub const IN: Readiness = Readiness(0x1);
+    pub(crate) const PRI: Readiness = Readiness(0x2);
     pub const OUT: Readiness = Readiness(0x4);
     pub const ERR: Readiness = Readiness(0x8);
     pub const HUP: Readiness = Readiness(0x10);

@@ -24,6 +24,8 @@ pub(crate) struct IoSignals {
 impl Kernel {
     pub(crate) fn io_signals(&mut self, descriptor: i32) -> Result<&mut IoSignals> {
         let id = self.descriptors.find(descriptor)?;
+        // Earlier urgent data raises no signal for a new owner.
+        self.take_new_urgent(id);
         Ok(self.descriptors.get_mut(id).signals.get_or_insert_default())
     }
 
@@ -60,6 +62,10 @@ impl Kernel {
     /// Raises the signal of an object whose readiness has changed.
     #[cold]
     pub(super) fn raise_io_signal(&mut self, id: ObjectId, readiness: Readiness) {
+        let owner = self.descriptors.get(id).signals.as_ref().and_then(|signals| signals.owner);
+        if let Some(owner) = owner.filter(|_| self.take_new_urgent(id)) {
+            self.defer_signal(owner, libc::SIGURG);
+        }
         let Some(signals) = &mut self.descriptors.get_mut(id).signals else { return };
         let Some((owner, descriptor)) = signals.owner.zip(signals.descriptor) else { return };
         let has = |flags: Readiness| !(readiness & flags).is_none();

@@ -92,6 +92,12 @@ row::families! {
     Error RANDOM_CHOICE: FaultFamily<1> = FaultFamily::new("a random choice is {}", [0..=u64::MAX]).choice(),
         effect(Chooses);
 
+    /// Sockets with `SO_REUSEPORT` get the connections and datagrams of their port by a hash of the sender, as on Linux.
+    /// Each seed chooses the key of that hash. Without it, the sockets take turns.
+    Timing SHARED_PORT: FaultFamily<1> =
+        FaultFamily::new("its sockets share the senders by hash {}", [0..=65_535]).choice(),
+        by_default_with(Sites), effect(Chooses);
+
     // Databases.
 
     /// PostgreSQL or MySQL refuses a write within a transaction of a server, as it does to the victim of a deadlock.

@@ -6,7 +6,7 @@ use stormglass_machine::Time;
 
 use super::address::Route;
 use super::kinds::names_of;
-use super::options::{LINGER, RECEIVE_BUFFER, SEND_BUFFER};
+use super::options::{LINGER, RECEIVE_BUFFER, SEND_BUFFER, URGENT_INLINE};
 use super::ports::TIME_WAIT;
 use super::streams::{Phase, Stream};
 use super::timers::Limits;
@@ -69,7 +69,9 @@ impl Kernel {
     pub(super) fn apply_options(&mut self, id: ObjectId) {
         let open = self.descriptors.get_mut(id);
         let (limits, send_buffer) = (Limits::of(open), open.option(SEND_BUFFER));
+        let has_urgent_inline = open.is_on(URGENT_INLINE);
         if let Object::Stream(stream) = &mut open.object {
+            stream.input.has_urgent_inline = has_urgent_inline;
             (stream.timers.limits, stream.output.buffer) = (limits, send_buffer);
             self.arm(id);
         }
@@ -147,7 +149,7 @@ impl Kernel {
     }
 
     /// Sends bytes, in the segment of this step if there is one.
-    fn send_data(&mut self, id: ObjectId, bytes: &[u8]) {
+    pub(super) fn send_data(&mut self, id: ObjectId, bytes: &[u8]) {
         let (step, place, now) = (self.step, self.actions.len(), self.network.now);
         let stream = self.stream(id);
         let (names, unsent, connection) = (stream.names, stream.output.unsent, stream.connection);

@@ -23,6 +23,7 @@ pub(crate) mod sockets;
 pub(crate) mod streams;
 mod timers;
 mod topology;
+mod urgent;
 mod wire;
 
 use std::collections::{BTreeMap, VecDeque};
@@ -56,6 +57,8 @@ pub(crate) struct Network {
     next_port: u16,
     /// The addresses of connections in `TIME_WAIT`, each with the end of that state.
     time_wait: BTreeMap<SocketAddr, (Time, Claim)>,
+    /// The chosen keys of the hash by which the sockets at a port share its senders.
+    pub(crate) port_keys: BTreeMap<u16, u64>,
     rest: Option<Rest>,
     /// The [abandoned](dialed::Dialed::abandon) connections, if the node keeps them.
     abandoned: Option<Vec<ObjectId>>,
@@ -80,6 +83,7 @@ impl Network {
             timers: VecDeque::new(),
             next_port: FIRST_FREE,
             time_wait: BTreeMap::new(),
+            port_keys: BTreeMap::new(),
             rest: None,
             abandoned: None,
             answered: None,

@@ -10,6 +10,7 @@ pub(crate) const BROADCAST: Name = (1, 6);
 pub(crate) const SEND_BUFFER: Name = (1, 7);
 pub(crate) const RECEIVE_BUFFER: Name = (1, 8);
 pub(crate) const KEEP_ALIVE: Name = (1, 9);
+pub(crate) const URGENT_INLINE: Name = (1, 10);
 /// In seconds. Negative if it is off.
 pub(crate) const LINGER: Name = (1, 13);
 pub(crate) const REUSE_PORT: Name = (1, 15);

@@ -3,6 +3,8 @@
 use std::net::{IpAddr, SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
+use stormglass_machine::Rng;
+
 use super::address::{Route, is_broadcast, loopback};
 use super::options::{FREE_BIND, REUSE_ADDRESS, REUSE_PORT, V6_ONLY};
 use crate::descriptors::{Object, ObjectId, Open};
@@ -116,6 +118,20 @@ impl Kernel {
         }
     }
 
+    /// True if a socket would be the second one that shares an address by `SO_REUSEPORT`.
+    pub(crate) fn is_second_at(&self, id: ObjectId, local: SocketAddr) -> bool {
+        let claim = Claim::new(self.descriptors.get(id), local);
+        // An accepted connection has the address and the options of its listener.
+        let is_connection =
+            |open: &Open| matches!(&open.object, Object::Stream(it) if it.route.is_some());
+        let others = self.descriptors.iter().filter(|(_, open)| !is_connection(open));
+        let others = others.filter_map(|(_, open)| Claim::on(open, local.port()));
+        let shares = |other: &Claim| {
+            other.reuses_port && (other.is_udp, other.address) == (claim.is_udp, local)
+        };
+        claim.reuses_port && others.filter(shares).count() == 1
+    }
+
     /// Keeps the address of a connection in use after its socket is closed.
     pub(super) fn enter_time_wait(&mut self, id: ObjectId, local: SocketAddr) {
         let claim = Claim::new(self.descriptors.get(id), local);
@@ -180,7 +196,7 @@ impl Kernel {
     }
 
     /// The socket that gets a packet, among those that would take it. The most specific address wins, and
-    /// sockets with `SO_REUSEPORT` share the senders.
+    /// sockets with `SO_REUSEPORT` share the senders: by a hash if the seed has chosen its key, and else in turn.
     pub(super) fn receiver(
         &self,
         route: Route,
@@ -203,6 +219,13 @@ impl Kernel {
         }
         let equals = || candidates().filter(|(rank, ..)| *rank == best).map(|(_, id, _)| id);
         let node = self.node_of(route.remote.ip()).map_or(0, |node| node.index());
-        equals().nth((node + usize::from(route.remote.port())) % equals().count())
+        let (port, count) = (route.remote.port(), equals().count());
+        equals().nth(match self.network.port_keys.get(&route.local.port()) {
+            Some(key) => {
+                let sender = (node as u64) << u16::BITS | u64::from(port);
+                Rng::new(*key, "shared port", sender).below(count as u64) as usize
+            }
+            None => (node + usize::from(port)) % count,
+        })
     }
 }

@@ -69,7 +69,10 @@ impl Kernel {
         }
         let is_only_input = was_writable && stream.unread() > 0 && !stream.input.is_ended;
         self.note_answer(id);
-        self.changed_for(id, if is_only_input { Readiness::IN } else { Readiness::ANY });
+        self.changed_for(
+            id,
+            if is_only_input { Readiness::IN | Readiness::PRI } else { Readiness::ANY },
+        );
     }
 
     pub(super) fn receive_notice(&mut self, route: Route, connection: u32, notice: Notice) {

@@ -175,7 +175,7 @@ impl Kernel {
     /// Number of bytes that a read of a socket could return now.
     pub(crate) fn unread(&self, id: ObjectId) -> Result<usize> {
         match &self.descriptors.get(id).object {
-            Object::Stream(stream) => Ok(stream.unread()),
+            Object::Stream(stream) => Ok(stream.unread_before_mark()),
             Object::Datagrams(socket) => Ok(socket.unread()),
             Object::Local(socket) => socket.unread(),
             _ => Err(Errno::EINVAL),

@@ -10,6 +10,7 @@ use super::address::Route;
 use super::kinds::{Names, names_of};
 use super::options::TCP_BUFFER;
 use super::timers::Timers;
+use super::urgent::Urgent;
 use crate::descriptors::buffer::Buffer;
 use crate::descriptors::epoll::Readiness;
 use crate::{Errno, Result};
@@ -76,8 +77,13 @@ pub(super) struct Input {
     /// The program reads no more.
     pub(super) is_shut: bool,
     /// Number of bytes that the program has read, and that the other side knows of.
-    read: u64,
+    pub(super) read: u64,
     reported: u64,
+    pub(super) urgent: Option<Urgent>,
+    /// The next byte that arrives is urgent.
+    pub(super) expects_urgent: bool,
+    /// `SO_OOBINLINE` is on.
+    pub(super) has_urgent_inline: bool,
 }
 
 /// The direction from this node.
@@ -248,6 +254,9 @@ impl Stream {
     /// Takes the next bytes of the other side.
     #[inline(always)]
     pub(super) fn append(&mut self, bytes: Vec<u8>) {
+        if bytes.is_empty() || self.input.expects_urgent {
+            self.input.note_urgent(&bytes);
+        }
         if self.is_service {
             self.dialogue.hear(&bytes);
         }
@@ -273,9 +282,9 @@ impl Stream {
     /// for any other result.
     #[inline(always)]
     pub(crate) fn readable(&self, length: usize) -> Option<&[u8]> {
-        let Input { buffer, is_ended, is_shut, .. } = &self.input;
+        let Input { buffer, is_ended, is_shut, urgent, .. } = &self.input;
         let is_open = self.phase == Phase::Open && !is_ended && !is_shut && self.error.is_none();
-        buffer.front().get(..length.min(buffer.len())).filter(|_| is_open)
+        buffer.front().get(..length.min(buffer.len())).filter(|_| is_open && urgent.is_none())
     }
 
     /// Counts so many bytes as read.
@@ -286,8 +295,12 @@ impl Stream {
 
     /// Reads bytes. Returns their number; 0 is the end.
     pub(super) fn read(&mut self, into: &mut [u8], peek: bool) -> Result<usize> {
+        let has_mark = self.input.urgent.is_some();
+        if has_mark && let Some(count) = self.input.read_around_mark(into, peek) {
+            return Ok(count);
+        }
         let Input { buffer, is_ended, is_shut, read, .. } = &mut self.input;
-        if !buffer.is_empty() {
+        if !buffer.is_empty() && !has_mark {
             if peek {
                 return Ok(buffer.peek(into));
             }
@@ -386,9 +399,17 @@ impl Stream {
                     | Readiness::HUP
                     | Readiness::RDHUP
                     | Readiness::ERR.when(self.error.is_some())
+                    | Readiness::PRI.when(self.input.has_urgent_byte())
             }
             Phase::Open => {
-                Readiness::IN.when(self.unread() > 0 || ended)
+                let input = match self.input.urgent {
+                    None => Readiness::IN.when(self.unread() > 0 || ended),
+                    Some(_) => {
+                        Readiness::IN.when(self.input.has_ordinary_data() || ended)
+                            | Readiness::PRI.when(self.input.has_urgent_byte())
+                    }
+                };
+                input
                     | Readiness::OUT.when(self.room() > 0 || self.output.is_ended)
                     | Readiness::RDHUP.when(ended)
                     | Readiness::HUP.when(ended && self.output.is_ended)

@@ -12,12 +12,13 @@ use crate::checkers::Node;
 use crate::requests::Request;
 
 /// The families that neither fail nor delay anything, and so excuse no error.
-const HARMLESS: [Family; 5] = [
+const HARMLESS: [Family; 6] = [
     Family::SPLIT_SEGMENT,
     Family::SHORT_READ,
     Family::SHORT_WRITE,
     Family::THREAD_ORDER,
     Family::RANDOM_CHOICE,
+    Family::SHARED_PORT,
 ];
 
 /// Only a stalled disk holds a thread for longer.

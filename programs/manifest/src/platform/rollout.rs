@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use stormglass_kernel::faults::RANDOM_CHOICE;
+use stormglass_kernel::internal::NamedFault;
 use stormglass_machine::Effect::Respond;
 use stormglass_machine::{Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Disk, Orders, Replacement, Server, Task};
@@ -149,7 +149,8 @@ impl Rollout {
             }
             Event::Struck(position) => self.is_disturbed |= cluster.is_fault_at(position),
             Event::Misbehaved { site, .. } => {
-                self.is_disturbed |= site != RANDOM_CHOICE.point().description
+                self.is_disturbed |=
+                    !NamedFault::read(site).is_some_and(|it| it.family.row().point.is_choice)
             }
             Event::Crashed { .. }
             | Event::Fated { .. }

@@ -57,5 +57,6 @@ mod time;
 mod time_sequences;
 mod udp;
 mod unix;
+mod urgent;
 
 pub(crate) use harness::{Seen, as_node, compare, or_errno, same};

@@ -30,6 +30,40 @@ fn datagrams_keep_their_borders() {
 }
 
 #[test]
+fn each_call_checks_the_family_and_the_length_of_an_address() {
+    same(|seen: &Seen| {
+        let (four, six) = (udp(), new_socket(AF_INET6, SOCK_DGRAM));
+        bind_to(six, &Address::ip("::1", 0));
+        for (own, receiver) in [(AF_INET, four), (AF_INET6, four), (AF_INET6, six)] {
+            let layout = name_of(receiver);
+            for family in [i32::from(layout.0[0]), AF_UNSPEC, AF_UNIX] {
+                for length in [8, 16, 24, 28] {
+                    let mut to = layout.clone();
+                    to.0[0] = family as u8;
+                    to.0.resize(length, 0);
+                    let mut local = to.clone();
+                    local.0[2..4].fill(0);
+                    let results = [0, 1].map(|is_v6_only| {
+                        let socket = |kind| {
+                            let socket = new_socket(own, kind);
+                            set(socket, IPPROTO_IPV6, IPV6_V6ONLY, is_v6_only);
+                            socket
+                        };
+                        let bound = [SOCK_STREAM, SOCK_DGRAM].map(|it| bind_to(socket(it), &local));
+                        (
+                            bound,
+                            connect_to(socket(SOCK_DGRAM), &to),
+                            put_to(socket(SOCK_DGRAM), "x", &to),
+                        )
+                    });
+                    seen.note(&format!("{own}, {}, {family}, {length}", layout.host()), results);
+                }
+            }
+        }
+    });
+}
+
+#[test]
 fn a_connected_socket_learns_of_a_refusal() {
     same(|seen: &Seen| {
         let [from, to] = connected();

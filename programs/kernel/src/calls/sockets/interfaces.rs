@@ -165,8 +165,11 @@ pub(crate) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: libc::Ioctl, 
             let count = kernel.unread(kernel.descriptors.find(descriptor)?)?;
             memory.put(at, count as i32)
         }
-        // The network has taken all data, and none is urgent.
-        libc::TIOCOUTQ | libc::SIOCOUTQNSD | SIOCATMARK => memory.put(at, 0),
+        SIOCATMARK => {
+            memory.put(at, i32::from(kernel.is_at_mark(kernel.descriptors.find(descriptor)?)))
+        }
+        // The network has taken all data.
+        libc::TIOCOUTQ | libc::SIOCOUTQNSD => memory.put(at, 0),
         libc::SIOCGIFCONF => {
             let (room, _, list) = memory.get::<(u32, u32, u64)>(at)?;
             let count = if list == 0 { ALL.len() } else { ALL.len().min(room as usize / REQUEST) };

@@ -1,6 +1,8 @@
 //! Sends and receives on sockets.
 
-use libc::{AF_NETLINK, AF_UNIX, MSG_DONTWAIT, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, SOCK_STREAM};
+use libc::{
+    AF_NETLINK, AF_UNIX, MSG_DONTWAIT, MSG_OOB, MSG_PEEK, MSG_TRUNC, MSG_WAITALL, SOCK_STREAM,
+};
 
 use super::addresses::Address;
 use super::control::{Choices, Room};
@@ -67,8 +69,8 @@ impl Call<'_> {
         choices: &Choices,
         flags: i32,
     ) -> Done<usize> {
-        if flags & libc::MSG_OOB != 0 && socket.kind == SOCK_STREAM {
-            return refuse("send(MSG_OOB)");
+        if flags & MSG_OOB != 0 && socket.kind == SOCK_STREAM && !socket.is_tcp() {
+            return refuse("send(MSG_OOB) of a Unix socket");
         }
         if flags & libc::MSG_MORE != 0 && socket.is_udp() {
             return refuse("send(MSG_MORE) of UDP");
@@ -76,11 +78,12 @@ impl Call<'_> {
         if flags & libc::MSG_FASTOPEN != 0 {
             return self.lack("MSG_FASTOPEN", Errno::EOPNOTSUPP);
         }
-        if flags & libc::MSG_OOB != 0 {
-            return Err(Errno::EOPNOTSUPP.into());
+        if flags & MSG_OOB != 0 {
+            return self.send_urgent(socket, buffers, flags);
         }
         let has_name = name != 0 && name_length != 0 && !socket.is_tcp();
-        let to = has_name.then(|| self.address(socket, name, name_length)).transpose()?;
+        let to =
+            has_name.then(|| self.destination(socket, name, name_length)).transpose()?.flatten();
         to.iter().try_for_each(|to| self.check_receiver(socket, to))?;
         if !choices.rights.is_empty() && socket.family == AF_UNIX {
             let name = if let Some(Address::Local(name)) = &to { Some(&name[..]) } else { None };
@@ -101,6 +104,46 @@ impl Call<'_> {
             }
         }
         write_from(self, socket.descriptor, buffers, flags & MSG_DONTWAIT == 0)
+    }
+
+    /// Sends bytes of which the last one is urgent.
+    #[cold]
+    fn send_urgent(&mut self, socket: Socket, buffers: Buffers, flags: i32) -> Done<usize> {
+        let Socket { descriptor, id, .. } = socket;
+        if !self.is_stream(descriptor) {
+            return Err(if socket.is_tcp() { Errno::EPIPE } else { Errno::EOPNOTSUPP }.into());
+        }
+        let waits = flags & MSG_DONTWAIT == 0 && !self.kernel.is_nonblocking(descriptor)?;
+        let mut ordinary = buffers;
+        ordinary.length = if waits { buffers.length.saturating_sub(1) } else { 0 };
+        if self.progress.done < ordinary.length
+            && write_from(self, descriptor, ordinary, true)? < ordinary.length
+        {
+            return Ok(self.progress.done);
+        }
+        let rest = (ordinary.length, CHUNK);
+        match self.gather(buffers, rest, |kernel, bytes| kernel.write_urgent(id, bytes)) {
+            Ok(count) => Ok(ordinary.length + count),
+            Err(Errno::EAGAIN) if waits && !self.has_timed_out() => self.block(descriptor, false),
+            Err(_) if ordinary.length > 0 => Ok(ordinary.length),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    #[cold]
+    fn receive_urgent(&mut self, socket: Socket, buffers: Buffers, flags: i32) -> Result<Received> {
+        if !socket.is_tcp() {
+            // No program can send urgent data on a Unix socket.
+            return Err(if socket.kind == SOCK_STREAM { Errno::EINVAL } else { Errno::EOPNOTSUPP });
+        }
+        let byte = self.kernel.read_urgent(socket.id, flags & MSG_PEEK != 0)?;
+        if flags & MSG_TRUNC == 0 {
+            self.scatter(buffers, 0, |_, into, _| {
+                into.iter_mut().take(1).for_each(|first| *first = byte);
+                Ok(into.len().min(1))
+            })?;
+        }
+        Ok(Received { length: 1, from: None })
     }
 
     fn send_message(&mut self, descriptor: i32, at: u64, flags: i32) -> Done<usize> {
@@ -169,11 +212,8 @@ impl Call<'_> {
         flags: i32,
         room: &mut Room,
     ) -> Done<Received> {
-        // No program can send urgent data.
-        if flags & libc::MSG_OOB != 0 && !socket.is_udp() {
-            return Err(
-                if socket.kind == SOCK_STREAM { Errno::EINVAL } else { Errno::EOPNOTSUPP }.into()
-            );
+        if flags & MSG_OOB != 0 && !socket.is_udp() {
+            return Ok(self.receive_urgent(socket, buffers, flags)?);
         }
         if flags & libc::MSG_ERRQUEUE != 0 && socket.is_ip() {
             if socket.is_udp() && self.kernel.datagrams(socket.id).has_queued_error {
@@ -193,7 +233,7 @@ impl Call<'_> {
         }
     }
 
-    /// Receives from a stream until the buffers are full, the stream ends, or control messages arrive.
+    /// Receives from a stream until the buffers are full, the stream ends, or control messages or urgent data arrive.
     fn receive_all(
         &mut self,
         socket: Socket,
@@ -209,7 +249,7 @@ impl Call<'_> {
             && !self.kernel.is_nonblocking(descriptor)?;
         let skip = self.progress.done;
         // TCP leaves an error for the next call.
-        if skip > 0 && !waits && self.kernel.unread(id)? == 0 {
+        if skip > 0 && (self.kernel.is_at_mark(id) || !waits && self.kernel.unread(id)? == 0) {
             return Ok(Received { length: skip, from: None });
         }
         let mut received = match self.receive_once(socket, (buffers, skip), flags, room) {
@@ -221,7 +261,9 @@ impl Call<'_> {
         if !socket.is_tcp() && received.length < buffers.length && self.kernel.unread(id)? == 0 {
             self.kernel.take_error(descriptor)?;
         }
-        if !waits || received.length == buffers.length || room.used > 0 || room.is_truncated {
+        let is_cut =
+            room.used > 0 || room.is_truncated || received.length > 0 && self.kernel.has_mark(id);
+        if !waits || received.length == buffers.length || is_cut {
             return Ok(received);
         }
         if flags & MSG_PEEK == 0 {
@@ -244,6 +286,7 @@ impl Call<'_> {
         }
         let returned = if received.length > buffers.length { MSG_TRUNC } else { 0 }
             | if room.is_truncated { libc::MSG_CTRUNC } else { 0 }
+            | if socket.is_tcp() { flags & MSG_OOB } else { 0 }
             | flags & libc::MSG_CMSG_CLOEXEC;
         self.memory.put(at + CONTROL_LENGTH, room.used as u64)?;
         self.memory.put(at + FLAGS, returned)?;

@@ -7,17 +7,22 @@ pub(super) mod messages;
 pub(super) mod option_table;
 pub(super) mod options;
 
+use std::net::SocketAddr;
+
 use libc::{AF_INET, AF_INET6, AF_NETLINK, AF_UNIX, SOCK_CLOEXEC, SOCK_NONBLOCK};
 use libc::{SOCK_DGRAM, SOCK_RAW, SOCK_SEQPACKET, SOCK_STREAM};
 
 use self::addresses::Address;
 use super::descriptors::check_flags;
+use super::faults::About;
 use super::{Call, Done, refuse};
 use crate::descriptors::{Object, ObjectId};
+use crate::internal::Family;
 use crate::network::address::is_broadcast;
 use crate::network::listeners::MOST_BACKLOG;
 use crate::network::local::{Local, LocalKind};
 use crate::network::options::{BROADCAST, FAMILY};
+use crate::process::threads::Answer;
 use crate::{Errno, Result};
 
 /// The bits of the second argument of `socket` that are the type, and no flags.
@@ -64,6 +69,19 @@ impl Call<'_> {
         };
         let family = open.options.get(&FAMILY).copied().unwrap_or(usual);
         Ok(Socket { descriptor, id, family, kind })
+    }
+
+    /// Binds a TCP or UDP socket. The second one with `SO_REUSEPORT` at a port lets the seed choose how they share it.
+    fn bind_ip(&mut self, socket: Socket, address: SocketAddr) -> Done {
+        let answer = match self.kernel.is_second_at(socket.id, address) {
+            true => self.ask(&[Family::SHARED_PORT], About::Port(address.port()))?,
+            false => Answer::Proceeds,
+        };
+        self.kernel.bind_ip(socket.id, address)?;
+        if let Answer::Chosen(key) = answer {
+            self.kernel.network.port_keys.insert(address.port(), key);
+        }
+        Ok(())
     }
 
     /// Fails if a UDP socket is to send to a broadcast address. Only `SO_BROADCAST` permits that.
@@ -134,15 +152,14 @@ pub(super) fn socketpair(
 
 pub(super) fn bind(call: &mut Call<'_>, descriptor: i32, at: u64, length: u32) -> Done {
     let socket = call.socket(descriptor)?;
-    Ok(match call.address(socket, at, length)? {
+    Ok(match call.own_address(socket, at, length)? {
         Address::Ip(address) if is_broadcast(address.ip()) => {
             return refuse("bind with a broadcast address");
         }
-        Address::Ip(address) => call.kernel.bind_ip(socket.id, address),
+        Address::Ip(address) => return call.bind_ip(socket, address),
         Address::Local(name) => call.kernel.bind_local(socket.id, name),
         // The interfaces of a node never change, so its groups have no messages.
         Address::Netlink(_) => Ok(()),
-        Address::Unspecified if socket.is_ip() => Err(Errno::EAFNOSUPPORT),
         Address::Unspecified => Err(Errno::EINVAL),
     }?)
 }
@@ -186,7 +203,7 @@ pub(super) fn accept4(
 
 pub(super) fn connect(call: &mut Call<'_>, descriptor: i32, at: u64, length: u32) -> Done {
     let socket = call.socket(descriptor)?;
-    let to = call.address(socket, at, length)?;
+    let to = call.peer_address(socket, at, length)?;
     call.check_receiver(socket, &to)?;
     let result = match to {
         Address::Ip(address) => call.kernel.connect_ip(socket.id, address),
