@@ -16,11 +16,12 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    /// Raises the gaps of the servers in a run.
+    /// Raises the gaps of the nodes in a run.
     pub(crate) fn count_gaps(&self, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters) {
         let limits = self.strategy().map(|strategy| &strategy.limits);
         for (group, node) in nodes_of(&self.servers.groups) {
-            let server = cluster.get(node.id).filter(|program| program.duty.is_none());
+            let program = cluster.get(node.id).inspect(|it| it.count_missed_libraries(counters));
+            let server = program.filter(|program| program.duty.is_none());
             let Some(running) = server.and_then(|program| program.running.as_ref()) else {
                 continue;
             };

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use libc::{SIGALRM, SIGILL, SIGSEGV, SIGSYS, SIGVTALRM};
+use libc::{SIGALRM, SIGILL, SIGSEGV, SIGSYS, SIGTRAP, SIGVTALRM};
 use stormglass_kernel::calls::{Outcome, Sysno};
 use stormglass_kernel::internal::Reason;
 use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
@@ -20,7 +20,7 @@ use crate::memory::{NodeMemory, Space, frees_memory};
 use crate::preemption::Stop;
 use crate::processor::code::SYSTEM_CALL;
 use crate::processor::instructions::{self, CLOCK_CALL};
-use crate::processor::{computer, frames};
+use crate::processor::{computer, frames, steps};
 use crate::protocol::{ARCHITECTURE, END_OF_TURN, NUMBER, PC, RESULT, Registers, SP, Trap};
 use crate::real::{Channels, Pin};
 use crate::spins::{self, Finding};
@@ -420,8 +420,12 @@ impl Processes {
         let outcome = {
             let space = &mut *thread.space.borrow_mut();
             space.stack_pointer = thread.registers.general[SP];
+            space.caller = thread.registers.general[PC];
             self.kernel.call(thread.id, number, &arguments, space)
         };
+        if let Some(process) = self.kernel.opened_maps() {
+            self.list_regions(thread, process);
+        }
         if self.inquiry.is_some() {
             self.note_callers(thread, earlier);
         }
@@ -460,9 +464,12 @@ impl Processes {
     }
 
     /// Emulates the instruction that has trapped, or passes its signal to the program.
-    fn fault(&mut self, thread: &mut Thread, trap: Trap) -> Next {
+    fn fault(&mut self, thread: &mut Thread, mut trap: Trap) -> Next {
         let space = thread.space.clone();
         let space = &mut *space.borrow_mut();
+        if trap.signal == SIGTRAP && space.undo_jump(&mut thread.registers) {
+            return Next::Runs;
+        }
         if trap.signal == SIGILL || (trap.signal, trap.code) == (SIGSEGV, libc::SI_KERNEL) {
             let instruction = instructions::decode(space, thread.registers.general[PC]);
             // The kernel pauses a thread that polls a clock. The instruction then traps again.
@@ -479,7 +486,8 @@ impl Processes {
                 &mut self.counter,
                 &mut self.kernel,
             ) {
-                return Next::Runs;
+                let Some(step) = steps::own_step(&thread.registers) else { return Next::Runs };
+                trap = step;
             }
         }
         if let Some(trace) = &mut self.trace {

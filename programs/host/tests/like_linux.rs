@@ -40,6 +40,19 @@ fn threads_and_zombies_in_proc() {
 }
 
 #[test]
+fn maps_of_processes() {
+    for flags in [&["-fPIE", "-pie"][..], &["-no-pie"], &["-static"]] {
+        same("regions", flags);
+    }
+}
+
+#[test]
+#[cfg(target_arch = "x86_64")]
+fn a_program_single_steps_itself() {
+    same("steps", &["-mno-red-zone"]);
+}
+
+#[test]
 fn signals() {
     same("signals", &["-lm"]);
 }

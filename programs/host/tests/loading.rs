@@ -63,6 +63,20 @@ fn damaged_headers_are_an_error_or_an_end_of_the_program() {
 }
 
 #[test]
+fn maps_has_the_paths_of_the_node_and_is_equal_in_each_checkout() {
+    let maps = || {
+        let folder = tempfile::tempdir().unwrap();
+        std::fs::copy("/bin/cat", folder.path().join("cat")).unwrap();
+        let layout = Layout::system().mount("/app", folder.path());
+        let script = "cp /app/cat copy; /app/cat /proc/self/maps; ./copy /proc/self/maps";
+        output(start(&layout, 0, &["/bin/sh", "-c", script]).unwrap())
+    };
+    let first = maps();
+    assert!(first.contains(" /app/cat\n") && first.contains(" /tmp/copy\n"), "{first}");
+    assert_eq!(first, maps());
+}
+
+#[test]
 fn the_files_with_code_are_listed() {
     let mut processes = shell("/bin/cat /etc/hosts; true");
     finish(&mut processes);

@@ -54,6 +54,9 @@ pub struct Kernel {
     #[cfg(system_calls)]
     pub(crate) missing: crate::calls::missing::MissingFeatures,
     pub(crate) files: Files,
+    pub(crate) libraries: crate::files::libraries::Libraries,
+    #[cfg(system_calls)]
+    pub(crate) opened_maps: Option<crate::files::generated::maps::OpenedMaps>,
     /// Number of changes of files before the last flush.
     pub(crate) synced: u64,
     pub(crate) write_back: WriteBack,
@@ -144,6 +147,9 @@ impl Kernel {
             #[cfg(system_calls)]
             missing: crate::calls::missing::MissingFeatures::default(),
             files: Files::new(&[]),
+            libraries: crate::files::libraries::Libraries::default(),
+            #[cfg(system_calls)]
+            opened_maps: None,
             synced: 0,
             write_back: WriteBack::default(),
             disk_errors: DiskErrors::default(),

@@ -65,6 +65,8 @@ pub mod internal {
     pub use crate::faults::subjects::NamedFault;
     pub use crate::faults::table::Family;
     pub use crate::files::dated::{CERTIFICATE, Dated, DatedFile};
+    #[cfg(system_calls)]
+    pub use crate::files::generated::maps::{ListedRegion, RegionContent};
     pub use crate::files::installed::Installed;
     pub use crate::files::mounts::{Mounting, Origin};
     pub use crate::files::pool::PagePool;

@@ -202,3 +202,93 @@ fn an_error_names_a_variable_in_place_of_its_value() {
         assert!(error.contains("variable KEYS exists") && !error.contains("secret"), "{error}");
     }
 }
+
+/// Defines `library FILE NAME [FLAG…]`, whose function `name` returns the name, and `printer FILE [FLAG…]`, which prints it
+/// and fails. The system has a `libz.so.1` without that function.
+const LIBRARIES: &str = r#"
+    compile() { mkdir -p "${2%/*}"; source=$1; shift; echo "$source" | cc -w -xc - -xnone -o "$@"; }
+    library() { file=$1 name=$2; shift 2; compile "char *name() { return \"<$name>\"; }" $file -shared -Wl,-soname,${file##*/} "$@"; }
+    printer() { compile 'char *name(); int main() { puts(name()); return 1; }' "$@"; }
+    opener() { compile 'void *dlopen(), *dlsym();
+        int main(int n, char **all) { puts(((char *(*)())dlsym(dlopen(all[1], 2), "name"))()); return 1; }' "$@"; }"#;
+
+#[test]
+#[ignore = "slow"]
+fn the_loader_finds_the_libraries_of_the_computer() {
+    let inner = "compile 'int outer;' ./outer.so -shared -Wl,--no-as-needed ../lib/libz.so.1";
+    for (script, command) in [
+        ("printer ./app ../lib/libz.so.1 -Wl,-rpath,'$ORIGIN/../lib'", "./app"),
+        (
+            "printer ./app ../lib/libz.so.1 -Wl,--disable-new-dtags,-rpath,$HOME/repository/lib",
+            "sh -c ./app",
+        ),
+        ("printer ./app ../lib/libz.so.1 -Wl,-rpath,$PWD/../lib", "env ./app"),
+        ("printer ./app ../lib/libz.so.1 -Wl,-rpath,'$ORIGIN/lib'; ln -s ../lib", "./app"),
+        ("printer ./app ../lib/libz.so.1", "env LD_LIBRARY_PATH=/none:../lib ./app"),
+        // The loader forgets a folder that seems to be missing.
+        (
+            "printer ./app -Wl,--no-as-needed -lm ../lib/libz.so.1 -Wl,-rpath,$HOME/repository/lib",
+            "./app",
+        ),
+        (&format!("opener ./app; {inner} -Wl,-rpath,'$ORIGIN/../lib'"), "./app ./outer.so"),
+        (
+            &format!(
+                "{inner} -Wl,-rpath,'$ORIGIN/../lib'; mkdir ../deps; mv outer.so ../deps; opener ./app -Wl,-rpath,'$ORIGIN/../deps'"
+            ),
+            "./app outer.so",
+        ),
+        (
+            "cp /lib/ld-linux-*.so.? /lib64/ld-linux-*.so.? ~ 2>/dev/null || true
+            printer ./app ../lib/libz.so.1 -Wl,-rpath,../lib,-dynamic-linker,$(echo ~/ld-linux*)",
+            "./app",
+        ),
+    ] {
+        assert_prints(
+            &format!("{LIBRARIES}; library ../lib/libz.so.1 own; {script}"),
+            command,
+            "<own>",
+        );
+    }
+}
+
+#[test]
+fn a_mounted_library_comes_before_that_of_the_computer() {
+    let script = format!(
+        "{LIBRARIES}; library ./libz.so.1 mounted
+        printer ./app -Wl,--no-as-needed -lm libz.so.1 -Wl,-rpath,'$ORIGIN/../deps'"
+    );
+    let tables = checking("./app") + "\nfiles = { '/deps/libz.so.1' = 'libz.so.1' }";
+    for other in ["", "library ../deps/libz.so.1 other"] {
+        let printed = outcome("a", &format!("{script}\n{other}"), &tables);
+        assert!(printed.contains("<mounted>"), "{printed}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_changed_library_renews_the_cache() {
+    let script = format!(
+        r#"{LIBRARIES}; library ../old/libname.so old; library ../new/libname.so new
+        printer ./app ../old/libname.so -Wl,-rpath,'$ORIGIN/../first:$ORIGIN/../old'
+        run() {{ {IS_CHILD}=1 "$0" "$@" >/dev/null; }}
+        run "$@"; library ../old/libname.so changed; run "$@"; mv ../new ../first"#
+    );
+    let tables = r#"[nodes.app]
+        prepare = "sh -c './app >/tmp/name; true'"
+        run = "sh -c 'cat /tmp/name; false'""#;
+    let printed = outcome("a", &script, tables);
+    let names = Vec::from_iter(printed.split(['<', '>']).skip(1).step_by(2));
+    assert_eq!(names, ["old", "changed", "new"], "{printed}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_library_that_other_code_misses_is_a_gap() {
+    let script = format!("{LIBRARIES}; library ../lib/libz.so.1 own; export {REPORTS}=1");
+    let gap = "~/repository/lib/libz.so.1 exists on this computer, but the node does not see it";
+    for (probed, is_gap) in [("libz.so.1", true), ("libother.so.1", false)] {
+        let script = format!("{script}; echo 'test -e ../lib/{probed}; exec sleep 1000' >probe");
+        let report = outcome("a", &script, "[nodes.app]\nrun = 'sh probe'");
+        assert_eq!(report.contains(gap), is_gap, "{report}");
+    }
+}

@@ -1,8 +1,9 @@
-//! Names the paths that a failed program has missed, although they exist on the computer.
+//! Names the paths that a program has missed, although they exist on the computer.
 
 use std::path::{Path, PathBuf};
 
 use stormglass_kernel::Kernel;
+use stormglass_simulator::{Counters, GapKind};
 
 use crate::ends::Rules;
 
@@ -12,6 +13,16 @@ const MOST: usize = 2;
 const HIDDEN: &str = "exists on this computer, but the node does not see it";
 
 impl Rules {
+    /// Raises a gap for each library that the node has missed, since its program may have taken another one.
+    pub(crate) fn count_missed_libraries(&self, kernel: &Kernel, counters: &mut Counters) {
+        for library in kernel.missed_libraries() {
+            let text =
+                format!("a program has looked for a library, and {} {HIDDEN}", library.display());
+            let remedy = format!("show it with {}", self.switch(".mount", "files"));
+            counters.raise(GapKind::Unsimulated.of(&text, &remedy));
+        }
+    }
+
     /// A further line of a message for each such path. `output` is the last output of the node.
     pub(crate) fn hidden_paths(&self, kernel: &Kernel, output: &str) -> String {
         let is_printed = |path: &Path| {

@@ -21,6 +21,7 @@ use stormglass_kernel::Kernel;
 use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::internal::SharedVolumes;
 use stormglass_machine::{Env, Kind, Machine, RequestId, Rng, Time};
+use stormglass_simulator::Counters;
 use stormglass_symbols::{Process, publish};
 
 use self::jobs::Jobs;
@@ -440,6 +441,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     pub(crate) fn hidden_paths(&mut self) -> String {
         let Some(running) = &mut self.running else { return String::new() };
         self.boot.common.rules.hidden_paths(running.kernel(), self.output.latest())
+    }
+
+    pub(crate) fn count_missed_libraries(&self, counters: &mut Counters) {
+        if let Some(running) = &self.running {
+            self.boot.common.rules.count_missed_libraries(running.peek_kernel(), counters);
+        }
     }
 
     /// Leaves a request for the client's function, or passes it to the executable.

@@ -7,13 +7,13 @@ use std::path::Path;
 
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE, PT_LOAD};
 use stormglass_kernel::calls::{Memory, Source};
-use stormglass_kernel::files::ImageContent;
+use stormglass_kernel::files::{Image, ImageContent};
 use stormglass_kernel::internal::MACHINE;
 use stormglass_kernel::{Errno, Kernel};
 
 use super::elf::{Content, Elf, SEGMENT_SIZE, Segment};
 use super::scan;
-use crate::memory::{PAGE, Space};
+use crate::memory::{PAGE, Purpose, Region, Space};
 use crate::processor::{code, instructions};
 use crate::protocol::{Registers, VDSO};
 
@@ -35,14 +35,16 @@ pub(crate) struct Program {
     /// The file that was asked for is a script.
     pub(crate) is_script: bool,
     executable: Elf,
-    pub(crate) interpreter: Option<Elf>,
+    /// The dynamic loader, with its canonical path.
+    pub(crate) interpreter: Option<(Vec<u8>, Elf)>,
 }
 
 /// An error of `execve`, and the file that has caused it.
 pub(crate) type Unloadable = (Errno, Vec<u8>);
 
-fn open(kernel: &mut Kernel, path: &[u8]) -> Result<(Vec<u8>, Content), Unloadable> {
-    let image = kernel.open_executable(path).map_err(|error| (error, path.to_vec()))?;
+/// The canonical path and the bytes of the file that was found at a path.
+fn read(image: Result<Image, Errno>, path: &[u8]) -> Result<(Vec<u8>, Content), Unloadable> {
+    let image = image.map_err(|error| (error, path.to_vec()))?;
     let content = match image.content {
         ImageContent::Real(real) => Content::open(&real),
         ImageContent::Bytes(bytes) => Some(Content::Bytes(bytes)),
@@ -99,7 +101,7 @@ impl Program {
         }
         let mut next = name.clone();
         for scripts in 0..=MOST_SCRIPTS {
-            let (path, content) = open(kernel, &next)?;
+            let (path, content) = read(kernel.open_executable(&next), &next)?;
             if let Some(words) = interpreter_of_script(&content) {
                 arguments[0] = std::mem::replace(&mut next, words[0].clone());
                 arguments.splice(..0, words);
@@ -136,7 +138,7 @@ impl Program {
         space.lay_out(is_sanitized);
         kernel.set_stack(space.stack());
         space.grow_stack(kernel.stack_limit());
-        let base = map(&self.executable, RELOCATED, space)?;
+        let base = map(&self.executable, &self.path, RELOCATED, space)?;
         if let Content::Real { path, .. } = &self.executable.content {
             let path = Path::new(OsStr::from_bytes(path.to_bytes()));
             space.planted.executable = Some((path.into(), base));
@@ -145,8 +147,15 @@ impl Program {
         space.heap = heap..heap;
         let entry = base.wrapping_add(self.executable.entry);
         let (interpreter, start) = match &self.interpreter {
-            Some(elf) => map(elf, 0, space).map(|base| (base, base.wrapping_add(elf.entry)))?,
+            Some((path, elf)) => {
+                map(elf, path, 0, space).map(|base| (base, base.wrapping_add(elf.entry)))?
+            }
             None => (0, entry),
+        };
+        // `ldd` runs the loader as the executable.
+        space.loader = match &self.interpreter {
+            Some((_, elf)) => loader_addresses(elf, interpreter),
+            None => loader_addresses(&self.executable, base),
         };
         let [uid, euid, gid, egid, secure] = kernel.take_credentials_of(&self.path);
         let facts = [
@@ -202,12 +211,23 @@ impl Program {
     }
 }
 
-fn open_interpreter(kernel: &mut Kernel, executable: &Elf) -> Result<Option<Elf>, Unloadable> {
+/// The addresses of a file, if it is the loader of glibc. That of musl is also the C library, so it makes all other calls, too.
+fn loader_addresses(elf: &Elf, base: u64) -> Range<u64> {
+    let Range { start, end } = elf.export(c"_rtld_global").map(|_| extent(elf)).unwrap_or_default();
+    base.wrapping_add(start)..base.wrapping_add(end)
+}
+
+fn open_interpreter(
+    kernel: &mut Kernel,
+    executable: &Elf,
+) -> Result<Option<(Vec<u8>, Elf)>, Unloadable> {
     let Some(segment) = executable.of_kind(libc::PT_INTERP).next() else { return Ok(None) };
     let text = executable.content.read(segment.offset, segment.file_size).unwrap_or_default();
     let path = text.split(|byte| *byte == 0).next().unwrap_or_default();
-    let elf = parse(open(kernel, path)?.1);
-    elf.map(Some).ok_or_else(|| (Errno(libc::ELIBBAD), path.to_vec()))
+    let (canonical, content) = read(kernel.open_loader(path), path)?;
+    parse(content)
+        .map(|elf| Some((canonical, elf)))
+        .ok_or_else(|| (Errno(libc::ELIBBAD), path.to_vec()))
 }
 
 /// The address of the program headers, before relocation.
@@ -218,7 +238,7 @@ fn headers_address(elf: &Elf) -> u64 {
 }
 
 /// Maps the segments of a file, near `hint` if it is relocatable. Returns the distance of the relocation.
-fn map(elf: &Elf, hint: u64, space: &mut Space) -> Result<u64, Errno> {
+fn map(elf: &Elf, path: &[u8], hint: u64, space: &mut Space) -> Result<u64, Errno> {
     let Range { start, end } = extent(elf);
     let base = if elf.is_relocatable {
         let alignments = elf.of_kind(PT_LOAD).map(|segment| segment.alignment);
@@ -233,14 +253,14 @@ fn map(elf: &Elf, hint: u64, space: &mut Space) -> Result<u64, Errno> {
         Content::Bytes(_) => scan::scan(elf),
     };
     for segment in elf.of_kind(PT_LOAD) {
-        map_segment(elf, segment, base.wrapping_add(segment.address), &opcodes, space)?;
+        map_segment((elf, path), segment, base.wrapping_add(segment.address), &opcodes, space)?;
     }
     Ok(base)
 }
 
 /// `opcodes` are the instructions to replace in a file that is not real.
 fn map_segment(
-    elf: &Elf,
+    (elf, path): (&Elf, &[u8]),
     segment: &Segment,
     address: u64,
     opcodes: &[u64],
@@ -265,6 +285,9 @@ fn map_segment(
             mapped = file_end.next_multiple_of(PAGE);
             let part = offset..segment.offset + segment.file_size;
             space.map_zeros(start..mapped);
+            let purpose = Purpose::Copy(path.into(), start.wrapping_sub(offset));
+            let copy = Region { protection: PROT_READ | PROT_WRITE, purpose, ..Region::default() };
+            space.regions.insert(start..mapped, copy);
             space.write(start, &bytes[part.start as usize..part.end as usize])?;
             for opcode in opcodes.iter().filter(|opcode| part.contains(opcode)) {
                 if let Some(unit) = code::replacement(|| elf.content.get(*opcode)) {

@@ -6,6 +6,7 @@
 mod breakpoints;
 mod changes;
 mod fetched;
+mod listing;
 mod regions;
 mod unlock;
 mod usage;
@@ -23,8 +24,8 @@ use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 
 use self::breakpoints::Planted;
 pub(crate) use self::fetched::Fetched;
-pub(crate) use self::regions::Region;
 use self::regions::Regions;
+pub(crate) use self::regions::{Purpose, Region};
 use self::usage::Usage;
 pub(crate) use self::usage::{NodeMemory, frees_memory};
 use crate::Error;
@@ -61,8 +62,11 @@ pub(crate) struct Space {
     stack_start: u64,
     /// The real files with code that it has mapped recently.
     pub(crate) loaded: Vec<PathBuf>,
-    /// The stack pointer of the thread that makes a call.
+    /// The stack pointer and the program counter of the thread that makes a call.
     pub(crate) stack_pointer: u64,
+    pub(crate) caller: u64,
+    /// The addresses of the dynamic loader, unless that is also the C library.
+    pub(crate) loader: Range<u64>,
     pub(crate) planted: Planted,
     /// The address of the C library's own `pthread_mutex_unlock`, or 0.
     pub(crate) unlock: u64,
@@ -114,6 +118,8 @@ impl Space {
             stack_start: 0,
             loaded,
             stack_pointer: 0,
+            caller: 0,
+            loader: 0..0,
             planted,
             unlock: 0,
             code,
@@ -146,6 +152,7 @@ impl Space {
         Ok(Space {
             regions: self.regions.clone(),
             heap: self.heap.clone(),
+            loader: self.loader.clone(),
             top: self.top,
             stack_start: self.stack_start,
             planted: self.planted.clone(),
@@ -357,6 +364,10 @@ impl Memory for Space {
 
     fn stack_pointer(&self) -> Option<u64> {
         Some(self.stack_pointer)
+    }
+
+    fn is_loader(&self) -> bool {
+        self.loader.contains(&self.caller)
     }
 
     fn change(&mut self, call: Sysno, [a, b, c, d, e, _]: [u64; 6]) -> Result<u64, Errno> {

@@ -15,6 +15,19 @@ pub(crate) struct Region {
     pub(crate) is_wiped_on_fork: bool,
     /// The real file that it shows, and the address that the start of the file would have.
     pub(crate) file: Option<(Rc<Path>, u64)>,
+    pub(crate) purpose: Purpose,
+}
+
+/// The reason for which the simulator has mapped a region without a real file.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    #[default]
+    Other,
+    /// It has a copy of the executable at this path of the node, whose start would have this address.
+    Copy(Rc<[u8]>, u64),
+    /// It has the simulator's code for frequent calls.
+    #[cfg_attr(target_arch = "aarch64", allow(dead_code))]
+    Trampolines,
 }
 
 impl Region {
@@ -48,9 +61,12 @@ impl Regions {
         self.all.values().map(|(_, region)| region)
     }
 
+    pub(crate) fn ranges(&self) -> impl Iterator<Item = (Range<u64>, &Region)> {
+        self.all.iter().map(|(start, (end, region))| (*start..*end, region))
+    }
+
     pub(crate) fn wiped_on_fork(&self) -> impl Iterator<Item = Range<u64>> {
-        let wiped = self.all.iter().filter(|(_, (_, region))| region.is_wiped_on_fork);
-        wiped.map(|(start, (end, _))| *start..*end)
+        self.ranges().filter(|(_, region)| region.is_wiped_on_fork).map(|(range, _)| range)
     }
 
     pub(crate) fn is_free(&self, range: &Range<u64>) -> bool {

@@ -1,12 +1,10 @@
 //! Reads and sets the attributes of files and of file systems.
 
-use std::time::Duration;
-
 use libc::{AT_EMPTY_PATH, AT_FDCWD, AT_NO_AUTOMOUNT, AT_STATX_SYNC_TYPE, AT_SYMLINK_NOFOLLOW};
-use stormglass_machine::Time;
 
 use super::descriptors::check_flags;
 use super::{Call, Done};
+use crate::files::times::{file_time, timespec_of};
 use crate::files::{Attributes, DIRECT_ALIGNMENT, Handle, Mounted, NAME_MAX, Status};
 use crate::files::{S_IFDIR, S_IFMT, S_IFREG, WRITE};
 use crate::process::USER;
@@ -16,11 +14,6 @@ use crate::{Errno, Result};
 const BLOCK: u32 = 4096;
 /// The flags of the calls that take the attributes of a path.
 const STAT_FLAGS: i32 = AT_SYMLINK_NOFOLLOW | AT_EMPTY_PATH | AT_NO_AUTOMOUNT | AT_STATX_SYNC_TYPE;
-
-/// A `timespec`, which is also a `statx_timestamp`.
-fn timespec_of(time: Time) -> [u64; 2] {
-    [time.as_nanos() / 1_000_000_000, time.as_nanos() % 1_000_000_000]
-}
 
 impl Call<'_> {
     /// Like [`find_at`](Call::find_at). With `AT_EMPTY_PATH` the path may also be null.
@@ -118,9 +111,7 @@ impl Call<'_> {
         let time = |[seconds, nanos]: [i64; 2]| match nanos {
             libc::UTIME_NOW => Ok(Some(now)),
             libc::UTIME_OMIT => Ok(None),
-            // No time is earlier than zero.
-            0..1_000_000_000 if seconds < 0 => Ok(Some(Time::ZERO)),
-            0..1_000_000_000 => Ok(Some(Time::ZERO + Duration::new(seconds as u64, nanos as u32))),
+            0..1_000_000_000 => Ok(Some(file_time(seconds, nanos as u32))),
             _ => Err(Errno::EINVAL),
         };
         let (times, files) = (times.unwrap_or([[0, libc::UTIME_NOW]; 2]), &self.kernel.files);

@@ -51,7 +51,12 @@ pub(super) fn openat(
         let answer = call.ask(call.kernel.lookup_faults(), About::Nothing)?;
         call.kernel.network.is_stale = matches!(answer, Answer::Chosen(_));
     }
-    let descriptor = call.kernel.open_file(path.at(), flags, mode)?;
+    let only_reads = flags & !(O_CLOEXEC | libc::O_NONBLOCK) == libc::O_RDONLY;
+    let is_loader = call.memory.is_loader();
+    let descriptor = match only_reads.then(|| call.kernel.find_library(path.at(), is_loader)) {
+        Some(Some(library)) => call.kernel.open_library(library?, flags)?,
+        _ => call.kernel.open_file(path.at(), flags, mode)?,
+    };
     call.kernel.note_if_dated(descriptor);
     let id = call.kernel.descriptors.find(descriptor)?;
     if flags & libc::O_NONBLOCK == 0 && lacks_partner(call, id) {

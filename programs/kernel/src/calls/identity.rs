@@ -37,6 +37,12 @@ impl Kernel {
         MEMORY.max(self.limits.memory)
     }
 
+    /// The memory that seems to be free. It is constant, since the true usage would differ between runs.
+    pub(crate) fn free_memory(&self) -> u64 {
+        const IN_USE: u64 = 16 << 20;
+        self.total_memory() - IN_USE
+    }
+
     /// The soft and the hard limit of a resource.
     pub(crate) fn limit(&self, process: ProcessId, resource: u32) -> [u64; 2] {
         let changed = self.processes[process].inherited.limits.get(&resource);
@@ -102,8 +108,8 @@ pub(super) fn sysinfo(call: &mut Call<'_>, to: u64) -> Done {
     let [uptime, total, free, processes, unit] = [0, 4, 5, 10, 13];
     let mut fields = [0_u64; 14];
     fields[uptime] = call.kernel.uptime().as_secs();
-    let memory = call.kernel.total_memory();
-    (fields[total], fields[free], fields[unit]) = (memory, memory, 1);
+    (fields[total], fields[free]) = (call.kernel.total_memory(), call.kernel.free_memory());
+    fields[unit] = 1;
     fields[processes] = call.kernel.processes.listed.len() as u64;
     Ok(call.memory.put(to, fields)?)
 }

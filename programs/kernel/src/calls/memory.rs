@@ -28,6 +28,12 @@ pub trait Memory {
     fn stack_pointer(&self) -> Option<u64> {
         None
     }
+
+    /// True if the dynamic loader makes the call.
+    #[doc(hidden)]
+    fn is_loader(&self) -> bool {
+        false
+    }
 }
 
 /// A request for a mapping, with the arguments of `mmap(2)`.

@@ -55,7 +55,10 @@ impl Call<'_> {
         let path = self.path_at(folder, address)?;
         match folder {
             _ if !path.path.is_empty() || flags & AT_EMPTY_PATH == 0 => {
-                self.kernel.find_file(path.at(), flags & AT_SYMLINK_NOFOLLOW == 0)
+                let library = self.kernel.find_library(path.at(), self.memory.is_loader());
+                library.unwrap_or_else(|| {
+                    self.kernel.find_file(path.at(), flags & AT_SYMLINK_NOFOLLOW == 0)
+                })
             }
             AT_FDCWD => self.kernel.find_file(".".into(), true),
             _ => self.kernel.handle_of(folder),

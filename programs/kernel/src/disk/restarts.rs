@@ -75,6 +75,7 @@ impl Kernel {
         next.files.continue_sharing(&mut self.files);
         next.continue_pipes(self);
         next.network = self.network.restarted();
+        next.libraries = std::mem::take(&mut self.libraries);
         next.begin_step(self.now(), self.wall_time());
         next.syncs.may_be_slow = self.syncs.may_be_slow;
         next.write_back = std::mem::take(&mut self.write_back);

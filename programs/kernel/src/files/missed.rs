@@ -28,6 +28,7 @@ impl Files {
         let is_mounted = matches!(folder, Handle::Lower(it)
             if it.is_writable && matches!(it.body, Body::RealFolder(..)));
         if let Some(real) = self.real.as_ref().filter(|it| it.installed.is_some() && !is_mounted)
+            && !self.is_probing
             && let mut paths = real.missed.paths()
             && paths.len() < MOST
         {

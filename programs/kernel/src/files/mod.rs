@@ -31,11 +31,12 @@ mod encoding;
 mod extents;
 mod folders;
 #[cfg(system_calls)]
-mod generated;
+pub(crate) mod generated;
 mod hints;
 pub(crate) mod installed;
 mod known;
 mod layout;
+pub(crate) mod libraries;
 mod listing;
 mod locks;
 mod lower;
@@ -55,7 +56,7 @@ mod roots;
 mod shared;
 pub(crate) mod sharing;
 mod system;
-mod times;
+pub(crate) mod times;
 mod tree;
 pub(crate) mod users;
 pub(crate) mod watches;
@@ -117,6 +118,8 @@ pub struct Files {
     real: Option<Arc<RealDisk>>,
     /// A [`Layout`] makes the changes, and so they may hide any real file.
     is_given: bool,
+    /// The kernel looks up a path for itself, so no program has missed that.
+    is_probing: bool,
     /// See [`Files::unchecked`].
     ignores_read_only: bool,
     /// Absolute paths of folders that the caller reads by itself.
@@ -174,6 +177,7 @@ impl Files {
             tree,
             real: None,
             is_given: false,
+            is_probing: false,
             ignores_read_only: false,
             outside: outside.iter().map(|path| Bytes::from(path.as_bytes())).collect(),
             open: BTreeMap::new(),

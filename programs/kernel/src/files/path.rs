@@ -9,7 +9,7 @@ use super::{Bytes, FileId, Files, PATH_MAX, S_IFDIR};
 use crate::{Errno, Result};
 
 /// Maximum number of symbolic links on the way to an inode.
-const LINKS_MAX: u32 = 40;
+pub(super) const LINKS_MAX: u32 = 40;
 
 /// A path, and the folder in which it begins if it is relative.
 #[derive(Clone, Copy, Debug)]
@@ -190,7 +190,7 @@ impl Files {
     }
 
     /// The folder in which a path begins.
-    fn start(&self, path: PathAt<'_>) -> Result<Handle> {
+    pub(super) fn start(&self, path: PathAt<'_>) -> Result<Handle> {
         match path.folder {
             _ if path.path.starts_with(b"/") => Ok(self.root()),
             Some(folder) => Ok(self.current(&self.file(folder)?.handle)),
@@ -277,7 +277,7 @@ pub(super) fn check_length(path: &[u8]) -> Result<()> {
 }
 
 /// The next part of a path between slashes. Empty at the end.
-fn next_part(path: &[u8], from: usize) -> Range<usize> {
+pub(super) fn next_part(path: &[u8], from: usize) -> Range<usize> {
     let slashes = path[from..].iter().take_while(|byte| **byte == b'/').count();
     let start = from + slashes;
     start..start + path[start..].iter().take_while(|byte| **byte != b'/').count()

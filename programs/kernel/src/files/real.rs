@@ -10,6 +10,7 @@ use super::bytecode::{self, CACHE};
 use super::content::PAGE;
 use super::installed::Installed;
 use super::known::{Known, is_listed};
+use super::libraries::Unmounted;
 use super::lower::{Body, Lower, is_inside, join, split};
 use super::missed::Missed;
 use super::permissions::ANYONE;
@@ -55,6 +56,7 @@ pub(super) struct RealDisk {
     pub(super) installed: Option<Arc<Installed>>,
     pub(super) users: Option<Arc<Users>>,
     pub(super) missed: Missed,
+    pub(super) unmounted: Unmounted,
     /// Each real file is looked at once.
     known: Mutex<Known>,
 }
@@ -65,7 +67,7 @@ impl Clone for RealDisk {
         let (mounts, package) = (self.mounts.clone(), self.package.clone());
         let (executable, order) = (self.executable.clone(), self.order.clone());
         let (aliases, installed) = (self.aliases.clone(), self.installed.clone());
-        let (missed, known) = Default::default();
+        let (missed, unmounted, known) = Default::default();
         let users = self.users.clone();
         RealDisk {
             users,
@@ -76,6 +78,7 @@ impl Clone for RealDisk {
             order,
             installed,
             missed,
+            unmounted,
             known,
             ..*self
         }
@@ -97,6 +100,7 @@ impl Hash for RealDisk {
             installed,
             users,
             missed: _,
+            unmounted: _,
             known: _,
         } = self;
         (mounts, aliases, package, executable, sdk_library, further_root).hash(into);
@@ -107,7 +111,7 @@ impl Hash for RealDisk {
 impl RealDisk {
     /// Forgets the files that were looked at.
     pub(super) fn forget(&mut self) {
-        self.known = Mutex::default();
+        (self.known, self.unmounted) = Default::default();
     }
 
     fn known(&self) -> MutexGuard<'_, Known> {
@@ -221,6 +225,16 @@ impl RealDisk {
         Some(real)
     }
 
+    /// The path in the node for a real one without symbolic links. A mount comes before the real path, which may differ between checkouts.
+    pub(super) fn path_in_node(&self, real: &Path) -> Option<Vec<u8>> {
+        let mounts = self.mounts.iter().filter(|mount| real.starts_with(&mount.real));
+        let mount = mounts.max_by_key(|mount| (mount.is_writable, mount.real.as_os_str().len()))?;
+        Some(match real.strip_prefix(&mount.real).ok()?.to_str()? {
+            "" => mount.at.to_vec(),
+            rest => join(&mount.at, rest.as_bytes()),
+        })
+    }
+
     fn way(&self, path: &[u8]) -> Option<Lower> {
         let leads_on = |mount: &Mount| *mount.at != *path && is_inside(&mount.at, path);
         let leads_to_link = self.installed.iter().any(|it| it.leads_to_link(path));
@@ -234,6 +248,7 @@ impl RealDisk {
         let consulted = known.consulted(since).into_iter();
         consulted
             .filter_map(|(path, found)| Some((self.real_path(path)?, is_listed(found))))
+            .chain(self.unmounted.consulted().into_iter().map(|real| (real, false)))
             .collect()
     }
 
@@ -271,7 +286,7 @@ impl RealDisk {
 
 /// Describes a real file without the attributes that differ between copies of it. Devices, pipes and
 /// sockets stay hidden.
-fn describe(path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
+pub(super) fn describe(path: &[u8], real: PathBuf, is_writable: bool) -> Option<Lower> {
     if OF_THE_KERNEL.iter().any(|folder| real.starts_with(folder)) {
         return None;
     }

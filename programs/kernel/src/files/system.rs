@@ -244,23 +244,28 @@ impl Kernel {
             }
         }
         let file = self.files(|files| files.finish_opening(opening, flags, mode))?;
+        #[cfg(system_calls)]
+        self.note_if_maps(file);
         self.open(Object::File(file))
     }
 
     /// Finds the file that `execve` runs. Fails with `EACCES` unless it is a regular file that may be
     /// executed.
     pub fn open_executable(&self, path: &[u8]) -> Result<Image> {
-        let file = self.find_file(path.into(), true)?;
-        let mode = self.files.stat_handle(&file)?.attributes.mode;
+        self.image_of(&self.find_file(path.into(), true)?, path)
+    }
+
+    pub(super) fn image_of(&self, file: &Handle, path: &[u8]) -> Result<Image> {
+        let mode = self.files.stat_handle(file)?.attributes.mode;
         if mode & S_IFMT != S_IFREG || mode & 0o111 == 0 {
             return Err(Errno::EACCES);
         }
-        self.files.check_access(&file, EXECUTE)?;
+        self.files.check_access(file, EXECUTE)?;
         let content = match file.body() {
             Some(Body::RealFile(real)) => ImageContent::Real(real.clone()),
-            _ => ImageContent::Bytes(self.files.load_handle(&file)?),
+            _ => ImageContent::Bytes(self.files.load_handle(file)?),
         };
-        Ok(Image { path: self.files.path_of(&file).unwrap_or_else(|_| path.to_vec()), content })
+        Ok(Image { path: self.files.path_of(file).unwrap_or_else(|_| path.to_vec()), content })
     }
 
     /// The path by which `execveat` runs a file. Also returns true if the new program cannot open that path.

@@ -152,6 +152,16 @@ impl Kernel {
         whole.filter_map(move |(start, mapping)| mapping.part(start, addresses.clone()))
     }
 
+    /// Like [`mappings`](Kernel::mappings), for any process, and in ascending order.
+    pub(crate) fn mappings_of(
+        &self,
+        process: ProcessId,
+        addresses: Range<u64>,
+    ) -> impl Iterator<Item = (u64, Mapping)> {
+        let before = self.maps.mappings.range((process, 0)..(process, addresses.end));
+        before.filter_map(move |((_, start), mapping)| mapping.part(*start, addresses.clone()))
+    }
+
     /// The mappings of the running process that overlap these addresses, the last one first.
     fn whole_mappings(
         &self,

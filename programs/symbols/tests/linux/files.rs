@@ -91,6 +91,43 @@ fn times_are_set_by_all_their_calls() {
         see!(seen, (sys!(SYS_utimensat, file, 0, [0, UTIME_OMIT, 7, 8].as_ptr(), 0), times()));
         see!(seen, sys!(SYS_utimes, path, [0_i64, 1_000_000, 0, 0].as_ptr()));
         see!(seen, (sys!(SYS_utimensat, AT_FDCWD, path, 0, 0), times().2 > 1_000_000));
+        // Before 1970, and after 2038.
+        see!(seen, (sys!(SYS_utime, path, [-1_i64, 1 << 33].as_ptr()), times()));
+        see!(seen, (sys!(SYS_utimes, path, [-1000_i64, 1, 1 - (1 << 31), 6].as_ptr()), times()));
+        see!(
+            seen,
+            (sys!(SYS_utimensat, file, 0, [-1_i64, 999_999_999, -7, 8].as_ptr(), 0), times())
+        );
+        see!(seen, fs::metadata("a").unwrap().modified().unwrap());
+    });
+}
+
+#[test]
+fn times_beyond_those_of_ext4_become_its_first_and_last() {
+    let seen = as_node(|_| {
+        let file = file(c"a", "");
+        sys!(SYS_utimensat, file, 0, [i64::MIN, 1, i64::MAX, 1].as_ptr(), 0);
+        let it = status(file);
+        let times = [it.st_atime, it.st_atime_nsec, it.st_mtime, it.st_mtime_nsec];
+        assert_eq!(times, [-2_147_483_648, 0, 15_032_385_535, 0]);
+    });
+    assert_eq!(seen, "returns\n");
+}
+
+#[test]
+fn some_memory_is_in_use() {
+    same(|seen: &Seen| {
+        let all = text("/proc/meminfo").unwrap();
+        let size = |name| {
+            let line = all.lines().find_map(|line| line.strip_prefix(name)).unwrap();
+            line.trim_end_matches("kB").trim().parse::<u64>().unwrap()
+        };
+        see!(
+            seen,
+            ["MemFree:", "MemAvailable:"].map(|it| (1..size("MemTotal:")).contains(&size(it)))
+        );
+        let mut info: sysinfo = unsafe { std::mem::zeroed() };
+        see!(seen, (sys!(SYS_sysinfo, &raw mut info), (1..info.totalram).contains(&info.freeram)));
     });
 }
 

@@ -17,4 +17,8 @@ impl Space {
     pub(crate) fn note_generated_code(&mut self) {}
 
     pub(crate) fn release_code(&mut self, _: &Range<u64>) {}
+
+    pub(crate) fn undo_jump(&mut self, _: &mut Registers) -> bool {
+        false
+    }
 }

@@ -14,6 +14,11 @@ use crate::Error;
 use crate::memory::{PAGE, Space};
 use crate::protocol::{FLAGS, LR, PC, Registers, STEP, Trap, VDSO};
 
+/// No program can single-step itself here.
+pub(crate) fn own_step(_: &Registers) -> Option<Trap> {
+    None
+}
+
 /// Makes consecutive steps of one thread.
 #[derive(Default)]
 pub(crate) struct Stepper {

@@ -3,7 +3,7 @@
 use stormglass_kernel::calls::Memory;
 use stormglass_kernel::{Delivery, Result};
 
-use super::registers::{DIRECTION, FLAGS, RAX, RDI, RDX, RIP, RSI, RSP, Registers};
+use super::registers::{DIRECTION, FLAGS, RAX, RDI, RDX, RIP, RSI, RSP, Registers, SINGLE_STEP};
 use crate::handlers::HandlerStack;
 use crate::protocol::{Trap, VECTOR_PARTS, VECTORS};
 
@@ -47,7 +47,7 @@ pub(crate) fn enter(
     (general[RIP], general[RSP], general[RAX]) = (delivery.handler, frame, 0);
     (general[RDI], general[RSI]) = (delivery.signal as u64, frame + 8 + CONTEXT_SIZE);
     general[RDX] = frame + 8;
-    general[FLAGS] &= !DIRECTION;
+    general[FLAGS] &= !(DIRECTION | SINGLE_STEP);
     Ok(())
 }
 
@@ -61,7 +61,7 @@ pub(crate) fn call(
     let general = &mut registers.general;
     general[RSP] = (general[RSP].wrapping_sub(RED_ZONE) & !15).wrapping_sub(8);
     (general[RIP], [general[RDI], general[RSI], general[RDX]]) = (function, arguments);
-    general[FLAGS] &= !DIRECTION;
+    general[FLAGS] &= !(DIRECTION | SINGLE_STEP);
     memory.put(general[RSP], back)
 }
 

@@ -11,7 +11,8 @@ use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::Sysno;
 
 use super::padding;
-use crate::memory::{PAGE, Region, Space};
+use super::registers::{RIP, Registers};
+use crate::memory::{PAGE, Purpose, Region, Space};
 
 /// Number of signals that cost about as much as a replacement.
 const FREQUENT: u32 = 64;
@@ -59,6 +60,19 @@ impl Space {
                 self.write_code(call / PAGE * PAGE, &[(call, &SYSCALL)]);
             }
         }
+    }
+
+    /// Restores a call whose short jump a program has just single-stepped, and takes that step back. False if the
+    /// thread is elsewhere.
+    pub(crate) fn undo_jump(&mut self, registers: &mut Registers) -> bool {
+        let replaced = &mut self.code.jumps.replaced;
+        let Some(nth) = replaced.iter().position(|it| it.place == registers.general[RIP]) else {
+            return false;
+        };
+        let Replaced { call, .. } = replaced.remove(nth);
+        self.write_code(call / PAGE * PAGE, &[(call, &SYSCALL)]);
+        registers.general[RIP] = call;
+        true
     }
 
     /// Counts a call of the instruction that ends at an address.
@@ -110,7 +124,8 @@ impl Space {
 
     /// Returns its address.
     fn add_trampoline(&mut self, page: u64, next: u64) -> Option<u64> {
-        let region = Region { protection: CODE, ..Region::default() };
+        let region =
+            Region { protection: CODE, purpose: Purpose::Trampolines, ..Region::default() };
         if !self.code.jumps.pages.contains_key(&page) {
             let range = self.place(page, PAGE, libc::MAP_FIXED_NOREPLACE).ok()?;
             // The call that is under way still needs its memory.

@@ -7,7 +7,19 @@ use super::instructions::{decode, locate};
 use super::registers::{FLAGS, RIP, Registers, SINGLE_STEP};
 use crate::Error;
 use crate::memory::Space;
-use crate::protocol::Trap;
+use crate::protocol::{ARCHITECTURE, Trap};
+
+/// The trap after an emulated instruction, if the program single-steps itself.
+pub(crate) fn own_step(registers: &Registers) -> Option<Trap> {
+    const DEBUG_EXCEPTION: u64 = 1;
+    (registers.general[FLAGS] & SINGLE_STEP != 0).then_some(Trap {
+        signal: SIGTRAP,
+        code: TRAP_TRACE,
+        address: registers.general[RIP],
+        architecture: ARCHITECTURE,
+        exception: [0, DEBUG_EXCEPTION],
+    })
+}
 
 /// Makes consecutive steps of one thread.
 #[derive(Default)]
@@ -16,8 +28,10 @@ pub(crate) struct Stepper {}
 impl Stepper {
     /// False if the program could see from its next instruction that it is single-stepped.
     pub(crate) fn can_hide_step(&mut self, space: &mut Space, registers: &Registers) -> bool {
+        use Mnemonic::{Iretq, Popf, Popfq, Pushf, Pushfq, Syscall};
         let mnemonic = decode(space, registers.general[RIP]).mnemonic();
-        !matches!(mnemonic, Mnemonic::Syscall | Mnemonic::Pushf | Mnemonic::Pushfq)
+        // The last three may set the flag for the program itself.
+        !matches!(mnemonic, Syscall | Pushf | Pushfq | Popf | Popfq | Iretq)
     }
 
     /// The address of the memory that the next instruction may change without a trace in the registers.
@@ -39,12 +53,17 @@ impl Stepper {
         space: &mut Space,
         registers: &mut Registers,
     ) -> Result<Option<Trap>, Error> {
+        // A program that single-steps itself keeps its flag, and gets its trap.
+        let is_own = registers.general[FLAGS] & SINGLE_STEP != 0;
         registers.general[FLAGS] |= SINGLE_STEP;
         let trap = space.run(registers)?;
-        registers.general[FLAGS] &= !SINGLE_STEP;
-        // After `POPF`, only the timer may stop the thread.
-        let is_step =
-            matches!((trap.signal, trap.code), (SIGTRAP, TRAP_TRACE) | (SIGVTALRM | SIGALRM, _));
-        Ok((!is_step).then_some(trap))
+        if !is_own {
+            registers.general[FLAGS] &= !SINGLE_STEP;
+        }
+        Ok(match (trap.signal, trap.code) {
+            (SIGTRAP, TRAP_TRACE) if !is_own => None,
+            (SIGVTALRM | SIGALRM, _) => None,
+            _ => Some(trap),
+        })
     }
 }

@@ -87,7 +87,8 @@ pub(super) fn sizes(sizes: &[(&str, u64)]) -> String {
 }
 
 fn memory(kernel: &Kernel) -> String {
-    let all = ["MemTotal", "MemFree", "MemAvailable"].map(|name| (name, kernel.total_memory()));
+    let free = kernel.free_memory();
+    let all = [("MemTotal", kernel.total_memory()), ("MemFree", free), ("MemAvailable", free)];
     let none = ["Buffers", "Cached", "SwapCached", "Active", "Inactive", "SwapTotal", "SwapFree"];
     let lines = sizes(&all) + &sizes(&none.map(|name| (name, 0)));
     // Some parsers split at spaces only.

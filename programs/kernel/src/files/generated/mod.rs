@@ -1,6 +1,7 @@
 //! The generated files of `/dev`, `/etc`, `/proc` and `/sys`. None of them depends on the real computer.
 
 mod computer;
+pub(crate) mod maps;
 mod network;
 mod processes;
 

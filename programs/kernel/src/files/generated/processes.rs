@@ -11,7 +11,6 @@ use crate::files::{Handle, PathAt};
 use crate::process::INIT;
 use crate::process::credentials::Ids;
 use crate::process::threads::name_of;
-use crate::processor::SHOWS_DIRTY_PAGE;
 use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
 
 const NAMES: [&str; 22] = [
@@ -44,8 +43,8 @@ const MOUNTS: [(&str, &str); 5] =
     [("/", "ext4"), ("/dev", "tmpfs"), ("/dev/shm", "tmpfs"), ("/proc", "proc"), ("/sys", "sysfs")];
 
 /// The memory that each process seems to use, in bytes. The true size would differ between runs.
-const USED: u64 = 16 << 20;
-const PAGE: u64 = 4096;
+pub(super) const USED: u64 = 16 << 20;
+pub(super) const PAGE: u64 = 4096;
 
 impl Kernel {
     /// Sets the addresses of the first stack of the running process and its later children. The C library finds them in `/proc/self/maps`.
@@ -137,7 +136,7 @@ impl Kernel {
                 )
             }
             ["limits"] => text(self.limits(id)),
-            ["maps"] => text(self.stack_line(id)),
+            ["maps"] => text(self.stack_lines(id, false)),
             ["mountinfo"] => text(mounts(&self.files, |number, path, kind, access| {
                 format!("{number} 1 0:{number} / {path} {access} - {kind} {kind} rw\n")
             })),
@@ -147,7 +146,7 @@ impl Kernel {
             ["net"] => link("/proc/net"),
             ["oom_score_adj"] => text(format!("{}\n", process.inherited.oom_score)),
             ["root"] => link("/"),
-            ["smaps"] => text(self.mapping_sizes(id)),
+            ["smaps"] => text(self.stack_lines(id, true)),
             ["stat"] => text(self.stat_line(id, thread)),
             ["statm"] => text(format!("{0} {0} 0 0 0 {0} 0\n", USED / PAGE)),
             ["status"] => text(self.status_lines(id, thread)),
@@ -256,24 +255,6 @@ impl Kernel {
             line(name, [&soft, &hard], unit)
         });
         line("Limit", ["Soft Limit", "Hard Limit"], "Units") + &lines.concat()
-    }
-
-    fn mapping_sizes(&self, id: ProcessId) -> String {
-        let stack = self.stack_line(id) + &sizes(&[("Rss", USED), ("Private_Dirty", 0)]);
-        let end = self.processes[id].inherited.stack.start;
-        if !SHOWS_DIRTY_PAGE || end <= PAGE {
-            return stack;
-        }
-        let dirty = sizes(&[("Rss", PAGE), ("Shared_Dirty", PAGE), ("Private_Dirty", 0)]);
-        format!("{PAGE:08x}-{end:x} rw-p 00000000 00:00 0 \n{dirty}{stack}")
-    }
-
-    /// The only line of `maps`.
-    fn stack_line(&self, id: ProcessId) -> String {
-        match &self.processes[id].inherited.stack {
-            stack if stack.is_empty() => String::new(),
-            Range { start, end } => format!("{start:x}-{end:x} rw-p 00000000 00:00 0 [stack]\n"),
-        }
     }
 }
 

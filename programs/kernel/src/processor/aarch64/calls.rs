@@ -12,7 +12,7 @@ pub const ELF_MACHINE: u16 = libc::EM_AARCH64;
 pub(crate) const EPOLL_WAIT: Sysno = Sysno::epoll_pwait;
 /// True if the C function `pause` calls `ppoll`.
 pub(crate) const PAUSES_BY_POLL: bool = true;
-/// True if `smaps` also describes the memory below the stack. Redis and Valkey look for a dirty page there to rule out a
+/// True if `smaps` has a dirty page in each anonymous region. Redis and Valkey look for one to rule out a
 /// bug of Linux on ARM64, and exit if they find none.
 pub(crate) const SHOWS_DIRTY_PAGE: bool = true;
 /// The requests of `ptrace` that read the registers of a thread.

@@ -12,7 +12,7 @@ pub const ELF_MACHINE: u16 = libc::EM_X86_64;
 pub(crate) const EPOLL_WAIT: Sysno = Sysno::epoll_wait;
 /// True if the C function `pause` calls `ppoll`.
 pub(crate) const PAUSES_BY_POLL: bool = false;
-/// True if `smaps` also describes the memory below the stack.
+/// True if `smaps` has a dirty page in each anonymous region.
 pub(crate) const SHOWS_DIRTY_PAGE: bool = false;
 /// The requests of `ptrace` that read the registers of a thread.
 pub(crate) const READS_REGISTERS: &[u32] = &[libc::PTRACE_GETREGS, libc::PTRACE_GETREGSET];
