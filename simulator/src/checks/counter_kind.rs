@@ -93,7 +93,7 @@ impl ScopePart {
         (Self::Checked, "checked"),
         (Self::Accepts, "accepts"),
         (Self::Matched, "matched"),
-        (Self::Excused, "excused"),
+        (Self::Excused, "excuse"),
         (Self::Gap(GapKind::Other), "doubt"),
         (Self::WithoutSites, "without sites"),
     ];
