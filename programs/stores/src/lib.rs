@@ -50,6 +50,7 @@ mod bytes;
 mod contents;
 mod error;
 mod guess;
+mod identity;
 mod mongodb;
 mod mysql;
 mod postgres;
@@ -63,6 +64,7 @@ pub use crate::{
     address::{Address, Kind},
     contents::{Cell, Contents, Counted, MAX_BYTES, MAX_ROWS, Table},
     error::Error,
+    identity::Identity,
     reader::{Read, Reader},
     sqlite::{is_sqlite, read_sqlite},
 };

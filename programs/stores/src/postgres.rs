@@ -8,7 +8,7 @@ use md5::{Digest as _, Md5};
 use crate::bytes::{Bytes, hex, lossy};
 use crate::contents::{Budget, MAX_BYTES};
 use crate::reader::Step;
-use crate::{Address, Cell, Contents, Counted, Error, Read, Table, scram};
+use crate::{Address, Cell, Contents, Counted, Error, Identity, Kind, Read, Table, scram};
 
 const DATABASES: &str = "SELECT datname FROM pg_catalog.pg_database \
     WHERE datallowconn AND NOT datistemplate";
@@ -30,6 +30,9 @@ const TABLES: &str = "BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY;\
     WHERE c.oid >= 16384 AND relkind IN ('r', 'p') AND NOT relispartition AND relpersistence <> 't' \
     ORDER BY c.oid;\
     SELECT conrelid, conkey FROM pg_constraint WHERE contype = 'f'";
+
+/// The first key of the advisory locks that identify a server.
+const LOCK_CLASS: u32 = u32::from_be_bytes(*b"Stgl");
 
 const UNEXPECTED: Error = Error::Broken("the server does not follow the protocol of PostgreSQL");
 
@@ -58,6 +61,7 @@ pub struct Postgres {
     pub budget: Budget,
     /// The statement that it sends in place of its queries.
     pub statement: Option<String>,
+    asks_identity: bool,
 }
 
 impl Postgres {
@@ -78,7 +82,19 @@ impl Postgres {
             counted: counted.clone(),
             budget: Budget::default(),
             statement: None,
+            asks_identity: false,
         }
+    }
+
+    pub fn ask_identity(&mut self, number: usize) {
+        self.statement = Some(format!(
+            "BEGIN; SELECT pg_catalog.pg_advisory_xact_lock_shared({LOCK_CLASS}, {number}); \
+             SELECT min(objid::bigint)::text, pg_catalog.current_database() FROM pg_catalog.pg_locks \
+             WHERE locktype = 'advisory' AND classid = {LOCK_CLASS}"
+        ));
+        // The second result replaces the first one.
+        self.awaited = [String::new(), String::new()].into();
+        self.asks_identity = true;
     }
 
     pub fn step(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<Step, Error> {
@@ -98,7 +114,9 @@ impl Postgres {
             (b'R', Stage::Login) => self.authenticate(body, output)?,
             (b'Z', _) => {
                 if let Some(read) = self.next_query(output)? {
-                    send(output, b"X", &[]);
+                    if !self.asks_identity {
+                        send(output, b"X", &[]);
+                    }
                     return Ok(Step::Done(read));
                 }
             }
@@ -191,6 +209,12 @@ impl Postgres {
                 return Ok(Some(Read::Databases(take(names))));
             }
             Stage::Rows if !self.awaited.is_empty() => return Err(UNEXPECTED),
+            Stage::Rows if self.asks_identity => {
+                return Ok(Some(Read::Identity(Identity::of_result(
+                    Kind::Postgres,
+                    &self.contents,
+                )?)));
+            }
             Stage::Rows => return Ok(Some(Read::Contents(take(&mut self.contents).sorted()))),
         };
         send(output, b"Q", &[&query, b"\0"]);

@@ -5,7 +5,7 @@ use crate::mongodb::MongoDb;
 use crate::mysql::Mysql;
 use crate::postgres::Postgres;
 use crate::redis::Redis;
-use crate::{Address, Contents, Counted, Error, Kind};
+use crate::{Address, Contents, Counted, Error, Identity, Kind};
 
 /// The result of one connection.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -14,6 +14,8 @@ pub enum Read {
     Contents(Contents),
     /// The databases of a PostgreSQL server whose address names none. Each needs a connection of its own.
     Databases(Vec<String>),
+    /// The answer to [`Reader::identifying`].
+    Identity(Identity),
 }
 
 /// The result of one attempt to handle a message.
@@ -59,6 +61,22 @@ impl Reader {
             Kind::Redis => Protocol::Redis(Redis::new(address, &mut output)),
         };
         Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
+    }
+
+    /// Starts a connection that only asks for the [`Identity`] of a database.
+    ///
+    /// Two servers of PostgreSQL may agree in all that a user can query. So the connection takes a lock with its `number`, and
+    /// names the server by the lowest such lock. Ask in the order of the numbers, and keep the connections open until all have answered.
+    pub fn identifying(address: &Address, number: usize) -> Self {
+        let mut reader = Self::new(address, &Counted::new());
+        match &mut reader.protocol {
+            Protocol::Postgres(it) => it.ask_identity(number),
+            Protocol::Mysql(it) => it.ask_identity(),
+            Protocol::MongoDb(it) => it.asks_identity = true,
+            Protocol::Redis(it) => it.ask_identity(&mut reader.output),
+            Protocol::Ended(_) => {}
+        }
+        reader
     }
 
     /// Lets it set a column to a number in all rows of a table, and read nothing. Only PostgreSQL and MySQL can do that.

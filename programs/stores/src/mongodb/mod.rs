@@ -11,9 +11,10 @@ use stormglass_decoders::protocols::mongodb::{HEADER, Message, content_length};
 
 use self::command::Command;
 use self::rows::Row;
+use crate::bytes::hex;
 use crate::contents::{Budget, MAX_BYTES, MAX_ROWS};
 use crate::reader::Step;
-use crate::{Address, Contents, Counted, Error, Read, scram};
+use crate::{Address, Contents, Counted, Error, Identity, Kind, Read, scram};
 
 const UNEXPECTED: Error = Error::Broken("the server does not follow the protocol of MongoDB");
 
@@ -48,6 +49,7 @@ pub struct MongoDb {
     contents: Contents,
     counted: Counted,
     pub budget: Budget,
+    pub asks_identity: bool,
 }
 
 impl MongoDb {
@@ -60,6 +62,7 @@ impl MongoDb {
             contents: Contents::default(),
             counted: counted.clone(),
             budget: Budget::default(),
+            asks_identity: false,
         }
     }
 
@@ -76,6 +79,9 @@ impl MongoDb {
             }
             (_, Some(refusal)) => return Err(error(&refusal)),
             (Awaited::Rows(name, rows), None) => self.add_rows(name, rows, &reply, length)?,
+            (Awaited::Hello, None) if self.asks_identity => {
+                return Ok(Step::Done(Read::Identity(self.identity(&reply.body)?)));
+            }
             (Awaited::Hello, None) => self.greet(&reply.body),
             (Awaited::Challenge, None) => self.answer_challenge(&reply.body)?,
             (Awaited::Login, None) if reply.body.get("done") == Some(Value::Boolean(true)) => {
@@ -103,6 +109,16 @@ impl MongoDb {
     fn send(&mut self, command: Command, database: &str, awaited: Awaited) {
         self.output.extend(command.message(database));
         self.awaited.push_back(awaited);
+    }
+
+    /// The greeting has the id of the process since MongoDB 4.4.
+    fn identity(&self, hello: &Document) -> Result<Identity, Error> {
+        match hello.inner("topologyVersion").and_then(|it| it.get("processId")) {
+            Some(Value::Bytes(id)) => {
+                Ok(Identity::new(Kind::MongoDb, &hex(id), &self.address.database))
+            }
+            _ => Err(Identity::UNTOLD),
+        }
     }
 
     fn greet(&mut self, hello: &Document) {

@@ -8,7 +8,7 @@ use std::mem::{replace, take};
 use crate::bytes::{Bytes, lossy};
 use crate::contents::Budget;
 use crate::reader::Step;
-use crate::{Address, Cell, Contents, Counted, Error, Read, Table};
+use crate::{Address, Cell, Contents, Counted, Error, Identity, Kind, Read, Table};
 
 const TABLES: &str = "SET NAMES utf8mb4, SESSION lock_wait_timeout = 2, time_zone = '+00:00', \
     sql_select_limit = 18446744073709551615; \
@@ -20,6 +20,7 @@ const TABLES: &str = "SET NAMES utf8mb4, SESSION lock_wait_timeout = 2, time_zon
 const FOREIGN_KEYS: &str = " UNION ALL \
     SELECT table_schema, table_name, column_name FROM information_schema.key_column_usage \
     WHERE referenced_table_name IS NOT NULL AND table_schema ";
+const IDENTITY: &str = "SELECT CONCAT(@@hostname, ':', @@port), IFNULL(DATABASE(), '')";
 const OF_USERS: &str = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
 /// A packet of this length continues in the next one.
@@ -69,6 +70,7 @@ pub struct Mysql {
     pub budget: Budget,
     /// The statement that it sends in place of its queries.
     pub statement: Option<String>,
+    asks_identity: bool,
 }
 
 impl Mysql {
@@ -86,7 +88,13 @@ impl Mysql {
             counted: counted.clone(),
             budget: Budget::default(),
             statement: None,
+            asks_identity: false,
         }
+    }
+
+    pub fn ask_identity(&mut self) {
+        (self.statement, self.asks_identity) = (Some(IDENTITY.to_owned()), true);
+        self.awaited.push_back(Default::default());
     }
 
     pub fn step(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<Step, Error> {
@@ -103,7 +111,10 @@ impl Mysql {
             let packet = take(&mut self.parts);
             if self.handle(&packet, number.wrapping_add(1), output)? {
                 send(output, 0, &[COM_QUIT]);
-                return Ok(Step::Done(Read::Contents(take(&mut self.contents).sorted())));
+                return Ok(Step::Done(match self.asks_identity {
+                    true => Read::Identity(Identity::of_result(Kind::Mysql, &self.contents)?),
+                    false => Read::Contents(take(&mut self.contents).sorted()),
+                }));
             }
         }
         Ok(Step::Handled(4 + length))

@@ -11,7 +11,7 @@ use self::reply::{Parser, Reply, UNEXPECTED};
 use self::tables::Tables;
 use crate::bytes::lossy;
 use crate::reader::Step;
-use crate::{Address, Contents, Error, MAX_ROWS, Read};
+use crate::{Address, Contents, Error, Identity, Kind, MAX_ROWS, Read};
 
 /// Maximum number of transactions for the values. Another one follows if the keys have changed before one.
 const ATTEMPTS: u8 = 3;
@@ -104,6 +104,7 @@ pub struct Redis {
     /// Sorted by database and name.
     keys: Vec<Key>,
     attempts: u8,
+    asks_identity: bool,
 }
 
 impl Redis {
@@ -128,7 +129,16 @@ impl Redis {
             databases: Vec::new(),
             keys: Vec::new(),
             attempts: 0,
+            asks_identity: false,
         }
+    }
+
+    /// Adds a command to the first batch.
+    pub fn ask_identity(&mut self, output: &mut Vec<u8>) {
+        let mut batch = Batch::default();
+        batch.add(&[b"INFO", b"server"]);
+        output.extend(batch.bytes);
+        (self.awaited, self.asks_identity) = (self.awaited + batch.commands, true);
     }
 
     pub fn step(&mut self, input: &[u8], output: &mut Vec<u8>) -> Result<Step, Error> {
@@ -148,6 +158,9 @@ impl Redis {
         self.replies.extend(reply);
         if self.replies.len() == self.awaited {
             let (replies, mut batch) = (take(&mut self.replies), Batch::default());
+            if let Some(info) = replies.last().filter(|_| self.asks_identity) {
+                return Ok(Step::Done(Read::Identity(identity(&lossy(info.bytes()?))?)));
+            }
             if let Some(contents) = self.proceed(&replies, &mut batch)? {
                 return Ok(Step::Done(Read::Contents(contents)));
             }
@@ -280,6 +293,12 @@ impl Redis {
         }
         tables.finish()
     }
+}
+
+/// Finds the id of the process in the lines of `INFO server`.
+fn identity(info: &str) -> Result<Identity, Error> {
+    let id = info.lines().find_map(|line| line.strip_prefix("run_id:"));
+    Ok(Identity::new(Kind::Redis, id.ok_or(Identity::UNTOLD)?, ""))
 }
 
 /// Parses the lines of `INFO keyspace`, such as `db0:keys=2,expires=0`.

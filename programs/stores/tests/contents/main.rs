@@ -2,6 +2,7 @@
 #![cfg(target_os = "linux")]
 
 mod address;
+mod identity;
 mod mongodb;
 mod mysql;
 mod postgres;
