@@ -197,9 +197,8 @@ impl Checkers {
 
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
         cluster.read_notes(node, &mut |notes| {
-            let Some(Notes {
-                finding, excused, awaits_comeback, copy, unread, with_sqlite, ..
-            }) = notes.downcast_ref()
+            let Some(notes @ Notes { awaits_comeback, copy, unread, with_sqlite, .. }) =
+                notes.downcast_ref()
             else {
                 return;
             };
@@ -212,8 +211,7 @@ impl Checkers {
             }
             self.ended.extend(unread.is_none().then_some(node));
             self.comeback = awaits_comeback.then_some(node);
-            let finding =
-                finding.as_ref().or(excused.as_ref().filter(|_| self.watch.has_only_stalled()));
+            let finding = notes.finding(self.watch.is_calm(), self.watch.has_only_stalled());
             let may_be_undone = finding.is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
             let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
@@ -283,7 +281,8 @@ impl Checkers {
     ) {
         let mut findings = &self.warnings.accepted | &self.watch.accepted.borrow();
         findings.extend(self.timers.findings(manifest).map(|(name, _)| name));
-        let mut count = |Notes { extent, doubts, accepted, unread, .. }: &Notes| {
+        let mut count = |notes @ Notes { extent, doubts, accepted, unread, .. }: &Notes| {
+            notes.count(self.watch.is_calm(), self.watch.has_only_stalled(), counters);
             extent.count(manifest, counters);
             doubts.iter().for_each(|it| crate::gaps::warn(counters, GapKind::Workload, it));
             findings.extend(accepted.clone());

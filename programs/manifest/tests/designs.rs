@@ -30,6 +30,19 @@ pub fn service(arguments: &str, steps: &str) -> Project {
     service_with(arguments, &format!("clients.flow.buy = [{steps}]"))
 }
 
+/// The service and the worker of `paces.py`.
+pub fn paced(flaw: &str) -> Project {
+    Project::new(&format!(
+        "name = 'paces'
+        nodes.db.server = 'redis'
+        nodes.web = {{ run = '/usr/bin/python3 -S paces.py web {flaw}', depends_on = 'db' }}
+        nodes.worker = {{ run = '/usr/bin/python3 -S paces.py worker none', depends_on = 'db' }}
+        faults = {{ only = ['delay'], latency = '2ms' }}
+        clients = {{ url = 'http://web', flow.buy = [{ORDER}] }}"
+    ))
+    .with("paces.py", include_str!("paces.py"))
+}
+
 /// One replay, which fails at this one of the places between its writes.
 fn fails_at(nth: u32) -> [Event; 2] {
     [
@@ -244,21 +257,10 @@ fn the_retry_after_a_charge_needs_a_key_or_a_refund() {
 #[test]
 #[ignore = "slow"]
 fn a_quick_worker_may_spare_its_request_a_row_but_must_do_its_own_work() {
-    let service = |flaw: &str| {
-        Project::new(&format!(
-            "name = 'paces'
-            nodes.db.server = 'redis'
-            nodes.web = {{ run = '/usr/bin/python3 -S paces.py web {flaw}', depends_on = 'db' }}
-            nodes.worker = {{ run = '/usr/bin/python3 -S paces.py worker none', depends_on = 'db' }}
-            faults = {{ only = ['delay'], latency = '2ms' }}
-            clients = {{ url = 'http://web', flow.buy = [{ORDER}] }}"
-        ))
-        .with("paces.py", include_str!("paces.py"))
-    };
-    let report = service("none").swept();
+    let report = paced("none").swept();
     let is_named = report.whole_scope().contains("only while a worker is still busy");
     assert!(report.passed && is_named, "{report}");
-    service("early").assert_swept(&["[rows: done:*"]);
-    let late = service("deadline").report(1).whole_scope();
+    paced("early").assert_swept(&["[rows: done:*"]);
+    let late = paced("deadline").report(1).whole_scope();
     assert!(late.contains("order:* (string), waiting:* (set)"), "{late}");
 }

@@ -38,7 +38,7 @@ def save(key, **fields):
 
 @contextlib.contextmanager
 def slowly(key):
-    with contextlib.nullcontext() if MODE in ("unlocked", "cools") else turn:
+    with contextlib.nullcontext() if MODE in ("unlocked", "labels", "cools") else turn:
         row = load(key)
         time.sleep(0.1)
         yield row
@@ -91,6 +91,7 @@ def spend(key, _):
         if row["credit"] < 10:
             return 402, {}
         sql("update notes set credit = credit - 10 where id = ?", key)
+        sql("update notes set state = 'empty' where id = ? and credit <= 0 and ?", key, MODE == "labels")
     return 200, {}
 
 
@@ -174,6 +175,7 @@ def tag(key, given):
             if row["stamp"] >= given["most"] and not is_cool:
                 return 409, {}
             sql("insert into deliveries values (?)", given["name"])
+            sql("update notes set state = 'several' where id = ? and stamp > 0 and ?", key, MODE == "labels")
             sql("update notes set stamp = ? + 1 where id = ?", load(key)["stamp"] if MODE == "cools" else row["stamp"], key)
             cache[key] = time.time() + 30
     return 200, {}

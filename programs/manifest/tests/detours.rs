@@ -144,6 +144,25 @@ fn the_rest_of_a_balance_is_spent_once() {
 
 #[test]
 #[ignore = "slow"]
+fn a_state_that_only_a_limit_brings_is_no_recorded_failure() {
+    let events = at_edge(r#"{"approaches":[1,{"repeated":2}]}"#);
+    let finding = ["[limit: POST /spend/{1.id}]", "succeeds 4 times"];
+    assert_only_first_fails(&["labels"], &["'POST /spend/{1.id}'"], &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_state_that_only_a_second_item_brings_excuses_no_lost_update() {
+    assert_only_first_fails(
+        &["labels"],
+        &["{ request = 'POST /tag/{1.id}', json = { name = 'Tag {fresh}', most = 99 } }"],
+        &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
+        ["[values: notes.stamp, namely too low", ""],
+    );
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_token_is_redeemed_once_unless_that_yields_nothing() {
     let steps = [
         "{ request = 'POST /redeem/{1.id}', json.token = '{1.token}' }",

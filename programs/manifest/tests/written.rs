@@ -4,8 +4,10 @@ use std::time::Duration;
 
 use serde_json::{Value, json};
 use stormglass_machine::{NodeId, Rng};
-use stormglass_replay::{Form, Simulate as _};
-use stormglass_simulator::{Crash, Deviation, Failure, Pause, Scenario, SiteFires};
+use stormglass_replay::{AnyWorld, Form, Simulate as _};
+use stormglass_simulator::internal::execution::Spec;
+use stormglass_simulator::internal::{CounterKind, ScopePart};
+use stormglass_simulator::{Crash, Deviation, Failure, GapKind, Pause, Scenario, SiteFires};
 
 use crate::Project;
 
@@ -60,6 +62,20 @@ pub const fn request(name: &'static str) -> Event {
     Event::Request { client: 0, name, at: 0 }
 }
 
+/// The items in the scope of one run, each with its name and its detail.
+pub struct RunScope(pub Vec<(ScopePart, String, String)>);
+
+impl RunScope {
+    pub fn of(&self, part: ScopePart) -> Vec<(&str, &str)> {
+        let own = self.0.iter().filter(|(its, ..)| *its == part);
+        own.map(|(_, name, detail)| (&**name, &**detail)).collect()
+    }
+
+    pub fn gaps(&self, kind: GapKind) -> Vec<String> {
+        self.of(ScopePart::Gap(kind)).iter().map(|(text, _)| text.to_string()).collect()
+    }
+}
+
 impl Project {
     /// Asserts that the run with these events fails, with these texts in its signature and its detail.
     #[track_caller]
@@ -77,9 +93,47 @@ impl Project {
         self.assert_run(events, &|failure| failure.is_none());
     }
 
+    /// Asserts that the run with these events passes, and returns its scope.
+    #[track_caller]
+    pub fn scope_of_run(&self, events: &[Event]) -> RunScope {
+        self.assert_run_passes(events);
+        // A plain replay does not count its scope, but a run that lists its steps does.
+        let listing = Some(Default::default());
+        let counters = self.with_plan(events, |world, plan| {
+            world.execute(&Spec { listing, ..Spec::of_list(0, plan) }).scope
+        });
+        let items = counters.iter().filter_map(|it| match CounterKind::of(it) {
+            CounterKind::Scope { part, name, detail } => Some((part, name.into(), detail.into())),
+            _ => None,
+        });
+        RunScope(items.collect())
+    }
+
     /// Makes the run with these events and the final checks. Each event must occur.
     #[track_caller]
     fn assert_run(&self, events: &[Event], is_expected: &dyn Fn(Option<&Failure>) -> bool) {
+        let problem = self.with_plan(events, |world, plan| {
+            let run = world.replay(0, plan, u64::MAX);
+            let failure = run.outcome.failure.as_ref();
+            let problem =
+                match events.iter().zip(&run.matched).find(|(_, has_occurred)| !**has_occurred) {
+                    _ if !is_expected(failure) => format!("{failure:?}"),
+                    Some((event, _)) => format!("{event:?} has not occurred"),
+                    None => return None,
+                };
+            let story = world.timeline_of(0, plan, None).story(Form { width: 200, full: true });
+            Some(format!("{problem}\n{}", story.join("\n")))
+        });
+        assert!(problem.is_none(), "{}", problem.unwrap_or_default());
+    }
+
+    /// Passes the world of the project to a function, with the plan of these events and of the final checks.
+    #[track_caller]
+    fn with_plan<T>(
+        &self,
+        events: &[Event],
+        run: impl FnOnce(&dyn AnyWorld, &[Deviation]) -> T,
+    ) -> T {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
         let (world, names, count) =
             (scenario.world(false), scenario.hooks().node_names(), *scenario.nodes().start());
@@ -126,13 +180,6 @@ impl Project {
         scenario.requests(count, &mut Rng::new(0, "workload", 0), &mut workload);
         let checks = workload.iter().filter(|it| json!(it.request) == "Check");
         plan.extend(checks.map(|it| sent(it.client, it.node, it.at, json!(it.request))));
-
-        let run = world.replay(0, &plan, u64::MAX);
-        let story = || world.timeline_of(0, &plan, None).story(Form { width: 200, full: true });
-        let failure = run.outcome.failure.as_ref();
-        assert!(is_expected(failure), "{failure:?}\n{}", story().join("\n"));
-        for (event, has_occurred) in events.iter().zip(run.matched) {
-            assert!(has_occurred, "{event:?} has not occurred\n{}", story().join("\n"));
-        }
+        run(&*world, &plan)
     }
 }

@@ -23,9 +23,8 @@ impl Witness<'_> {
     pub(super) fn residue(&self, cluster: &Cluster<Node>) -> Option<Residue> {
         let (mut residue, mut written) = (None, Vec::new());
         cluster.read_notes(self.manifest.data_checker()?, &mut |notes| {
-            if let Some(Notes { finding, excused, snapshots: [base, last], .. }) =
-                notes.downcast_ref()
-                && let Some(finding) = finding.as_ref().or(excused.as_ref())
+            if let Some(notes @ Notes { snapshots: [base, last], .. }) = notes.downcast_ref()
+                && let Some(finding) = notes.finding(true, true)
             {
                 (residue, written) = (finding.residue.clone(), last.written_since(base));
             }

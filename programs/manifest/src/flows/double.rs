@@ -103,7 +103,11 @@ impl DoubleClick {
         });
         ledger.reached.insert(self.number, self.reached);
         let label = flows.label(step);
-        Some(match exchange.advance(kernel, now)? {
+        let ended = exchange.advance(kernel, now)?;
+        if !ended.as_ref().is_ok_and(|response| response.status < 400) {
+            ledger.failed_clicks.insert(step);
+        }
+        Some(match ended {
             Ok(response) => {
                 let status = response.status;
                 let attempt = Attempt { step, replay: self.number, replay_began: sent, sent };

@@ -1,6 +1,6 @@
 //! The requests that the steps of flows have sent, by their outcomes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use stormglass_flows::Replay;
@@ -38,6 +38,8 @@ pub(crate) struct Ledger {
     pub(crate) errors: BTreeMap<(StepId, u64), (Time, String)>,
     /// The step that a second client has sent, too, by the number of its replay.
     pub(crate) doubled: BTreeMap<u64, StepId>,
+    /// The steps at which that client has got an error or no answer.
+    pub(super) failed_clicks: BTreeSet<StepId>,
     /// The position of the last step that each of these replays has begun before the answer to that client.
     pub(crate) reached: BTreeMap<u64, usize>,
     /// The steps whose answer has had a value of another user, which is the text.
@@ -113,6 +115,24 @@ impl Ledger {
         self.tallies.get(&step).copied().unwrap_or_default()
     }
 
+    pub(crate) fn is_sent(&self, step: StepId) -> bool {
+        self.of(step) != Tally::default()
+    }
+
+    /// The steps of which a request has got no success. A step may occur several times.
+    pub(crate) fn failed_steps(&self) -> impl Iterator<Item = StepId> {
+        let unanswered = self.tallies.iter().filter(|(_, tally)| tally.unanswered > 0);
+        let of_detour = self.trip.iter().flat_map(|trip| {
+            let failed = trip.answers[1].iter().filter(|reply| reply.success.is_none());
+            failed.map(|reply| StepId { flow: trip.flow, step: reply.step })
+        });
+        unanswered
+            .map(|(step, _)| *step)
+            .chain(self.errors.keys().map(|(step, _)| *step))
+            .chain(self.failed_clicks.iter().copied())
+            .chain(of_detour)
+    }
+
     /// True if a request has failed and may have been sent again, or if a double click has sent one twice.
     pub(crate) fn has_repetitions(&self) -> bool {
         !self.errors.is_empty() || !self.doubled.is_empty() || self.unanswered() > 0
@@ -142,6 +162,7 @@ impl Ledger {
         self.trip = self.trip.take().or(other.trip.clone());
         self.stranded = self.stranded.take().or(other.stranded.clone());
         self.doubled.extend(&other.doubled);
+        self.failed_clicks.extend(&other.failed_clicks);
         self.reached.extend(&other.reached);
         self.errors.extend(other.errors.clone());
         for (step, its) in &other.tallies {

@@ -8,6 +8,7 @@ use stormglass_flows::{Once, Progress};
 use stormglass_http::Response;
 
 use super::detours::Outcome;
+use super::excuses::{Evidence, Excuse};
 use super::finding::Finding;
 use super::outcomes::Run;
 use crate::flows::study::INTERNAL_ERROR;
@@ -23,10 +24,18 @@ struct Share {
 }
 
 impl Outcome<'_> {
-    /// True if the latest answer to the user who has left, if there is one, may be a dead end.
-    pub(super) fn may_be_blocked(&self) -> bool {
-        let stranded = self.round.ledger.stranded.as_ref();
-        stranded.is_some_and(|it| it.status.is_none_or(|status| self.blocks(it.step, status)))
+    /// The step of the user who has left, if its latest answer may be a dead end, with the excuse of that answer.
+    pub(super) fn dead_end(&self) -> Option<(StepId, Option<Excuse>)> {
+        let &Stranded { step, status, .. } = self.round.ledger.stranded.as_ref()?;
+        let Some(status) = status else { return Some((step, None)) };
+        self.blocks(step, status).then(|| (step, self.excuse_of_refusal(step, status)))
+    }
+
+    /// An application may rightly refuse a step after it has recorded the failure of that work.
+    fn excuse_of_refusal(&self, step: StepId, status: u16) -> Option<Excuse> {
+        let is_refusal =
+            status < INTERNAL_ERROR || self.studied.status_of_repetition(step) == Some(status);
+        self.open_work_up_to(step, Evidence::Failed).filter(|_| is_refusal)
     }
 
     /// Judges the answer to the return of that user.
@@ -39,24 +48,22 @@ impl Outcome<'_> {
             let harm = "stays blocked for its user after an error".to_owned();
             let fact = format!("a retry still gets status {status} after five minutes");
             Finding::of(Flaw::Blocked, (self.flows, *step), "", harm, vec![fact])
+                .unless(self.excuse_of_refusal(*step, *status))
         })
     }
 
     /// True if a refusal with this status has no reason that a correct design has. Any other may follow the loss of a session or
     /// the use of a token.
     fn blocks(&self, step: StepId, status: u16) -> bool {
-        let has_failed = self.totals.signs.values().any(|it| it.failed + it.strange > 0);
         let Share { is_begun, is_lacking } = self.share_of(step);
         match status {
             _ if self.studied.footprints.irrevocable.contains(&step) => false,
-            _ if self.studied.status_of_repetition(step) == Some(status) => {
-                !has_failed && is_begun && is_lacking
-            }
+            _ if self.studied.status_of_repetition(step) == Some(status) => is_begun && is_lacking,
             // A server may keep the first answer for an idempotency key, even an error.
             INTERNAL_ERROR.. => self.flows.step(step).once() != Some(Once::Keyed),
             // A hold may have expired.
-            CONFLICT => !has_failed && is_lacking && !self.studied.has_late_work,
-            LOCKED => !has_failed,
+            CONFLICT => is_lacking && !self.studied.has_late_work,
+            LOCKED => true,
             _ => false,
         }
     }
@@ -75,9 +82,11 @@ impl Outcome<'_> {
             && !calls.is_empty()
             && calls.iter().all(|(_, done, _)| *done <= 0);
         let mut atomic = calls.iter().chain(&data).filter(|it| it.0.is_atomic());
+        let mut signs =
+            work.iter().flat_map(|it| &it.tables).filter_map(|it| self.totals.signs.get(it));
         Share {
             is_begun: atomic.clone().any(|(_, done, _)| *done > 0)
-                || self.has_open_work(|table| work.is_some_and(|it| it.tables.contains(table))),
+                || signs.any(|it| it.failed.count + it.unfinished.count > 0),
             is_lacking: ledger.unanswered() == 1
                 && (lacks_mail || atomic.any(|(_, done, whole)| done < whole)),
         }

@@ -63,6 +63,7 @@ impl Conduct {
             prompt_commits,
             dips: dips(prompt),
             has_background,
+            job_tables: later.iter().flat_map(|it| &it.tables).cloned().collect(),
         };
         let commits = Vec::from_iter(prompt.iter().chain(later));
         for (position, commit) in commits.iter().enumerate() {

@@ -9,6 +9,7 @@ use std::time::Duration;
 use stormglass_outside::{Effect, MAIL, Repetition};
 
 use super::census::Quantity;
+use super::excuses::{Design, Excuse};
 use super::model::Measure;
 use super::outcomes::Run;
 
@@ -17,7 +18,12 @@ const LATEST_COPY: Duration = Duration::from_secs(5);
 
 impl Run<'_> {
     /// The first call that repeats the content of an earlier one, while there are more than the requests make in turns.
-    pub(super) fn copy_among<'e>(&self, calls: &'e [Effect]) -> Option<&'e Effect> {
+    /// Adds the excuses of the repetitions that the application has cancelled.
+    pub(super) fn copy_among<'e>(
+        &self,
+        calls: &'e [Effect],
+        excuses: &mut Vec<Excuse>,
+    ) -> Option<&'e Effect> {
         let mut times = BTreeMap::new();
         calls.iter().find(|call| {
             let Some(earlier) = times.insert(call.content, call.at) else { return false };
@@ -29,11 +35,11 @@ impl Run<'_> {
                 }
                 _ => false,
             };
-            matters && !call.is_retry && self.is_too_frequent(call, calls)
+            matters && !call.is_retry && self.is_too_frequent(call, calls, excuses)
         })
     }
 
-    fn is_too_frequent(&self, call: &Effect, calls: &[Effect]) -> bool {
+    fn is_too_frequent(&self, call: &Effect, calls: &[Effect], excuses: &mut Vec<Excuse>) -> bool {
         let quantity = Quantity::of_call(call);
         let Some(measure) = self.footprints.measures.iter().find(|it| it.quantity == quantity)
         else {
@@ -44,16 +50,20 @@ impl Run<'_> {
         let own = calls.iter().filter(|it| it.pattern == call.pattern);
         let unrelated = own.filter(|it| it.is_retry || is_alike && it.content != call.content);
         // A refund is a further call to the same host that the repeated step does not make.
-        let is_refund = |it: &Measure| {
+        let is_refund = |it: &&Measure| {
             let is_of_other = it.effects.iter().all(|it| measure.effect(it.step).first == 0);
             it.quantity.is_call()
                 && it.quantity.host() == quantity.host()
                 && is_of_other
                 && self.surplus(it) > 0
         };
-        self.surplus(measure) > unrelated.count() as i128
-            && !self.may_be_cancelled(&quantity)
-            && !self.footprints.measures.iter().any(is_refund)
+        let refunds = self.footprints.measures.iter().filter(is_refund).map(|it| self.surplus(it));
+        let cancelled = self.cancellations(&quantity) + refunds.sum::<i128>();
+        let copies = self.surplus(measure) - unrelated.count() as i128;
+        if (1..=cancelled).contains(&copies) {
+            excuses.push(Design::Cancellation.of([call.pattern.clone()]));
+        }
+        copies > cancelled
     }
 
     /// The amount by which a quantity exceeds all that the requests may rightly have added.

@@ -9,11 +9,12 @@ use stormglass_findings::Flaw;
 use stormglass_flows::{Flow, Replay, Sign};
 
 use super::census::{ONE, Quantity};
+use super::excuses::Evidence;
 use super::finding::Finding;
 use super::model::{Footprints, Measure, Rule};
 use super::outcomes::{Run, Totals};
 use super::round::Round;
-use super::snapshot::{Row, Snapshot};
+use super::snapshot::{Change, Snapshot};
 use super::values::flaw_of_page;
 use crate::flows::detour::{Conflict, Detour, Order, Page, Pair, Trip};
 use crate::flows::study::Studied;
@@ -28,8 +29,8 @@ pub(super) struct Outcome<'o> {
     pub(super) totals: &'o Totals,
     /// The data before the first request.
     pub(super) base: &'o Snapshot,
-    /// The rows that are new or changed since then, once a check has asked for them.
-    pub(super) written: OnceCell<Vec<Row>>,
+    /// The changes since then, once a check has asked for them.
+    pub(super) change: OnceCell<Change>,
 }
 
 /// The opposite order of two writes that have overlapped, if both have succeeded at once. A refusal may report their conflict.
@@ -133,7 +134,7 @@ impl<'o> Outcome<'o> {
         round: &'o Round,
         totals: &'o Totals,
     ) -> Self {
-        Outcome { flows, read, studied, round, totals, base, written: OnceCell::new() }
+        Outcome { flows, read, studied, round, totals, base, change: OnceCell::new() }
     }
 
     /// The footprints of which any one may explain the data. There are none if the right data are unknown.
@@ -205,14 +206,6 @@ impl<'o> Outcome<'o> {
         residue.tables.iter().fold(renamed, |it, table| it.in_table(table))
     }
 
-    /// True if the application has recorded that some work has failed or is not finished.
-    pub(super) fn has_open_work(&self, counts: impl Fn(&str) -> bool) -> bool {
-        self.totals
-            .signs
-            .iter()
-            .any(|(table, it)| counts(table) && it.failed + it.unfinished + it.strange > 0)
-    }
-
     pub(super) fn of_detour(&self) -> Vec<Finding> {
         let Some(trip) = &self.round.ledger.trip else { return Vec::new() };
         let items = || [&trip.replay].into_iter().chain(trip.second_item());
@@ -236,7 +229,6 @@ impl<'o> Outcome<'o> {
         };
         let (step, footprints) =
             (StepId { flow: *flow, step }, self.studied.footprints.valid_for(ledger));
-        self.totals.signs.values().all(|it| *it == Default::default()).then_some(())?;
         let run = Run::new(&footprints, ledger, self.totals);
         let lack = |it: &Measure| run.found(it) - it.allowed(ledger).low;
         let measure @ Measure { quantity, .. } =
@@ -249,7 +241,8 @@ impl<'o> Outcome<'o> {
         let harm = format!("removes the old {place} without saving the new");
         Some(
             Finding::of(Flaw::Lost, (self.flows, step), &place, harm, vec![fact])
-                .in_table(quantity.owner()),
+                .in_table(quantity.owner())
+                .unless(self.open_work_up_to(step, Evidence::Unusual)),
         )
     }
 
@@ -264,13 +257,13 @@ impl<'o> Outcome<'o> {
         // After an error, a redirect may lead to its message.
         let is_unseen = matches!(trip.detours[..], [Detour::GivesUp(_) | Detour::Retries(_)])
             && trip.answers[0].last().is_some_and(|it| it.status >= 300);
-        let is_written =
-            trip.after(page.write).is_some() && !is_unseen && !self.has_open_work(|_| true);
-        let (flaw, sign) = flaw_of_page(
-            page,
-            &replay.signs(self.round.pages.get(&(trip.replay.number(), page.read))?),
-            is_written,
-        )?;
+        let is_written = trip.after(page.write).is_some() && !is_unseen;
+        let signs = replay.signs(self.round.pages.get(&(trip.replay.number(), page.read))?);
+        let (flaw, sign) = flaw_of_page(page, &signs, is_written)?;
+        // Open work excuses only a flaw that a failed write may leave.
+        let excuse = self
+            .open_work_up_to(write, Evidence::FailedOrUnfinished)
+            .filter(|_| flaw_of_page(page, &signs, false).is_none());
         let (read, sign) = (
             self.flows.operation(read),
             match sign {
@@ -300,7 +293,7 @@ impl<'o> Outcome<'o> {
                 format!("{read} still lacks {sign} after five minutes"),
             ),
         };
-        Some(Finding::of(flaw, (self.flows, write), &read, harm, vec![fact]))
+        Some(Finding::of(flaw, (self.flows, write), &read, harm, vec![fact]).unless(excuse))
     }
 
     /// A restart may end a session, so a page that depends on a cookie does not count.

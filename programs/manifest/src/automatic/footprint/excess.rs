@@ -21,11 +21,11 @@ impl Outcome<'_> {
             return None;
         };
         let is_known = self.studied.detours[*flow].edges.contains(&(*step, edge.clone()));
-        (is_known && !trip.is_unprepared && !self.has_open_work(|_| true)).then_some(())?;
+        (is_known && !trip.is_unprepared).then_some(())?;
         let at = (self.flows, StepId { flow: *flow, step: *step });
         let finding =
             |flaw, harm: &str, fact: String| Finding::of(flaw, at, "", harm.to_owned(), vec![fact]);
-        match (edge, rival) {
+        let found = match (edge, rival) {
             (Edge::LastUnit(Column { table, name }), Detour::Second) => {
                 let fact = format!("{table}.{name} is enough for one user, and two succeed");
                 let have_succeeded =
@@ -66,19 +66,21 @@ impl Outcome<'_> {
                 is_refused.then(|| finding(Flaw::Expiry, "loses an expired login", fact))
             }
             _ => None,
-        }
+        };
+        Some(found?.unless(self.open_work_at_limit(&[at.1])))
     }
 
     pub(super) fn of_pair(&self, trip: &Trip) -> Option<Finding> {
         let Fork { step, earlier, .. } =
             self.studied.pair_of(trip).filter(|it| it.is_limited)?.fork;
-        trip.after(step).and(trip.second_item()).filter(|_| !self.has_open_work(|_| true))?;
+        trip.after(step).and(trip.second_item())?;
         let (step, count) = (StepId { flow: trip.flow, step }, u32::from(earlier) + 2);
         let fact = format!(
             "it succeeds for {count} items of one user, and in turns item {count} is refused"
         );
         let harm = "succeeds once too often".to_owned();
-        let finding = Finding::of(Flaw::OverLimit, (self.flows, step), "", harm, vec![fact]);
+        let finding = Finding::of(Flaw::OverLimit, (self.flows, step), "", harm, vec![fact])
+            .unless(self.open_work_at_limit(&[step]));
         let own = self.studied.footprints.measures.iter().filter(|it| it.effect(step).first != 0);
         Some(own.map(|it| it.quantity.owner()).fold(finding, Finding::in_table))
     }
@@ -86,12 +88,13 @@ impl Outcome<'_> {
     /// Two writes have both succeeded, although each refuses the other in turns.
     pub(super) fn of_conflict(&self, trip @ &Trip { flow, .. }: &Trip) -> Option<Finding> {
         let Conflict { crossing, turns } = self.studied.conflict_of(trip)?;
-        (turns.is_empty() && !self.has_open_work(|_| true)).then_some(())?;
+        turns.is_empty().then_some(())?;
         let [first, second] = [crossing.first, crossing.second].map(|step| StepId { flow, step });
         let other = self.flows.operation(first);
         let harm = format!("succeeds together with {other}");
         let fact = "in turns, the later of the two is refused".to_owned();
-        let finding = Finding::of(Flaw::OverLimit, (self.flows, second), &other, harm, vec![fact]);
+        let finding = Finding::of(Flaw::OverLimit, (self.flows, second), &other, harm, vec![fact])
+            .unless(self.open_work_at_limit(&[first, second]));
         let own = self.studied.footprints.works.iter().filter(|it| [first, second].contains(&it.0));
         Some(own.flat_map(|it| &it.1.tables).fold(finding, |it, table| it.in_table(table)))
     }

@@ -5,6 +5,7 @@ use stormglass_findings::account::Residue;
 use stormglass_history::CallId;
 
 use super::IN_TURNS;
+use super::excuses::Excuse;
 use crate::flows::{Flows, StepId};
 
 #[derive(Clone)]
@@ -18,6 +19,8 @@ pub(crate) struct Finding {
     pub(crate) residue: Option<Residue>,
     /// The replay that has probably gone wrong. If there are several, the check comes first, as it contradicts one of them.
     pub(crate) calls: Vec<CallId>,
+    /// The correct design that may explain it.
+    pub(super) excuse: Option<Excuse>,
 }
 
 impl Finding {
@@ -45,7 +48,12 @@ impl Finding {
                 ..Residue::default()
             }),
             calls: Vec::new(),
+            excuse: None,
         }
+    }
+
+    pub(super) fn unless(self, excuse: Option<Excuse>) -> Finding {
+        Finding { excuse, ..self }
     }
 
     /// Names the table whose statements explain it.

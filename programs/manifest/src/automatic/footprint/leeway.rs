@@ -2,7 +2,7 @@
 
 use std::ops::{Add, Mul, Neg};
 
-/// Most choices that are tried. If there are more, the change counts as explained.
+/// Most choices that are tried.
 const MOST_TRIES: u32 = 100_000;
 
 /// No change is larger. Thousands of such amounts add up without an overflow.
@@ -71,8 +71,8 @@ pub(super) fn reach(choices: &[&Choice], position: usize) -> Span {
     choices.iter().fold(Span::default(), |sum, it| sum + it.spans[position].with(0) * it.times)
 }
 
-/// True if some of the choices together make this change.
-pub(super) fn explains(choices: &[&Choice], change: &[i128]) -> bool {
+/// True if some of the choices together make this change. `None` if there are too many combinations to tell.
+pub(super) fn explains(choices: &[&Choice], change: &[i128]) -> Option<bool> {
     let possible = choices.iter().filter(|it| it.times > 0);
     // A choice that may change nothing is best taken as often as possible.
     let (free, bound): (Vec<&Choice>, Vec<_>) =
@@ -81,17 +81,18 @@ pub(super) fn explains(choices: &[&Choice], change: &[i128]) -> bool {
     can_balance(&bound, &Vec::from_iter(balance), &mut { MOST_TRIES })
 }
 
-/// True if some of the choices bring each balance to 0, or if the tries run out.
-fn can_balance(choices: &[&Choice], balance: &[Span], tries: &mut u32) -> bool {
+/// True if some of the choices bring each balance to 0. `None` if the tries run out.
+fn can_balance(choices: &[&Choice], balance: &[Span], tries: &mut u32) -> Option<bool> {
     if !balance.iter().enumerate().all(|(nth, it)| (*it + reach(choices, nth)).contains(0)) {
-        return false;
+        return Some(false);
     }
-    let (Some((choice, others)), Some(left)) = (choices.split_first(), tries.checked_sub(1)) else {
-        return true;
-    };
-    *tries = left;
-    (0..=choice.times).any(|times| {
+    let Some((choice, others)) = choices.split_first() else { return Some(true) };
+    *tries = tries.checked_sub(1)?;
+    for times in 0..=choice.times {
         let with = balance.iter().zip(&choice.spans).map(|(sum, it)| *sum + *it * times);
-        can_balance(others, &Vec::from_iter(with), tries)
-    })
+        if can_balance(others, &Vec::from_iter(with), tries)? {
+            return Some(true);
+        }
+    }
+    Some(false)
 }

@@ -12,6 +12,7 @@
 //! | `learning`, `model` | keeps the quantities whose footprints add up in all trials of the [study](crate::flows::study) |
 //! | `conduct`, `states` | tell counters of attempts and records of failures by their behaviour |
 //! | `outcomes`, `leeway` | the right outcomes of the requests of a run, and the search for a choice among them |
+//! | `excuses`, `gaps` | the correct designs that explain a difference, and the places at which the checker gives up |
 //! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
 //! | `residue` | describes that defect in the application's terms |
 //! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
@@ -31,7 +32,9 @@ mod copies;
 mod detours;
 mod difference;
 mod excess;
+mod excuses;
 pub(crate) mod finding;
+pub(crate) mod gaps;
 pub(crate) mod learning;
 mod leeway;
 pub(crate) mod model;

@@ -42,9 +42,9 @@ pub(crate) struct Measure {
     pub(super) base: i128,
     pub(super) effects: Vec<Effect>,
     /// It adds up the lengths of lists.
-    pub(super) is_length: bool,
+    pub(crate) is_length: bool,
     /// The effects also hold after a repeated step. The lines of an order do not, if an item gets into its cart twice.
-    pub(super) bears_repetitions: bool,
+    pub(crate) bears_repetitions: bool,
 }
 
 /// The freedom of a quantity under faults. An answered step must always make its change.
@@ -85,6 +85,8 @@ pub(super) struct Work {
     pub(super) dips: BTreeSet<Quantity>,
     /// It goes on after the answer.
     pub(super) has_background: bool,
+    /// The tables that it writes after the answer.
+    pub(super) job_tables: BTreeSet<String>,
 }
 
 impl Measure {
@@ -95,6 +97,11 @@ impl Measure {
 
     pub(super) fn is_atomic(&self) -> bool {
         matches!(self.rule, Rule::Exact | Rule::Atomic)
+    }
+
+    /// True if it counts attempts or tokens.
+    pub(crate) fn is_bookkeeping(&self) -> bool {
+        self.rule == Rule::Bookkeeping || self.rule == Rule::AtLeast && self.quantity.is_sum()
     }
 
     pub(super) fn of_answered(&self, ledger: &Ledger) -> i128 {
@@ -250,7 +257,9 @@ impl Footprints {
     pub(super) fn signs(&self, snapshot: &Snapshot) -> BTreeMap<String, Signs> {
         let mut all = self.states.signs(snapshot);
         for (table, signs) in &mut all {
-            *signs = signs.since(self.first_signs.get(table).copied().unwrap_or_default());
+            if let Some(first) = self.first_signs.get(table) {
+                *signs = std::mem::take(signs).since(first);
+            }
         }
         all
     }

@@ -1,9 +1,12 @@
 //! The outcomes that the requests of a run may rightly have had, as choices beside the footprints of the answered ones.
 
+use std::cell::RefCell;
 use std::cmp::Ordering;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::census::{Census, Quantity};
+use super::excuses::{Design, Excuse};
+use super::gaps::Gap;
 use super::leeway::{Choice, Span, UNBOUNDED};
 use super::model::{Effect, Footprints, Measure, Rule, Work};
 use super::snapshot::Snapshot;
@@ -29,6 +32,14 @@ pub(super) struct Run<'r> {
     pub(super) ledger: &'r Ledger,
     census: &'r Census,
     signs: &'r BTreeMap<String, Signs>,
+    /// The places at which its verdicts have given up.
+    pub(super) gaps: RefCell<BTreeSet<Gap>>,
+}
+
+/// An outcome that only a certain design makes right.
+pub(super) struct Excused {
+    pub(super) excuse: Excuse,
+    pub(super) choice: Choice,
 }
 
 /// Requests of a step whose work has ended in a recorded failure.
@@ -41,11 +52,13 @@ pub(super) struct GivenUp<'r> {
     pub(super) owed: Vec<&'r Quantity>,
     /// The record may only accompany the failure of the step's subject, so it explains no missing call by itself.
     is_companion: bool,
+    pub(super) excuse: Excuse,
 }
 
 impl<'r> Run<'r> {
     pub(super) fn new(footprints: &'r Footprints, ledger: &'r Ledger, totals: &'r Totals) -> Self {
-        Run { footprints, ledger, census: &totals.census, signs: &totals.signs }
+        let Totals { census, signs } = totals;
+        Run { footprints, ledger, census, signs, gaps: RefCell::default() }
     }
 
     pub(super) fn found(&self, measure: &Measure) -> i128 {
@@ -67,7 +80,7 @@ impl<'r> Run<'r> {
     /// The steps that were sent.
     pub(super) fn works(&self) -> impl Iterator<Item = (StepId, &'r Work)> {
         let all = self.footprints.works.iter().map(|(step, work)| (*step, work));
-        all.filter(|(step, _)| self.ledger.of(*step) != Default::default())
+        all.filter(|(step, _)| self.ledger.is_sent(*step))
     }
 
     /// Number of the requests of a step that may have failed.
@@ -85,8 +98,9 @@ impl<'r> Run<'r> {
         Choice { spans, times }
     }
 
-    fn signs_of(&self, table: &str) -> Signs {
-        self.signs.get(table).copied().unwrap_or_default()
+    /// The tables of a step's work that have signs.
+    fn signs_of(&self, work: &'r Work) -> impl Iterator<Item = (&'r String, &'r Signs)> {
+        self.signs.iter().filter(|(table, _)| work.tables.contains(*table))
     }
 
     fn calls_of(&self, step: StepId) -> impl Iterator<Item = &'r Measure> {
@@ -96,58 +110,105 @@ impl<'r> Run<'r> {
             .filter(move |it| it.quantity.is_call() && it.effect(step).first > 0)
     }
 
-    /// The outcomes of requests without an answer, and the records of attempts.
-    pub(super) fn usual_choices(&self) -> Vec<Choice> {
-        let (mut all, has_failure) =
-            (Vec::new(), self.signs.values().any(|it| it.failed + it.strange > 0));
+    /// The outcomes that need no excuse, if a failed request changes the measures that are `atomic` all together or not at all.
+    pub(super) fn plain_choices(&self, atomic: impl Fn(&Measure) -> bool) -> Vec<Choice> {
+        let mut all = Vec::new();
         for (step, work) in self.works() {
-            let (tally, doubts) = (self.ledger.of(step), self.doubts(step));
+            let tally = self.ledger.of(step);
             let whole = |times, amount: fn(Effect) -> i128| {
                 self.choice(step, times, |it, effect| {
-                    Span::of(amount(effect) * i128::from(it.is_atomic()))
+                    Span::of(amount(effect) * i128::from(atomic(it)))
                 })
             };
             all.extend([
                 whole(tally.unanswered, |it| it.first),
                 whole(tally.repeated, |it| it.again),
             ]);
-            // A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
-            let mut atomic = self
-                .footprints
-                .measures
-                .iter()
-                .filter(|it| it.is_atomic())
-                .map(|it| it.effect(step));
-            if atomic.clone().any(|it| it.again != 0)
-                && atomic.all(|it| [0, it.first].contains(&it.again))
-            {
-                all.push(whole(tally.unanswered, |it| it.first - it.again));
-            }
-            all.push(self.choice(step, doubts, |it, effect| {
-                Span::up_to(effect.first).with(effect.again) * u32::from(!it.is_atomic())
+            all.push(self.choice(step, self.doubts(step), |it, effect| {
+                Span::up_to(effect.first).with(effect.again) * u32::from(!atomic(it))
             }));
-            // A row that still waits for its payment records the open call, and any repetition completes both.
-            if self.only_completes_rows(step) {
-                all.push(self.choice(step, tally.unanswered, |it, effect| {
-                    Span::up_to(effect.first) * (it.quantity.is_call() && effect.again == 0).into()
-                }));
-            }
             all.push(self.choice(step, self.late_clicks(step), |_, it| Span::up_to(it.first)));
-            all.extend(self.overwritten(step, work).into_iter().chain(self.open_intent(step)));
-            for table in &work.tables {
-                let Signs { unfinished, unusual, .. } = self.signs_of(table);
-                all.push(self.choice(step, doubts.min(unfinished), |_, it| Span::up_to(it.first)));
-                // A further row with values of its own records an attempt of a call, or a compensation.
-                let records =
-                    if has_failure || self.calls_of(step).next().is_some() { unusual } else { 0 };
-                all.push(self.choice(step, records, |it, effect| {
-                    Span::up_to(
-                        (it.quantity == Quantity::Rows(table.clone()) && effect.first > 0).into(),
-                    )
-                }));
-            }
+            all.extend(self.overwritten(step, work));
         }
         all
+    }
+
+    /// The outcomes that the correct designs allow, apart from those of work that was [given up](Self::given_up).
+    pub(super) fn excused_choices(&self) -> Vec<Excused> {
+        let mut all = Vec::new();
+        for (step, work) in self.works() {
+            all.extend(self.made_on_demand(step));
+            all.extend(self.awaited_call(step));
+            all.extend(self.open_intent(step));
+            for (table, signs) in self.signs_of(work) {
+                all.push(self.halfway(step, table, signs));
+                all.extend(self.logged_attempts((step, work), table, signs));
+            }
+        }
+        all.retain(|it| it.choice.times > 0);
+        all
+    }
+
+    /// A choice whose excuse names the tables and the calls that it changes.
+    fn excused(&self, design: Design, choice: Choice) -> Excused {
+        let measures = self.footprints.measures.iter().zip(&choice.spans);
+        let changed = measures.filter(|(_, span)| **span != Span::default());
+        let excuse = design.of(changed.map(|(measure, _)| measure.quantity.owner().to_owned()));
+        Excused { excuse, choice }
+    }
+
+    /// A failed step may leave the part that a repetition reuses, such as a parent row that is made on demand.
+    fn made_on_demand(&self, step: StepId) -> Option<Excused> {
+        let atomic = self.footprints.measures.iter().filter(|it| it.is_atomic());
+        let mut effects = atomic.map(|it| it.effect(step));
+        let is_reused = effects.clone().any(|it| it.again != 0)
+            && effects.all(|it| [0, it.first].contains(&it.again));
+        is_reused.then(|| {
+            let choice = self.choice(step, self.ledger.of(step).unanswered, |it, effect| {
+                Span::of(if it.is_atomic() { effect.first - effect.again } else { 0 })
+            });
+            self.excused(Design::OnDemand, choice)
+        })
+    }
+
+    /// A row that still waits for its payment records the open call, and any repetition completes both.
+    fn awaited_call(&self, step: StepId) -> Option<Excused> {
+        self.only_completes_rows(step).then(|| {
+            let choice = self.choice(step, self.ledger.of(step).unanswered, |it, effect| {
+                let is_made_once = it.quantity.is_call() && effect.again == 0;
+                Span::up_to(if is_made_once { effect.first } else { 0 })
+            });
+            self.excused(Design::OpenCall, choice)
+        })
+    }
+
+    /// Each row in a passing state allows any part of one request.
+    fn halfway(&self, step: StepId, table: &str, signs: &Signs) -> Excused {
+        let times = self.doubts(step).min(signs.unfinished.count);
+        let excuse = Design::Halfway.of(signs.unfinished.names(table)).unverified_if(true);
+        Excused {
+            excuse: excuse.after_failure(self.footprints.has_failure(self.ledger, table, signs)),
+            choice: self.choice(step, times, |_, it| Span::up_to(it.first)),
+        }
+    }
+
+    /// A further row with values of its own records an attempt of a call, or a compensation.
+    fn logged_attempts(
+        &self,
+        (step, work): (StepId, &Work),
+        table: &str,
+        signs: &Signs,
+    ) -> Option<Excused> {
+        let has_given_up = self.signs.iter().any(|(name, it)| work.failures_in(name, it) > 0);
+        let rows = Quantity::Rows(table.to_owned());
+        (has_given_up || self.calls_of(step).next().is_some()).then(|| Excused {
+            excuse: Design::LogOfAttempts
+                .of(signs.unusual.names(table))
+                .after_failure(self.footprints.has_failure(self.ledger, table, signs)),
+            choice: self.choice(step, signs.unusual.count, |it, effect| {
+                Span::up_to((it.quantity == rows && effect.first > 0).into())
+            }),
+        })
     }
 
     /// True if a step only sets states and fills empty columns, and neither adds a row nor moves an amount.
@@ -195,7 +256,7 @@ impl<'r> Run<'r> {
 
     /// A step may note its intent in a row, make a call that its repetition does not repeat, and then complete that row.
     /// If it fails between these commits, the row shows that.
-    fn open_intent(&self, step: StepId) -> Option<Choice> {
+    fn open_intent(&self, step: StepId) -> Option<Excused> {
         let call = self
             .calls_of(step)
             .filter(|it| it.is_atomic())
@@ -215,7 +276,7 @@ impl<'r> Run<'r> {
         };
         own().find(|it| it.effect(step).stage < call.stage && is_completed(it.quantity.owner()))?;
         let is_resumable = own().all(|it| it.effect(step).again == 0);
-        Some(self.choice(
+        let choice = self.choice(
             step,
             self.ledger.of(step).unanswered * u32::from(is_resumable),
             |it, effect| match effect.stage.cmp(&call.stage) {
@@ -223,7 +284,8 @@ impl<'r> Run<'r> {
                 Ordering::Equal => Span::up_to(effect.first),
                 _ => Span::of(0),
             },
-        ))
+        );
+        Some(self.excused(Design::OpenCall, choice))
     }
 
     /// The work that may have ended in a recorded failure.
@@ -237,29 +299,32 @@ impl<'r> Run<'r> {
                 continue;
             }
             for (table, signs) in self.signs {
-                let times = signs.failed * u32::from(work.tables.contains(table))
-                    + signs.strange * u32::from(work.has_background);
-                let is_companion = !work.subjects.contains(table)
-                    && work.subjects.iter().any(|it| self.signs_of(it).failed > 0);
-                let owed = || match signs.strange {
-                    0 if work.subjects.contains(table) => self.owed(step, table),
-                    0 => Vec::new(),
-                    _ => self.states_of_success(step, work),
+                let times = work.failures_in(table, signs);
+                if times == 0 {
+                    continue;
+                }
+                let has_failed = |it| self.signs.get(it).is_some_and(|its| its.failed.count > 0);
+                let is_companion =
+                    !work.subjects.contains(table) && work.subjects.iter().any(has_failed);
+                let (owed, names) = match signs.strange {
+                    0 if work.subjects.contains(table) => {
+                        (self.owed((step, work), table), signs.failed.names(table).collect())
+                    }
+                    0 => (Vec::new(), signs.failed.names(table).collect()),
+                    _ => (self.states_of_success(step, work), vec![table.clone()]),
                 };
-                all.extend((times > 0).then(|| GivenUp {
-                    step,
-                    table,
-                    times,
-                    owed: owed(),
-                    is_companion,
-                }));
+                let excuse = Design::RecordedFailure
+                    .of(names)
+                    .unverified_if(owed.is_empty())
+                    .after_failure(self.footprints.has_failure(self.ledger, table, signs));
+                all.push(GivenUp { step, table, times, owed, is_companion, excuse });
             }
         }
         all
     }
 
     /// The amounts that a step takes from a stock or a balance, and its outside calls that nothing has cancelled.
-    fn owed(&self, step: StepId, table: &str) -> Vec<&'r Quantity> {
+    fn owed(&self, (step, work): (StepId, &'r Work), table: &str) -> Vec<&'r Quantity> {
         let calls = Vec::from_iter(self.calls_of(step));
         // Its only call is a notification.
         if !calls.is_empty() && !calls.iter().any(|it| it.is_atomic()) {
@@ -272,17 +337,19 @@ impl<'r> Run<'r> {
         let sign = if sums.clone().any(|it| it.effect(step).first < 0) { -1 } else { 1 };
         let taken = sums.filter(|it| it.effect(step).first.signum() == sign);
         // An application that has tried again, or has cancelled at the provider, has dealt with a lost answer.
-        let has_retried = self.signs.values().any(|it| it.renumbered > 0);
+        let has_retried = self.signs_of(work).any(|(_, signs)| signs.renumbered > 0);
         let open = calls
             .into_iter()
-            .filter(|it| it.is_atomic() && !has_retried && !self.may_be_cancelled(&it.quantity));
+            .filter(|it| it.is_atomic() && !has_retried && self.cancellations(&it.quantity) == 0);
         taken.chain(open).map(|it| &it.quantity).collect()
     }
 
-    /// True if the host of a call has got another one that it never gets without faults.
-    pub(super) fn may_be_cancelled(&self, call: &Quantity) -> bool {
-        let mut calls = self.census.quantities().filter(|it| it.is_call());
-        calls.any(|it| !self.footprints.calls.contains(it.owner()) && it.host() == call.host())
+    /// Number of the calls to the host of a call that this host never gets without faults.
+    pub(super) fn cancellations(&self, call: &Quantity) -> i128 {
+        let unknown = self.census.iter().filter(|(it, _)| {
+            it.is_call() && !self.footprints.calls.contains(it.owner()) && it.host() == call.host()
+        });
+        unknown.map(|(_, count)| count).sum()
     }
 
     /// The states that the background work of a step sets. A row in a log of errors does not excuse a false success.
@@ -295,8 +362,8 @@ impl<'r> Run<'r> {
     }
 
     /// The outcomes of that work, for requests with and without an answer.
-    pub(super) fn choices_of(&self, work: &GivenUp<'_>) -> [Choice; 2] {
-        let GivenUp { step, times, ref owed, is_companion, .. } = *work;
+    pub(super) fn choices_of(&self, work: &GivenUp<'_>) -> [Excused; 2] {
+        let GivenUp { step, times, ref owed, is_companion, ref excuse, .. } = *work;
         let left = |it: &Measure, effect: Effect| {
             if is_companion && it.quantity.is_call() && it.is_atomic() {
                 return Span::of(effect.first);
@@ -309,5 +376,6 @@ impl<'r> Run<'r> {
             self.choice(step, times.min(self.ledger.of(step).answered), undone),
             self.choice(step, times.min(self.doubts(step)), left),
         ]
+        .map(|choice| Excused { excuse: excuse.clone(), choice })
     }
 }

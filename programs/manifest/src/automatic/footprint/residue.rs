@@ -7,7 +7,7 @@ use super::difference::{Difference, listed, sides};
 use super::model::Footprints;
 use super::outcomes::{Run, Totals};
 use super::snapshot::Snapshot;
-use super::verdict::Verdict;
+use super::verdict::{Failures, Verdict};
 use crate::flows::{Flows, Ledger};
 
 /// The residue of some differences with one cause.
@@ -38,7 +38,7 @@ impl Footprints {
     ) -> Option<Residue> {
         let (valid, totals) = (self.valid_for(ledger), Totals::of(snapshot, self));
         let run = Run::new(&valid, ledger, &totals);
-        if let Verdict::Differs(all) = run.verdict(|_| false) {
+        if let (Verdict::Differs(all), _) = run.verdict(Failures::Any, |_| false) {
             Some(of(&all, flows))
         } else {
             None

@@ -20,6 +20,8 @@ pub(super) struct Round {
     pub(super) files: Option<FileNames>,
     /// The answers by the number of their replay and the position of their step.
     pub(super) pages: BTreeMap<(u64, usize), Response>,
+    /// The positions of the steps that have got no answer.
+    pub(super) unanswered: Vec<usize>,
     /// The servers that it has yet to read, the current one last.
     pub(super) left: Vec<Address>,
     pub(super) session: Option<Session>,
@@ -55,7 +57,10 @@ impl Round {
         while let Some((step, exchange)) = self.unread.last_mut() {
             let now = kernel.now();
             let Some(ended) = exchange.advance(kernel, now) else { return Ok(false) };
-            self.pages.extend(ended.map(|it| (*step, it)));
+            match ended {
+                Ok(page) => _ = self.pages.insert(*step, page),
+                Err(_) => self.unanswered.push(step.1),
+            }
             self.unread.pop();
         }
         Ok(true)

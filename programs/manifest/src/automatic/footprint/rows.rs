@@ -1,7 +1,7 @@
 //! Finds the rows whose texts, numbers, states or files are not those of requests in turns.
 
 use std::borrow::Cow;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_findings::Flaw;
 use stormglass_flows::Replay;
@@ -10,10 +10,11 @@ use stormglass_stores::Cell;
 use super::census::{Column, Quantity};
 use super::detours::{Outcome, order_of, pair_as_in_turns};
 use super::finding::Finding;
+use super::gaps::Gap;
 use super::novelties::Novelty;
 use super::round::Round;
-use super::serials::{Balance, duplicate};
-use super::snapshot::Row;
+use super::serials::{Balance, duplicates};
+use super::snapshot::{Change, Row};
 use super::values::{Place, lost, names_in};
 use crate::automatic::Automatic;
 use crate::flows::StepId;
@@ -26,8 +27,12 @@ fn is_accepted(automatic: &Automatic, column: &Column) -> bool {
 }
 
 impl Outcome<'_> {
+    fn change(&self) -> &Change {
+        self.change.get_or_init(|| self.round.snapshot.since(self.base, self.base))
+    }
+
     fn written(&self) -> &[Row] {
-        self.written.get_or_init(|| self.round.snapshot.written_since(self.base))
+        &self.change().written
     }
 
     /// The replays whose steps have succeeded, each with its flow, its number, and the places that must have its texts.
@@ -50,36 +55,43 @@ impl Outcome<'_> {
     }
 
     /// The texts of those replays that their rows lack. A table with accepted findings may lack any.
-    pub(super) fn lost_values(&self, automatic: &Automatic) -> Vec<Finding> {
-        let mut all = Vec::new();
+    pub(super) fn lost_values(
+        &self,
+        automatic: &Automatic,
+        gaps: &mut BTreeSet<Gap>,
+    ) -> Vec<Finding> {
+        let (mut all, mut losers) = (Vec::new(), BTreeMap::<Column, BTreeSet<u64>>::new());
         for (flow, number, kept) in self.acknowledged() {
             let replay = Replay::new(self.read[flow].clone(), number);
             for (nth, column) in lost(&kept, &replay, &self.round.snapshot) {
-                if !is_accepted(automatic, &column) && !self.may_lack_texts(&column) {
-                    let (quantity, (step, text)) =
-                        (Quantity::Filled(column), replay.texts().swap_remove(nth));
-                    let (place, at) = (quantity.place(), (self.flows, StepId { flow, step }));
-                    let (harm, fact) = (
-                        format!("loses a value of {place}"),
-                        format!("no row has {text:?}, although all steps have succeeded"),
-                    );
-                    all.push(
-                        Finding::of(Flaw::Lost, at, &place, harm, vec![fact])
-                            .in_table(quantity.owner()),
-                    );
+                if is_accepted(automatic, &column)
+                    || self.studied.footprints.may_be_trimmed(&column, &self.round.ledger)
+                {
+                    continue;
                 }
+                let place = Quantity::Filled(column.clone()).place();
+                if self.has_shortened(&column) {
+                    gaps.insert(Gap::LongValues(place));
+                    continue;
+                }
+                let replays = losers.entry(column.clone()).or_default();
+                replays.insert(number);
+                let (step, text) = replay.texts().swap_remove(nth);
+                let harm = format!("loses a value of {place}");
+                let fact = format!("no row has {text:?}, although all steps have succeeded");
+                let at = (self.flows, StepId { flow, step });
+                let finding = Finding::of(Flaw::Lost, at, &place, harm, vec![fact]);
+                let excuse = self.open_work_in(&column.table, replays.len());
+                all.push(finding.in_table(&column.table).unless(excuse));
             }
         }
         all
     }
 
-    /// True if a correct application may have no row with an acknowledged text in a column, or if a reading cannot show the text.
-    fn may_lack_texts(&self, column @ Column { table, name }: &Column) -> bool {
-        let is_shortened =
-            |row: &Row| row.table == *table && row.cells.get(name).is_some_and(Cell::is_shortened);
-        self.has_open_work(|_| true)
-            || self.studied.footprints.may_be_trimmed(column, &self.round.ledger)
-            || self.written().iter().any(is_shortened)
+    /// True if a reading cannot show all texts of a column.
+    fn has_shortened(&self, Column { table, name }: &Column) -> bool {
+        let own = self.written().iter().filter(|row| row.table == *table);
+        own.filter_map(|row| row.cells.get(name)).any(Cell::is_shortened)
     }
 
     /// The step that has probably written a column: one that has failed, or else one that fills it.
@@ -103,7 +115,7 @@ impl Outcome<'_> {
 
     /// A number that the racing writes of one user leave in each order, and that no row has.
     pub(super) fn lost_number(&self, automatic: &Automatic) -> Option<Finding> {
-        let trip = self.round.ledger.trip.as_ref().filter(|_| !self.has_open_work(|_| true))?;
+        let trip = self.round.ledger.trip.as_ref()?;
         let (step, orders) = match self.studied.conflict_of(trip) {
             Some(it) => {
                 (it.crossing.second, Vec::from_iter(it.turns.iter().map(|it| &it.novelties)))
@@ -119,8 +131,8 @@ impl Outcome<'_> {
             ((self.flows, StepId { flow: trip.flow, step }), format!("{table}.{name}"));
         let (harm, fact) =
             (format!("leaves a wrong {place}"), format!("no row has {value}, as one has in turns"));
-        (!is_accepted(automatic, column))
-            .then(|| Finding::of(Flaw::Lost, at, &place, harm, vec![fact]).in_table(table))
+        let finding = Finding::of(Flaw::Lost, at, &place, harm, vec![fact]).in_table(table);
+        (!is_accepted(automatic, column)).then(|| finding.unless(self.open_work_in(table, 1)))
     }
 
     /// The serial numbers that two rows have. A row of a further attempt may rightly repeat the number of its item.
@@ -130,16 +142,18 @@ impl Outcome<'_> {
             return Vec::new();
         }
         let finding = |column @ Column { table, name }: &Column| {
-            let number = duplicate(column, snapshot).filter(|_| !is_accepted(automatic, column))?;
+            let numbers = duplicates(column, snapshot);
+            let number = numbers.first().filter(|_| !is_accepted(automatic, column))?;
             let rows = Quantity::Rows(table.clone());
             let measure = self.studied.footprints.measures.iter().find(|it| it.quantity == rows)?;
             let is_usual =
                 self.totals.census.amount(&rows) == measure.base + measure.of_answered(ledger);
-            (is_usual && !self.has_open_work(|_| true)).then_some(())?;
+            is_usual.then_some(())?;
             let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
             let harm = format!("gives two rows the same {place}");
             let fact = format!("two rows have {number}, and in turns each gets the next number");
-            Some(Finding::of(Flaw::OverLimit, at, &place, harm, vec![fact]).in_table(table))
+            let finding = Finding::of(Flaw::OverLimit, at, &place, harm, vec![fact]);
+            Some(finding.in_table(table).unless(self.open_work_in(table, numbers.len())))
         };
         self.studied.values.serials.iter().filter_map(finding).collect()
     }
@@ -154,13 +168,13 @@ impl Outcome<'_> {
         let unfinished = ledger.begun.saturating_sub(ledger.whole.len());
         let finding = |balance @ Balance { column, amount, .. }: &Balance| {
             let Column { table, name } = column;
-            let has_broken = balance.is_broken(&self.round.snapshot, self.base, unfinished);
-            (has_broken && !self.has_open_work(|_| true) && !is_accepted(automatic, column))
-                .then_some(())?;
+            let breaks = balance.breaks(&self.round.snapshot, self.base, unfinished);
+            (breaks > 0 && !is_accepted(automatic, column)).then_some(())?;
             let (at, place) = ((self.flows, self.writer_of(column)?), format!("{table}.{name}"));
             let harm = format!("breaks the running total in {place}");
             let fact = format!("in turns, each row adds its {amount} to the {name} of another row");
-            Some(Finding::of(Flaw::Lost, at, &place, harm, vec![fact]).in_table(table))
+            let finding = Finding::of(Flaw::Lost, at, &place, harm, vec![fact]);
+            Some(finding.in_table(table).unless(self.open_work_in(table, breaks)))
         };
         self.studied.values.balances.iter().filter_map(finding).collect()
     }
@@ -176,8 +190,7 @@ impl Outcome<'_> {
                 .works
                 .iter()
                 .filter(|it| it.1.tables.contains(quantity.owner()));
-            let is_settled =
-                writers.all(|it| ledger.of(it.0).unanswered == 0) && !self.has_open_work(|_| true);
+            let is_settled = writers.all(|it| ledger.of(it.0).unanswered == 0);
             let has_grown = rows > 1 && rows > self.base.census().rows_with(quantity);
             (has_grown && is_settled && !is_accepted(automatic, quantity.column()?))
                 .then_some(())?;
@@ -185,33 +198,46 @@ impl Outcome<'_> {
             let fact = format!("{} is {rows}, and in turns it stays 1", quantity.subject());
             Some(
                 Finding::of(Flaw::OverLimit, (self.flows, *step), &place, harm, vec![fact])
-                    .in_table(quantity.owner()),
+                    .in_table(quantity.owner())
+                    .unless(self.open_work_in(quantity.owner(), rows as usize - 1)),
             )
         };
         self.studied.values.exclusive.iter().filter_map(finding).collect()
     }
 
     /// The rows of the run that name a missing or empty file. A row in a passing or failed state may do so.
-    pub(super) fn missing_files(&self, automatic: &Automatic) -> Vec<Finding> {
-        let Some(files) = &self.round.files else { return Vec::new() };
-        let missing = names_in(self.written()).filter_map(|(column, name)| {
-            let (_, least) = self.studied.values.files.iter().find(|it| it.0 == column)?;
-            let name = name.filter(|it| files.get(*it) < Some(least))?;
-            (!is_accepted(automatic, &column)).then_some((column, name))
-        });
-        let finding = |(column, file): (Column, &str)| {
+    pub(super) fn missing_files(
+        &self,
+        automatic: &Automatic,
+        gaps: &mut BTreeSet<Gap>,
+    ) -> Vec<Finding> {
+        let columns = &self.studied.values.files;
+        let Some(files) = &self.round.files else {
+            gaps.extend(columns.first().map(|_| Gap::UnlistedFiles));
+            return Vec::new();
+        };
+        let tables = columns.iter().map(|(column, _)| &column.table);
+        gaps.extend(
+            tables.filter(|it| self.change().partial.contains(*it)).cloned().map(Gap::ManyRows),
+        );
+        let finding = |row: &Row, column: Column, file: Option<&str>| {
+            let (_, least) = columns.iter().find(|it| it.0 == column)?;
+            let file =
+                file.filter(|it| files.get(*it) < Some(least) && !is_accepted(automatic, &column))?;
             let (step, Column { table, name }) = (self.writer_of(&column)?, column);
             let place = format!("{table}.{name}");
             let state = if files.contains_key(file) { "is empty" } else { "does not exist" };
-            let (harm, fact) = (
-                format!("leaves a row in {table} without its file"),
-                format!("{place} names {file}, which {state}"),
-            );
-            (!self.has_open_work(|it| it == table)).then(|| {
-                Finding::of(Flaw::MissingFile, (self.flows, step), &place, harm, vec![fact])
-                    .in_table(&table)
-            })
+            let harm = format!("leaves a row in {table} without its file");
+            let fact = format!("{place} names {file}, which {state}");
+            let finding =
+                Finding::of(Flaw::MissingFile, (self.flows, step), &place, harm, vec![fact]);
+            Some(finding.in_table(&table).unless(self.open_row(row)))
         };
-        missing.filter_map(finding).collect()
+        let mut all = Vec::new();
+        for row in self.written() {
+            let names = names_in(std::slice::from_ref(row));
+            all.extend(names.filter_map(|(column, file)| finding(row, column, file)));
+        }
+        all
     }
 }

@@ -25,8 +25,8 @@ fn numbers(table: &Table, column: &str) -> Vec<i128> {
     all
 }
 
-fn first_duplicate(numbers: &[i128]) -> Option<i128> {
-    numbers.windows(2).find(|it| it[0] == it[1]).map(|it| it[0])
+fn repeated(numbers: &[i128]) -> Vec<i128> {
+    numbers.windows(2).filter(|it| it[0] == it[1]).map(|it| it[0]).collect()
 }
 
 /// True for 1, and for the amount that the rows of a running balance have. Any other distance leaves gaps in a key for sorting.
@@ -50,7 +50,7 @@ pub(crate) fn columns(latest: &Snapshot, base: &Snapshot) -> BTreeSet<Column> {
             let new =
                 Vec::from_iter(numbers.iter().filter(|it| earlier.binary_search(it).is_err()));
             new.len() >= FEWEST
-                && first_duplicate(&numbers).is_none()
+                && repeated(&numbers).is_empty()
                 && new.windows(3).all(|it| it[1] - it[0] == it[2] - it[1])
                 && is_step(new[1] - new[0], table)
         };
@@ -65,16 +65,16 @@ pub(crate) fn columns(latest: &Snapshot, base: &Snapshot) -> BTreeSet<Column> {
     all
 }
 
-/// A number that two rows have in a column.
-pub(super) fn duplicate(column: &Column, snapshot: &Snapshot) -> Option<i128> {
-    let mut own = tables(snapshot).filter(|it| it.0 == column.table);
-    own.find_map(|(_, table)| first_duplicate(&numbers(table, &column.name)))
+/// The numbers in a column that an earlier row has, too.
+pub(super) fn duplicates(column: &Column, snapshot: &Snapshot) -> Vec<i128> {
+    let own = tables(snapshot).filter(|it| it.0 == column.table);
+    own.flat_map(|(_, table)| repeated(&numbers(table, &column.name))).collect()
 }
 
 /// A column in which each row has the sum of its `amount` and of the same column of an earlier row.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Balance {
-    pub(super) column: Column,
+    pub(crate) column: Column,
     pub(super) amount: String,
     /// The [starts](Self::starts) after all trials.
     usual: usize,
@@ -97,16 +97,12 @@ impl Balance {
         own.filter_map(|it| of_table(it.1)).flatten().collect()
     }
 
-    /// True if a row since the `base` data has skipped the amount of another one.
+    /// Number of the rows since the `base` data that have skipped the amount of another one.
     ///
     /// If whole replays return a balance to its first value, then only an `unfinished` one shows where it starts.
-    pub(super) fn is_broken(
-        &self,
-        snapshot: &Snapshot,
-        base: &Snapshot,
-        unfinished: usize,
-    ) -> bool {
-        self.starts(snapshot) > self.starts(base).max(self.usual).max(unfinished.min(1))
+    pub(super) fn breaks(&self, snapshot: &Snapshot, base: &Snapshot, unfinished: usize) -> usize {
+        let allowed = self.starts(base).max(self.usual).max(unfinished.min(1));
+        self.starts(snapshot).saturating_sub(allowed)
     }
 
     /// Number of the rows that continue no other row. Each account may begin at 0.

@@ -10,6 +10,8 @@ use super::census::{Census, Column, ONE, Quantity, amount_in, is_empty, is_word,
 
 /// Most rows of a table whose earlier versions are looked for in one change.
 const MOST_PAIRED: usize = 100;
+/// Most new and updated rows of a table that one change keeps.
+const MOST_WRITTEN: usize = 1_000;
 
 #[derive(Clone, Default)]
 pub(crate) struct Snapshot {
@@ -44,6 +46,8 @@ pub(crate) struct Change {
     pub(crate) cleared: BTreeSet<Quantity>,
     /// The new and the updated rows.
     pub(crate) written: Vec<Row>,
+    /// The tables of which `written` lacks some rows, or takes some updated rows for new ones.
+    pub(crate) partial: BTreeSet<String>,
     pub(crate) calls: Vec<Effect>,
 }
 
@@ -128,8 +132,10 @@ impl Change {
             let cells = table.columns.iter().cloned().zip(cells.iter().cloned()).collect();
             Row { table: name.to_owned(), cells, is_new: true }
         };
-        let mut written =
-            Vec::from_iter(added.iter().take(10 * MOST_PAIRED).map(|it| row(new, it)));
+        if added.len() > MOST_WRITTEN || added.len().min(removed.len()) > MOST_PAIRED {
+            self.partial.insert(name.to_owned());
+        }
+        let mut written = Vec::from_iter(added.iter().take(MOST_WRITTEN).map(|it| row(new, it)));
         // The keys of a table are unknown, so the most similar row counts as the new version of a removed one.
         for before in removed.iter().take(MOST_PAIRED).map(|it| row(old, it)) {
             let candidates = written.iter_mut().filter(|it| it.is_new);

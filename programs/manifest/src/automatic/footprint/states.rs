@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_stores::Cell;
 
 use super::census::{Column, ONE, is_empty, is_word};
-use super::snapshot::{Change, Snapshot};
+use super::snapshot::{Change, Row, Snapshot};
 
 /// Larger numbers are no codes or counts of attempts.
 const LARGEST_CODE: i128 = 1000 * ONE;
@@ -84,15 +84,41 @@ pub(crate) struct States {
     pub(super) is_complete: bool,
 }
 
-/// The numbers of the rows of a table that show the effect of a fault.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+/// Some rows of a table.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub(super) struct Rows {
+    pub(super) count: u32,
+    /// Their numbers by their states, such as `status = "pending"`.
+    states: BTreeMap<String, u32>,
+}
+
+impl Rows {
+    fn add(&mut self, state: &str) {
+        self.count += 1;
+        *self.states.entry(state.to_owned()).or_default() += 1;
+    }
+
+    fn since(mut self, base: &Rows) -> Rows {
+        self.count = self.count.saturating_sub(base.count);
+        self.states.retain(|state, count| self.count > 0 && Some(&*count) > base.states.get(state));
+        self
+    }
+
+    /// Their table with each of their states.
+    pub(super) fn names(&self, table: &str) -> impl Iterator<Item = String> {
+        self.states.keys().map(move |state| format!("{table} with {state}"))
+    }
+}
+
+/// The rows of a table that show the effect of a fault.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Signs {
     /// Rows that record a failure.
-    pub(super) failed: u32,
+    pub(super) failed: Rows,
     /// Rows that stay in a passing state.
-    pub(super) unfinished: u32,
+    pub(super) unfinished: Rows,
     /// Rows with any value that no row has at rest.
-    pub(super) unusual: u32,
+    pub(super) unusual: Rows,
     /// Rows with an unknown number, such as that of a second attempt.
     pub(super) renumbered: u32,
     /// Rows of a table that is never written without faults, such as one of dead letters.
@@ -101,11 +127,11 @@ pub(crate) struct Signs {
 
 impl Signs {
     /// The signs that have appeared since the start. A table that had rows then is no strange one.
-    pub(super) fn since(self, base: Signs) -> Signs {
+    pub(super) fn since(self, base: &Signs) -> Signs {
         Signs {
-            failed: self.failed.saturating_sub(base.failed),
-            unfinished: self.unfinished.saturating_sub(base.unfinished),
-            unusual: self.unusual.saturating_sub(base.unusual),
+            failed: self.failed.since(&base.failed),
+            unfinished: self.unfinished.since(&base.unfinished),
+            unusual: self.unusual.since(&base.unusual),
             renumbered: self.renumbered.saturating_sub(base.renumbered),
             strange: if base.strange > 0 { 0 } else { self.strange },
         }
@@ -114,6 +140,7 @@ impl Signs {
 
 /// The known values of one column.
 struct Known<'s> {
+    name: &'s str,
     at_rest: &'s BTreeSet<Value>,
     seen: &'s BTreeSet<Value>,
     has_words: bool,
@@ -124,11 +151,12 @@ struct Known<'s> {
 }
 
 impl States {
-    fn known(&self, table: &str, column: &str) -> Known<'_> {
+    fn known<'s>(&'s self, table: &str, column: &'s str) -> Known<'s> {
         let (at_rest, seen) = (self.at_rest.values(table, column), self.seen.values(table, column));
         let has_words = at_rest.iter().chain(seen).any(|it| matches!(it, Value::Word(_)));
         let has_codes = seen.iter().any(|it| matches!(it, Value::Code(..0 | 2..)));
         Known {
+            name: column,
             at_rest,
             seen,
             has_words,
@@ -146,6 +174,14 @@ impl States {
             .filter(|it| it.len() > 1)
             .flatten();
         states.filter_map(|it| if let Value::Word(word) = it { Some(&**word) } else { None })
+    }
+
+    /// The signs of one row of a table that the flows write.
+    pub(super) fn signs_of_row(&self, Row { table, cells, .. }: &Row) -> Signs {
+        let columns = Vec::from_iter(cells.keys().map(|name| self.known(table, name)));
+        let mut signs = Signs::default();
+        add_row(&mut signs, &columns, &Vec::from_iter(cells.values().cloned()), self.is_complete);
+        signs
     }
 
     /// The signs in each table that has any.
@@ -202,9 +238,18 @@ fn add_row(signs: &mut Signs, columns: &[Known<'_>], row: &[Cell], is_complete: 
         unknown.iter().any(|it| it.0.shows_progress)
             && progress.all(|it| it.seen.contains(&Value::Code(0)) && !it.has_codes)
     };
-    let is_unfinished = passing.iter().chain(&unknown).any(is_state);
-    signs.failed += u32::from(has_failed && is_complete);
-    signs.unfinished += u32::from(is_unfinished && !(has_failed && is_complete));
-    signs.unusual += u32::from(passing.len() + unknown.len() > 0);
+    let state = unknown.iter().chain(&passing).find(|it| is_state(it));
+    let label = match (state, unknown.first().or(passing.first())) {
+        (Some((column, Value::Word(word))), _) => format!("{} = {word:?}", column.name),
+        (Some((column, Value::Code(code))), _) => format!("{} = {code}", column.name),
+        (_, Some((column, _))) => format!("an unusual {}", column.name),
+        (_, None) => return,
+    };
+    if has_failed && is_complete {
+        signs.failed.add(&label);
+    } else if state.is_some() {
+        signs.unfinished.add(&label);
+    }
+    signs.unusual.add(&label);
     signs.renumbered += u32::from(is_renumbered);
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::net::SocketAddr;
+use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::files::{Files, S_IFMT, S_IFREG};
@@ -11,7 +12,7 @@ use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Peers;
 use stormglass_stores::{
-    Address, Contents, Counted, Error, Kind, Read, Reader, is_sqlite, read_sqlite,
+    Address, Contents, Counted, Error, Identity, Kind, Read, Reader, is_sqlite, read_sqlite,
 };
 
 use super::snapshot::Snapshot;
@@ -26,12 +27,31 @@ const LARGEST_FILE: usize = 1 << 30;
 /// The databases that a study has found.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Stores {
-    /// The position of a [login](Manifest::logins), so that no cache has its password, and the name of the database.
-    pub(crate) servers: Vec<(usize, String)>,
+    pub(crate) servers: Vec<Server>,
     /// The node and the path of each database of SQLite, by its name in a report.
     pub(crate) files: BTreeMap<String, (u32, Vec<u8>)>,
     /// The large tables.
     pub(crate) counted: Counted,
+}
+
+/// A database that is read over the network.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct Server {
+    /// The position of a [login](Manifest::logins), so that no cache has its password.
+    login: usize,
+    database: String,
+    /// The fields of its [`Identity`]. It is only needed beside other servers of its kind.
+    identity: Option<(String, String)>,
+}
+
+impl Server {
+    pub(crate) fn new(login: usize, database: String, identity: Option<Identity>) -> Server {
+        Server { login, database, identity: identity.map(|it| (it.server, it.database)) }
+    }
+
+    fn address(&self, logins: &[Address]) -> Address {
+        Address { database: self.database.clone(), ..logins[self.login].clone() }
+    }
 }
 
 impl Manifest {
@@ -88,11 +108,25 @@ impl Manifest {
 
 impl Stores {
     pub(crate) fn addresses(&self, logins: &[Address]) -> Vec<Address> {
-        let address = |(login, database): &(usize, String)| Address {
-            database: database.clone(),
-            ..logins[*login].clone()
-        };
-        self.servers.iter().map(address).collect()
+        self.servers.iter().map(|server| server.address(logins)).collect()
+    }
+
+    /// Lets each table of a snapshot count once, although several of its servers have read it.
+    pub(crate) fn count_once(&self, snapshot: &mut Snapshot, logins: &[Address]) {
+        let mut earlier = Vec::<(&mut Arc<Contents>, Identity)>::new();
+        for (name, store) in &mut snapshot.stores {
+            let server = self.servers.iter().find(|it| it.address(logins).to_string() == *name);
+            let Some((server, database)) = server.and_then(|it| it.identity.clone()) else {
+                continue;
+            };
+            let own = Identity { server, database };
+            for (contents, its) in earlier.iter_mut().filter(|(_, its)| its.overlaps(&own)) {
+                Arc::make_mut(&mut store.contents).remove_shared(&own, (contents, its));
+                // One login may read the tables that are forbidden to the other.
+                Arc::make_mut(contents).remove_shared(its, (&store.contents, &own));
+            }
+            earlier.push((&mut store.contents, own));
+        }
     }
 
     /// Adds the databases of SQLite to a snapshot.
@@ -184,6 +218,16 @@ impl Session {
             connection: connection.or(Err(Unread::Unreachable))?,
             reader: Reader::new(address, counted),
         })
+    }
+
+    /// Opens a connection that asks for the [`Identity`] of a database. See [`Reader::identifying`] for the number.
+    pub(crate) fn identifying(
+        address: &Address,
+        number: usize,
+        kernel: &mut Kernel,
+    ) -> Result<Session, Unread> {
+        let reader = Reader::identifying(address, number);
+        Ok(Session { reader, ..Session::open(address, &Counted::new(), kernel)? })
     }
 
     /// Opens a connection that sets a column in all its rows.

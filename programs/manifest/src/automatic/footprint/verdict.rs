@@ -7,19 +7,31 @@ use std::collections::BTreeSet;
 
 use super::census::Quantity;
 use super::difference::{Difference, Part};
+use super::excuses::{Design, Excuse};
+use super::gaps::Gap;
 use super::leeway::{Choice, Span, UNBOUNDED, explains, reach};
 use super::model::Measure;
-use super::outcomes::{GivenUp, Run};
+use super::outcomes::{Excused, GivenUp, Run};
 use crate::flows::StepId;
 
 pub(super) enum Verdict<'r> {
     Fits,
-    /// The data fit if some work has ended in a failure that these tables record. The application may still take it up again.
-    GivenUp(Vec<&'r str>),
+    /// The data fit if some work has ended in a failure that a row records. The application may still take it up again.
+    GivenUp,
     /// The data fit apart from these accepted differences.
     Accepted(Vec<Difference<'r>>),
     /// At least one difference. They have one cause.
     Differs(Vec<Difference<'r>>),
+}
+
+/// The failures that may have occurred in a run.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Failures {
+    Any,
+    /// Without a fault, the calls of the application succeed.
+    OfRequestsAndJobs,
+    /// One user has met a brief delay, so no work may be given up.
+    None,
 }
 
 struct Suspect<'r> {
@@ -34,45 +46,94 @@ fn with<'c>(
     base.iter().copied().chain(suspects.into_iter().map(|it| &it.choice)).collect()
 }
 
-impl Run<'_> {
-    /// `accepts` says whether the manifest accepts a difference.
-    pub(super) fn verdict(&self, accepts: impl Fn(&Difference<'_>) -> bool) -> Verdict<'_> {
-        self.verdict_beside(&self.given_up(), accepts)
-    }
+fn together<'c>(plain: &'c [Choice], excused: &'c [Excused]) -> Vec<&'c Choice> {
+    plain.iter().chain(excused.iter().map(|it| &it.choice)).collect()
+}
 
-    /// The same, if only this work may have been given up.
-    pub(super) fn verdict_beside<'s>(
-        &'s self,
-        given_up: &[GivenUp<'s>],
+impl Run<'_> {
+    /// Returns the verdict, and the excuses that it needs. `accepts` says whether the manifest accepts a difference.
+    pub(super) fn verdict(
+        &self,
+        failures: Failures,
         accepts: impl Fn(&Difference<'_>) -> bool,
-    ) -> Verdict<'s> {
-        let (rest, mut right) = (&self.rest(), self.usual_choices());
-        if explains(&Vec::from_iter(&right), rest) {
-            return Verdict::Fits;
+    ) -> (Verdict<'_>, Vec<Excuse>) {
+        let holds =
+            |excuse: &Excuse| failures != Failures::OfRequestsAndJobs || !excuse.needs_fault;
+        let (rest, plain) = (&self.rest(), self.plain_choices(Measure::is_atomic));
+        let mut excused = self.excused_choices();
+        excused.retain(|it| holds(&it.excuse));
+        if self.may_explain(&together(&plain, &excused), rest) {
+            return (Verdict::Fits, self.needed(excused, &[], rest));
         }
-        right.extend(given_up.iter().flat_map(|it| self.choices_of(it)));
-        let right = &Vec::from_iter(&right);
-        if explains(right, rest) {
-            return Verdict::GivenUp(given_up.iter().map(|it| it.table).collect());
+        let mut given_up = self.given_up();
+        given_up.retain(|it| failures != Failures::None && holds(&it.excuse));
+        excused.extend(given_up.iter().flat_map(|it| self.choices_of(it)));
+        let right = &together(&plain, &excused);
+        if self.may_explain(right, rest) {
+            return (Verdict::GivenUp, self.needed(excused, &[], rest));
         }
         let debts = given_up.iter().flat_map(|it| self.debts(it));
         let all = debts.chain(self.halves(rest)).chain(self.amounts());
         let (mut accepted, others): (Vec<_>, Vec<_>) = all.partition(|it| accepts(&it.difference));
         accepted.extend(self.any_halves().filter(|it| accepts(&it.difference)));
         let allowed = &with(right, &accepted);
-        if !explains(allowed, rest) {
+        if !self.may_explain(allowed, rest) {
             let found = self.differences(&others, allowed, rest);
             if !found.is_empty() {
-                return Verdict::Differs(found);
+                return (Verdict::Differs(found), Vec::new());
             }
+            self.gaps.borrow_mut().insert(Gap::UnknownDefect);
         }
         for position in (0..accepted.len()).rev() {
             let suspect = accepted.remove(position);
-            if !explains(&with(right, &accepted), rest) {
+            if explains(&with(right, &accepted), rest) == Some(false) {
                 accepted.insert(position, suspect);
             }
         }
-        Verdict::Accepted(accepted.into_iter().map(|it| it.difference).collect())
+        let excuses = self.needed(excused, &accepted, rest);
+        (Verdict::Accepted(accepted.into_iter().map(|it| it.difference).collect()), excuses)
+    }
+
+    /// True if some choices explain the rest, or if there are too many to tell.
+    fn may_explain(&self, choices: &[&Choice], rest: &[i128]) -> bool {
+        let result = explains(choices, rest);
+        self.gaps.borrow_mut().extend(result.is_none().then_some(Gap::ManyOutcomes));
+        result.unwrap_or(true)
+    }
+
+    /// The weakest excuses that explain the rest, beside the accepted differences.
+    fn needed(
+        &self,
+        mut kept: Vec<Excused>,
+        accepted: &[Suspect<'_>],
+        rest: &[i128],
+    ) -> Vec<Excuse> {
+        let is_enough = |plain: &[Choice], excused: &[Excused]| {
+            explains(&with(&together(plain, excused), accepted), rest) == Some(true)
+        };
+        let plain = self.plain_choices(Measure::is_atomic);
+        let all = BTreeSet::from_iter(kept.iter().map(|it| it.excuse.clone()));
+        let mut needed = Vec::new();
+        for excuse in all.into_iter().rev() {
+            let own = Vec::from_iter(kept.extract_if(.., |it| it.excuse == excuse));
+            if !is_enough(&plain, &kept) {
+                kept.extend(own);
+                needed.push(excuse);
+            }
+        }
+        for measure in &self.footprints.measures {
+            let design = match &measure.quantity {
+                _ if measure.effects.iter().all(|it| self.doubts(it.step) == 0) => continue,
+                _ if measure.is_bookkeeping() => Design::Bookkeeping,
+                Quantity::Calls { may_repeat: true, .. } => Design::Notification,
+                _ => continue,
+            };
+            let strict = self.plain_choices(|it| it.is_atomic() || it.quantity == measure.quantity);
+            needed.extend(
+                (!is_enough(&strict, &kept)).then(|| design.of([measure.quantity.place()])),
+            );
+        }
+        needed
     }
 
     /// The suspects that best describe a rest which the allowed choices do not explain.
@@ -82,7 +143,7 @@ impl Run<'_> {
         allowed: &[&Choice],
         rest: &[i128],
     ) -> Vec<Difference<'s>> {
-        let is_enough = |it: &&Suspect| explains(&with(allowed, [*it]), rest);
+        let is_enough = |it: &&Suspect| explains(&with(allowed, [*it]), rest) != Some(false);
         let mut debts =
             suspects.iter().filter(|it| matches!(it.difference, Difference::Debt { .. }));
         if let Some(debt) = debts.find(is_enough) {

@@ -1,5 +1,7 @@
 //! Sends the requests of the study, and measures the changes of the data. Each call waits for its result.
 
+use std::collections::BTreeSet;
+use std::mem::take;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -15,6 +17,7 @@ use super::survey::Survey;
 use super::waiting::Waiting;
 use crate::Manifest;
 use crate::automatic::footprint::conduct::{Conduct, Course};
+use crate::automatic::footprint::gaps::Gap;
 use crate::automatic::footprint::snapshot::{Change, Snapshot};
 use crate::automatic::footprint::stores::Session;
 use crate::automatic::footprint::values::{FileNames, file_names};
@@ -71,6 +74,9 @@ pub(super) struct Bench<'s, 'l> {
     pub(super) awaits_late_work: bool,
     watch: Option<Watch>,
     pub(super) seen: Seen,
+    /// The data have not come to rest after a step.
+    pub(super) has_unsettled_step: bool,
+    pub(super) gaps: BTreeSet<Gap>,
 }
 
 /// The commits of a step so far.
@@ -79,6 +85,8 @@ struct Watch {
     commits: Vec<Change>,
     /// Number of the readings.
     readings: usize,
+    /// A server was too busy for a reading.
+    has_missed_commit: bool,
 }
 
 impl<'s, 'l> Bench<'s, 'l> {
@@ -87,7 +95,7 @@ impl<'s, 'l> Bench<'s, 'l> {
         flows: &'s Flows,
         laboratory: &'s mut Laboratory<'l>,
     ) -> Result<Self, String> {
-        let survey = if manifest.compares_data() {
+        let mut survey = if manifest.compares_data() {
             Survey::new(manifest, laboratory)?
         } else {
             Survey::default()
@@ -97,6 +105,8 @@ impl<'s, 'l> Bench<'s, 'l> {
             flows,
             laboratory,
             latest: survey.base.clone(),
+            has_unsettled_step: false,
+            gaps: take(&mut survey.gaps),
             survey,
             conduct: Conduct::default(),
             has_seen_late_work: false,
@@ -289,6 +299,7 @@ impl<'s, 'l> Bench<'s, 'l> {
     /// Makes the current step of a replay, and [settles](Self::settle). Returns its answer, its commits and its change.
     pub(super) fn watched_step(
         &mut self,
+        step: StepId,
         replay: &mut Replay,
         expects_change: bool,
     ) -> Result<Result<(Response, Course, Change), Stuck>, String> {
@@ -299,7 +310,12 @@ impl<'s, 'l> Bench<'s, 'l> {
         }
         self.laboratory.keep_commits(&nodes, true);
         self.survey.has_thawed = false;
-        self.watch = Some(Watch { latest: self.latest.clone(), commits: Vec::new(), readings: 0 });
+        self.watch = Some(Watch {
+            latest: self.latest.clone(),
+            commits: Vec::new(),
+            readings: 0,
+            has_missed_commit: false,
+        });
         let answer = self.step(replay)?;
         let count = self.watch.as_ref().map_or(0, |it| it.commits.len());
         self.settle(expects_change)?;
@@ -308,8 +324,13 @@ impl<'s, 'l> Bench<'s, 'l> {
         let mut with_commits = self.latest.clone();
         with_commits.stores.retain(|_, it| it.has_commits);
         let unseen = with_commits.since(&watch.latest, &self.survey.base).tables;
-        self.conduct.has_gaps |=
-            self.survey.has_thawed || !unseen.is_subset(&self.conduct.restless_tables);
+        if watch.has_missed_commit
+            || self.survey.has_thawed
+            || !unseen.is_subset(&self.conduct.restless_tables)
+        {
+            self.conduct.has_gaps = true;
+            self.gaps.insert(Gap::UnseenCommits(self.flows.describe(step)));
+        }
         watch.add(self.latest.clone(), &self.survey.base);
         watch.commits.iter().for_each(|it| self.conduct.seen.add(it, false));
         let course = Course {
@@ -317,7 +338,10 @@ impl<'s, 'l> Bench<'s, 'l> {
             prompt: watch.commits,
             typed: replay.fresh_values(),
         };
-        Ok(answer.map(|it| (it, course, self.latest.since(&before, &self.survey.base))))
+        let change = self.latest.since(&before, &self.survey.base);
+        let partial = change.partial.difference(&self.conduct.restless_tables);
+        self.gaps.extend(partial.cloned().map(Gap::ManyRows));
+        Ok(answer.map(|it| (it, course, change)))
     }
 
     /// Waits without a request, and returns the changes of that time.
@@ -341,6 +365,7 @@ impl<'s, 'l> Bench<'s, 'l> {
                 break;
             }
             self.has_seen_late_work |= waited >= QUIET;
+            self.has_unsettled_step |= nth + 1 == MOST_PAUSES;
             waited += pause;
         }
         Ok(self.latest.since(&before, &self.survey.base))
@@ -374,7 +399,7 @@ impl Waiting for Bench<'_, '_> {
             match files {
                 Some((node, files)) => self.survey.renew_files(node, &files, &mut snapshot),
                 None => {
-                    self.conduct.has_gaps |=
+                    watch.has_missed_commit |=
                         !self.survey.renew_servers(self.laboratory, &mut snapshot)?
                 }
             }

@@ -9,6 +9,7 @@ use super::edges::Attempted;
 use super::pairs::has_new_text;
 use super::student::Student;
 use super::waiting::Waiting as _;
+use crate::automatic::footprint::gaps::Trial;
 use crate::automatic::footprint::novelties::confirmed;
 use crate::automatic::footprint::values::places_of_texts;
 use crate::flows::detour::{Conflict, Crossing, Fork, Turns};
@@ -46,7 +47,11 @@ impl Student<'_, '_> {
         studied: &mut Studied,
     ) -> Result<(), String> {
         let mut all = Vec::new();
-        for crossing in self.crossings(flow, studied).into_iter().take(MOST_TRIED) {
+        let candidates = self.crossings(flow, studied);
+        let writes = self.writes(flow, studied);
+        let last_writes = &writes[writes.len().saturating_sub(MOST_SECONDS)..];
+        let most = candidates.iter().filter(|it| last_writes.contains(&it.second)).count();
+        for crossing in self.at_most(most.min(MOST_TRIED), (Trial::Crossings, flow), candidates) {
             let mut turns = Vec::new();
             if !self.add_order(flow, (crossing, [1, 0]), studied, &mut turns)?
                 || !self.add_order(flow, (crossing, [0, 1]), studied, &mut turns)?
@@ -61,8 +66,7 @@ impl Student<'_, '_> {
             }
         }
         all.sort_by_key(Conflict::commutes);
-        all.truncate(MOST_KEPT);
-        studied.detours[flow].conflicts = all;
+        studied.detours[flow].conflicts = self.at_most(MOST_KEPT, (Trial::Conflicts, flow), all);
         Ok(())
     }
 
@@ -84,7 +88,7 @@ impl Student<'_, '_> {
                 .any(|it| it.first == first && it.can_overtake && distance <= FARTHEST);
             (is_repeated || can_wait).then_some(Crossing { first, second, is_repeated })
         };
-        let seconds = (0..writes.len()).rev().take(MOST_SECONDS);
+        let seconds = (0..writes.len()).rev();
         let pairs = seconds.flat_map(|later| (0..later).rev().map(move |nth| (nth, later)));
         pairs.filter_map(crossing).collect()
     }

@@ -12,6 +12,7 @@ use super::Studied;
 use super::pages::MOST_WRITES;
 use super::student::Student;
 use crate::automatic::footprint::census::{Column, ONE, Quantity};
+use crate::automatic::footprint::gaps::{Gap, Trial};
 use crate::flows::StepId;
 use crate::flows::detour::{Edge, Limit};
 
@@ -63,7 +64,8 @@ impl Student<'_, '_> {
         let all = self.steps(flow).filter(|it| {
             it.step > 0 && whole.is_some() && (spends(it.step) || studied.footprints.adds_up(*it))
         });
-        for step in Vec::from_iter(all.take(MOST_WRITES)) {
+        let all = all.collect();
+        for step in self.at_most(MOST_WRITES, (Trial::Repetitions, flow), all) {
             if let Some(times @ 1..) = self.successes(step, studied)?
                 && self.successes(step, studied)? == Some(times)
             {
@@ -74,15 +76,18 @@ impl Student<'_, '_> {
     }
 
     /// The number of times that a step of one replay succeeds, if it is then refused.
-    fn successes(&mut self, step: StepId, studied: &Studied) -> Result<Option<u8>, String> {
+    fn successes(&mut self, step: StepId, studied: &mut Studied) -> Result<Option<u8>, String> {
         let Some(mut replay) = self.after(step.flow, step.step)? else { return Ok(None) };
         self.bench.request(&mut replay)?;
         for times in 0..=if studied.footprints.adds_up(step) { MOST_TIMES } else { 1 } {
             match self.step_at_limit(step, &mut replay.clone(), studied)? {
                 Attempted::Success => {}
                 Attempted::Refusal => return Ok(Some(times)),
-                Attempted::Error => break,
+                Attempted::Error => return Ok(None),
             }
+        }
+        if studied.footprints.adds_up(step) {
+            studied.extent.leave_out_high_limit(&self.flows.operation(step));
         }
         Ok(None)
     }
@@ -113,11 +118,29 @@ impl Student<'_, '_> {
         studied: &mut Studied,
     ) -> Result<(), String> {
         let uses = studied.footprints.of_replay(flow);
-        for (used, mut limit) in self.candidates(flow, &uses).into_iter().take(MOST_COLUMNS) {
+        let candidates = self.candidates(flow, &uses);
+        let stocks = uses.iter().filter(|(quantity, used)| quantity.is_sum() && *used < 0);
+        for (stock, _) in stocks {
+            if candidates.iter().all(|(_, limit)| Some(&limit.column) != stock.column()) {
+                studied.extent.leave_out_stock(stock);
+            }
+        }
+        // A lowered limit would fail a check of the user.
+        if self.bench.manifest.has_own_checks() {
+            for (_, Limit { column: Column { table, name }, .. }) in candidates {
+                studied.extent.leave_out_for_own_checks(format!("the last unit of {table}.{name}"));
+            }
+            return Ok(());
+        }
+        for (used, mut limit) in self.at_most(MOST_COLUMNS, (Trial::Limits, flow), candidates) {
+            let amount = Quantity::Sum(limit.column.clone());
             // A quota of 0 often means that there is none.
             let refused = match self.bench.set(&limit, if used < 0 { 0 } else { ONE })? {
                 true => self.refused_step(flow)?,
-                false => continue,
+                false => {
+                    studied.extent.leave_out_stock(&amount);
+                    continue;
+                }
             };
             let enough = if refused.is_some() {
                 self.enough_for_one(flow, &limit, (used, &uses))?
@@ -127,12 +150,14 @@ impl Student<'_, '_> {
             if !self.bench.set(&limit, limit.numbers[1])?
                 || refused.is_some() && self.refused_step(flow)?.is_some()
             {
-                return Err("a limit cannot be restored".to_owned());
+                return Err(format!("the limit in {} cannot be restored", amount.place()));
             }
             if let Some((step, enough)) = refused.zip(enough) {
                 limit.numbers[0] = enough;
                 studied.detours[flow].edges.push((step, Edge::LastUnit(limit.column.clone())));
                 studied.detours[flow].limits.push(limit);
+            } else if refused.is_some() {
+                self.bench.gaps.insert(Gap::UnknownLimit(amount.place()));
             }
         }
         Ok(())

@@ -9,9 +9,11 @@ use stormglass_simulator::{Counters, GapKind};
 
 use super::bench::Bench;
 use crate::Manifest;
-use crate::automatic::footprint::census::{Column, Quantity};
+use crate::automatic::footprint::census::Quantity;
+use crate::automatic::footprint::gaps::Gap;
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::model::{Footprints, Measure, Rule};
+use crate::automatic::footprint::values::Values;
 use crate::flows::{Flows, StepId};
 use crate::gaps::warn;
 
@@ -22,6 +24,7 @@ pub(crate) struct Extent {
     left_out: BTreeMap<String, Reason>,
     /// The reason why the study has found nothing to compare.
     nothing: Option<Nothing>,
+    gaps: BTreeSet<Gap>,
 }
 
 /// The reason why data are not compared.
@@ -32,14 +35,20 @@ pub(super) enum Reason {
     Error(String),
     Forbidden,
     LateWork,
-    Detours,
     SameKey,
     AddsUp,
-    Failed,
     Large,
     Expiring,
     Restless,
     Irregular,
+    Opaque,
+    NewNumbers,
+    Repetitions,
+    LongLists,
+    HighLimit,
+    FixedStock,
+    SlowStep,
+    OwnChecks,
     Bookkeeping,
     AccessLog,
     Optional,
@@ -63,14 +72,20 @@ impl fmt::Display for Reason {
             Reason::Error(text) => text,
             Reason::Forbidden => "the rows cannot be read (for a server, name a login with all rights in `checks.stores`)",
             Reason::LateWork => "the flows have too many writes, or fail when a user leaves halfway",
-            Reason::Detours => "the system has failed while they were tried in turns",
             Reason::SameKey => "all replays send one idempotency key, so only the first call takes effect",
             Reason::AddsUp => "it takes effect again even without faults (`event = true` in its step forbids that)",
-            Reason::Failed => "the application has recorded a failure",
             Reason::Large => "the table is so large that its rows are only counted",
             Reason::Expiring => "the keys expire",
             Reason::Restless => "they change without any request",
             Reason::Irregular => "no count or sum of them changes equally in all replays",
+            Reason::Opaque => "they hold no number, no state and no JSON list",
+            Reason::NewNumbers => "a number in a new row may be an id or a time",
+            Reason::Repetitions => "a repeated step changes the later footprints",
+            Reason::LongLists => "a list may keep only its latest items",
+            Reason::HighLimit => "a dozen requests do not reach it",
+            Reason::FixedStock => "only a seeded amount that PostgreSQL or MySQL lets change can be lowered",
+            Reason::SlowStep => "even a single request is slow",
+            Reason::OwnChecks => "that would change the data of your own checks",
             Reason::Bookkeeping => "they count attempts or hold tokens",
             Reason::AccessLog => "they log each request",
             Reason::Optional => "a request writes them only while a worker is still busy",
@@ -121,25 +136,22 @@ impl Extent {
                 |it: &Measure| it.rule == Rule::Bookkeeping && it.quantity.owner() == owner;
             let name = match quantity {
                 _ if measured().any(|it| it.place() == place) => continue,
-                _ if measured().all(|it| it.owner() != owner) => owner.to_owned(),
+                _ if measured().all(|it| it.owner() != owner)
+                    && changed.contains(&Quantity::Rows(owner.to_owned())) =>
+                {
+                    owner.to_owned()
+                }
                 Quantity::Rows(_) if footprints.measures.iter().any(is_counter) => continue,
                 Quantity::Rows(_) => format!("the rows of {owner}"),
                 _ => place.clone(),
             };
             let is_restless = conduct.restless.iter().any(|it| it.place() == place);
-            left_out.entry(name).or_insert(if is_restless {
-                Reason::Restless
-            } else {
-                Reason::Irregular
+            let is_countable = changed.iter().any(|it| it.place() == place);
+            left_out.entry(name).or_insert(match () {
+                () if is_restless => Reason::Restless,
+                () if is_countable => Reason::Irregular,
+                () => Reason::Opaque,
             });
-        }
-        for measure in footprints.measures.iter().filter(|it| {
-            it.rule == Rule::Bookkeeping || it.rule == Rule::AtLeast && it.quantity.is_sum()
-        }) {
-            left_out.insert(
-                format!("{} after a failed step", measure.quantity.place()),
-                Reason::Bookkeeping,
-            );
         }
         let nothing =
             (footprints.measures.is_empty() && footprints.doubled.is_empty()).then(|| match () {
@@ -147,21 +159,70 @@ impl Extent {
                 () if bench.latest.stores.is_empty() => Nothing::NoDatabase,
                 () => Nothing::NoChange,
             });
-        Extent { compared, left_out, nothing }
+        let large = survey.stores.counted.iter();
+        let large = large.filter(|table| changed.iter().any(|it| it.owner() == *table));
+        let gaps = large.cloned().map(Gap::LargeTable).collect();
+        let mut extent = Extent { compared, left_out, nothing, gaps };
+        footprints.measures.iter().for_each(|measure| extent.leave_out_some_runs(measure));
+        extent
+    }
+
+    /// Notes the runs in which a measure is not compared.
+    fn leave_out_some_runs(&mut self, measure: &Measure) {
+        let runs = [
+            (measure.is_bookkeeping(), "after a failed step", Reason::Bookkeeping),
+            (!measure.bears_repetitions, "after a failed or doubled request", Reason::Repetitions),
+            (measure.is_length, "after many replays", Reason::LongLists),
+        ];
+        for (_, runs, reason) in runs.into_iter().filter(|(applies, ..)| *applies) {
+            self.left_out.insert(format!("{} {runs}", measure.quantity.place()), reason);
+        }
+    }
+
+    /// Notes the columns of compared tables in which steps only add numbers with their new rows.
+    pub(super) fn leave_out_new_numbers(&mut self, trials: &Trials, footprints: &Footprints) {
+        let measured = || footprints.measures.iter().map(|it| &it.quantity);
+        for sum in trials.quantities().into_iter().filter(Quantity::is_sum) {
+            if measured().any(|it| it.owner() == sum.owner()) && measured().all(|it| *it != sum) {
+                self.left_out.entry(sum.place()).or_insert(Reason::NewNumbers);
+            }
+        }
+    }
+
+    pub(super) fn add_gaps(&mut self, gaps: impl Iterator<Item = Gap>) {
+        self.gaps.extend(gaps);
     }
 
     pub(super) fn leave_out_late_work(&mut self) {
         self.left_out.insert("late background work".to_owned(), Reason::LateWork);
     }
 
-    /// Notes that the texts of a column are compared, although no count of them is.
-    pub(super) fn add_texts(&mut self, column: &Column) {
-        let name = Quantity::Filled(column.clone()).place();
-        self.left_out.retain(|own, it| *own != name || !matches!(it, Reason::Irregular));
+    /// Notes that the texts or the sequences of some columns are checked, although no count of them is.
+    pub(super) fn add_values(&mut self, values: &Values) {
+        let texts = values.kept.iter().flatten().map(|(_, column)| column);
+        let balances = values.balances.iter().map(|it| &it.column);
+        let all = texts.chain(&values.serials).chain(balances);
+        let names = BTreeSet::from_iter(all.map(|it| Quantity::Filled(it.clone()).place()));
+        self.left_out.retain(|name, reason| {
+            !names.contains(name)
+                || !matches!(reason, Reason::Irregular | Reason::Opaque | Reason::NewNumbers)
+        });
     }
 
-    pub(super) fn leave_out_detours(&mut self) {
-        self.left_out.insert("some overlaps of steps, and limits".to_owned(), Reason::Detours);
+    pub(super) fn leave_out_high_limit(&mut self, operation: &str) {
+        self.left_out.insert(format!("any limit of {operation}"), Reason::HighLimit);
+    }
+
+    pub(super) fn leave_out_stock(&mut self, stock: &Quantity) {
+        self.left_out.insert(format!("the last unit of {}", stock.place()), Reason::FixedStock);
+    }
+
+    pub(super) fn leave_out_burst(&mut self, operation: &str) {
+        self.left_out.insert(format!("a burst of {operation}"), Reason::SlowStep);
+    }
+
+    pub(crate) fn leave_out_for_own_checks(&mut self, name: String) {
+        self.left_out.insert(name, Reason::OwnChecks);
     }
 
     /// Notes the calls that have repeated an idempotency key, unless each replay has had an effect of its own.
@@ -181,8 +242,9 @@ impl Extent {
         );
     }
 
-    pub(crate) fn leave_out_failed(&mut self, table: &str) {
-        self.left_out.insert(format!("the work for some rows of {table}"), Reason::Failed);
+    pub(crate) fn leave_out_values_beside_accepted(&mut self) {
+        self.left_out
+            .insert("the rows and pages of runs with accepted sums".to_owned(), Reason::Accepted);
     }
 
     pub(crate) fn leave_out_accepted(&mut self, quantity: &Quantity) {
@@ -197,6 +259,7 @@ impl Extent {
 
     /// Adds it to the scope of a run. A campaign that compares nothing fails, unless its manifest expects that.
     pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
+        self.gaps.iter().for_each(|gap| gap.count(counters));
         self.compared
             .iter()
             .for_each(|(name, store)| counters.raise(ScopePart::Compared.of(name, store)));

@@ -9,6 +9,7 @@ use super::bench::QUIET;
 use super::student::{MOST_INTERRUPTIONS, Student};
 use super::waiting::Waiting as _;
 use crate::automatic::footprint::census::Census;
+use crate::automatic::footprint::gaps::Trial;
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::snapshot::Change;
 use crate::flows::{Ledger, StepId};
@@ -25,7 +26,7 @@ impl Student<'_, '_> {
     pub(super) fn after(&mut self, flow: usize, steps: usize) -> Result<Option<Replay>, String> {
         let mut replay = self.replay(flow);
         for _ in 0..steps {
-            if self.bench.step(&mut replay)?.is_err() {
+            if !self.needed_step(flow, &mut replay)? {
                 return Ok(None);
             }
         }
@@ -39,7 +40,8 @@ impl Student<'_, '_> {
         }
         let mut paused = Vec::new();
         for flow in 0..self.flows.listed.len() {
-            for step in self.changes_of(flow).into_iter().rev().skip(1).take(MOST_INTERRUPTIONS) {
+            let steps = self.changes_of(flow).into_iter().rev().skip(1).collect();
+            for step in self.at_most(MOST_INTERRUPTIONS, (Trial::EarlyEnds, flow), steps) {
                 paused.extend(self.after(flow, step.step + 1)?.map(|it| (flow, it)));
             }
         }
@@ -75,7 +77,7 @@ impl Student<'_, '_> {
         }
         let (mut trials, all) =
             (std::mem::take(&mut self.prompt_trials), 0..self.flows.listed.len());
-        self.bench.awaits_late_work = true;
+        (self.bench.awaits_late_work, self.bench.has_unsettled_step) = (true, false);
         self.bench.settle(true)?;
         for flow in all.clone() {
             if !self.with_early_ends(flow, &mut trials)? {
@@ -95,7 +97,7 @@ impl Student<'_, '_> {
         let (mut earlier, mut repetitions) = (Census::default(), Vec::new());
         for step in self.changes_of(flow) {
             let Some(mut replay) = self.after(flow, step.step)? else { return Ok(false) };
-            let Ok((_, course, change)) = self.bench.watched_step(&mut replay, true)? else {
+            let Ok((_, course, change)) = self.bench.watched_step(step, &mut replay, true)? else {
                 return Ok(false);
             };
             self.bench.conduct.add(step, &course);

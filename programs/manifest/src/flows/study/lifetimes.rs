@@ -13,6 +13,7 @@ use super::bookkeeping::Visit;
 use super::student::Student;
 use super::waiting::Waiting as _;
 use crate::automatic::footprint::census::ONE;
+use crate::automatic::footprint::gaps::Trial;
 use crate::flows::StepId;
 use crate::flows::detour::Edge;
 
@@ -80,8 +81,9 @@ impl Student<'_, '_> {
             (0..self.read.len()).filter(|_| !self.in_turns.has_failure()).collect::<Vec<_>>()
         {
             let own = Vec::from_iter(self.visits.iter().filter(|it| it.step.flow == flow));
-            let Some((lifetime, next)) =
-                own.windows(2).find_map(|it| Some((it[0].lifetime()?, it[1].step)))
+            let all =
+                own.windows(2).filter_map(|it| Some((it[0].lifetime()?, it[1].step))).collect();
+            let Some((lifetime, next)) = self.at_most(1, (Trial::Lifetimes, flow), all).pop()
             else {
                 continue;
             };

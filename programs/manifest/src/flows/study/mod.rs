@@ -19,6 +19,7 @@ mod crossings;
 mod diagnosis;
 mod edges;
 mod extent;
+mod identities;
 mod late;
 mod lifetimes;
 mod orders;

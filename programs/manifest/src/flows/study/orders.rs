@@ -7,6 +7,7 @@ use stormglass_flows::{Once, Progress};
 use super::pages::MOST_WRITES;
 use super::student::Student;
 use super::{INTERNAL_ERROR, Studied};
+use crate::automatic::footprint::gaps::Trial;
 use crate::automatic::footprint::values::{flaw_of_page, lost};
 use crate::flows::detour::Order;
 use crate::flows::{Ledger, StepId};
@@ -23,7 +24,7 @@ impl Student<'_, '_> {
                 .filter(|it| replay.at(**it).is_some());
             pairs.extend(next.map(|it| (step, *it)));
             is_reversible |= writes.contains(&step) && replay.is_reversible();
-            if self.bench.step(&mut replay)?.is_err() {
+            if !self.needed_step(flow, &mut replay)? {
                 return Ok(());
             }
         }
@@ -57,7 +58,8 @@ impl Student<'_, '_> {
         let mut reversed = self.replay(flow).reversed();
         studied.detours[flow].is_reversible =
             is_reversible && self.bench.finish(&mut reversed)?.is_none();
-        for pair in pairs.into_iter().rev().take(MOST_WRITES) {
+        pairs.reverse();
+        for pair in self.at_most(MOST_WRITES, (Trial::Orders, flow), pairs) {
             let order = self.exchange(flow, pair, studied)?;
             studied.detours[flow].orders.extend(order);
         }

@@ -9,6 +9,7 @@ use super::bench::QUIET;
 use super::student::Student;
 use super::waiting::Waiting as _;
 use super::{INTERNAL_ERROR, Studied};
+use crate::automatic::footprint::gaps::Trial;
 use crate::automatic::footprint::novelties::Usual;
 use crate::automatic::footprint::serials;
 use crate::automatic::footprint::snapshot::Snapshot;
@@ -140,15 +141,18 @@ impl Student<'_, '_> {
         reads.sort_by_key(|it| {
             (seen.own.get(&it.step).is_none_or(BTreeSet::is_empty), seen.shared.contains(&it.step))
         });
-        let reads = Vec::from_iter(reads.iter().take(MOST_PAGES).map(|it| it.step.step));
-        let writes = &all[all.len().saturating_sub(MOST_WRITES)..];
+        let reads = Vec::from_iter(reads.iter().map(|it| it.step.step));
         if reads.is_empty() || self.in_turns.has_failure() {
             return Ok(());
         }
+        let reads = self.at_most(MOST_PAGES, (Trial::Pages, flow), reads);
+        let latest_first = all.into_iter().rev().collect();
+        let mut writes = self.at_most(MOST_WRITES, (Trial::PagesAfterWrites, flow), latest_first);
+        writes.reverse();
         studied.detours[flow].lasting = self.lasting(StepId { flow, step: reads[0] })?;
         // A message that appears only once is missing from the second reading.
         let [one, other] =
-            [self.sights(flow, (&reads, writes), 1)?, self.sights(flow, (&reads, writes), 2)?];
+            [self.sights(flow, (&reads, &writes), 1)?, self.sights(flow, (&reads, &writes), 2)?];
         let both =
             |key| Some((one.get(&key)? & other.get(&key)?, one.get(&key)? | other.get(&key)?));
         for &(read, write) in one.keys() {
@@ -213,7 +217,7 @@ impl Student<'_, '_> {
     ) -> Result<Sights, String> {
         let (mut replay, mut all) = (self.replay(flow), Sights::new());
         while let Some(step) = replay.step()
-            && self.bench.step(&mut replay)?.is_ok()
+            && self.needed_step(flow, &mut replay)?
         {
             if writes.contains(&step) {
                 self.bench.sleep(QUIET)?;

@@ -9,6 +9,7 @@ use stormglass_flows::{Replay, Sign};
 use super::Studied;
 use super::edges::{Attempted, MOST_TIMES};
 use super::student::Student;
+use crate::automatic::footprint::gaps::Trial;
 use crate::automatic::footprint::novelties::confirmed;
 use crate::automatic::footprint::values::{Place, flaw_of_page};
 use crate::flows::detour::{Fork, Page, Pair};
@@ -46,7 +47,8 @@ impl Student<'_, '_> {
                 && !footprints.adds_up(id(*nth))
         };
         let mut all = Vec::new();
-        for nth in (1..writes.len()).rev().filter(makes_item).take(MOST_STEPS) {
+        let items = (1..writes.len()).rev().filter(makes_item).collect();
+        for nth in self.at_most(MOST_STEPS, (Trial::Pairs, flow), items) {
             // An item begins with the reads before its write, which may fetch a form.
             let [alone, with_earlier] = [1, 2].map(|back| {
                 Some(Fork {

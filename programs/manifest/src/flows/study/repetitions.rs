@@ -7,6 +7,7 @@ use super::pages::MOST_WRITES;
 use super::student::Student;
 use super::waiting::Waiting as _;
 use super::{INTERNAL_ERROR, Studied};
+use crate::automatic::footprint::gaps::Trial;
 use crate::flows::StepId;
 use crate::flows::burst::{SILENCE, SIZE};
 use crate::flows::detour::Breakage;
@@ -36,7 +37,8 @@ impl Student<'_, '_> {
             let is_idempotent = own.method() == "PUT" || own.once().is_some();
             *write < step && (status == INTERNAL_ERROR || is_page && is_idempotent)
         };
-        for write in self.writes(flow, studied).into_iter().filter(is_suspect).take(MOST_WRITES) {
+        let suspects = self.writes(flow, studied).into_iter().filter(is_suspect).collect();
+        for write in self.at_most(MOST_WRITES, (Trial::Resends, flow), suspects) {
             let Some(mut replay) = self.after(flow, write)? else { break };
             self.bench.request(&mut replay)?;
             if self.bench.step(&mut replay.clone())?.is_ok()
@@ -57,7 +59,11 @@ impl Student<'_, '_> {
         studied: &mut Studied,
     ) -> Result<(), String> {
         let (quick, writes) = (self.quick_steps(flow)?, self.writes(flow, studied).into_iter());
-        for write in writes.rev().filter(|it| quick.contains(it)).take(MOST_BURSTS) {
+        let (writes, slow): (Vec<_>, Vec<_>) = writes.rev().partition(|it| quick.contains(it));
+        for step in slow {
+            studied.extent.leave_out_burst(&self.flows.operation(StepId { flow, step }));
+        }
+        for write in self.at_most(MOST_BURSTS, (Trial::Bursts, flow), writes) {
             let Some(mut replay) = self.after(flow, write)? else { break };
             let request = self.bench.request(&mut replay)?;
             if self.bench.is_jammed_by(&request)? {
@@ -75,7 +81,7 @@ impl Student<'_, '_> {
         while let Some(step) = replay.step() {
             self.bench.request(&mut replay)?;
             let began = self.bench.now();
-            if self.bench.step(&mut replay)?.is_err() {
+            if !self.needed_step(flow, &mut replay)? {
                 break;
             }
             all.extend((self.bench.now().since(began) * SIZE * 2 <= SILENCE).then_some(step));

@@ -12,6 +12,7 @@ use super::bench::{Bench, Stuck};
 use super::bookkeeping::Visit;
 use super::survey::has_large_table;
 use super::{Extent, InTurns, Studied};
+use crate::automatic::footprint::gaps::{Gap, Trial};
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::novelties::{Novelty, Usual};
 use crate::automatic::footprint::snapshot::Change;
@@ -107,8 +108,11 @@ impl<'s, 'l> Student<'s, 'l> {
         let late = if has_late_work { self.late_trials()? } else { None };
         let (mut values, logs) = (self.stored_values(&repeated)?, self.access_logs());
         values.kept.iter_mut().for_each(|it| it.retain(|it| !logs.contains(&it.1.table)));
+        let is_unsettled = self.bench.has_unsettled_step && (late.is_some() || !has_late_work);
+        self.bench.gaps.extend(is_unsettled.then_some(Gap::Unsettled));
         // No run sends such requests, so a server that they end is no finding.
-        all().try_for_each(|flow| self.with_refusals(flow)).ok();
+        let refused = all().try_for_each(|flow| self.with_refusals(flow));
+        self.note_end(Trial::Refusals, refused);
 
         let (trials, survey) = (late.as_ref().unwrap_or(&self.trials), &self.bench.survey);
         let mut footprints =
@@ -116,7 +120,8 @@ impl<'s, 'l> Student<'s, 'l> {
         footprints.measures.retain(|it| !logs.contains(it.quantity.owner()));
         let (mut extent, stores) =
             (Extent::of(&self.bench, trials, &footprints), survey.stores.clone());
-        values.kept.iter().flatten().for_each(|it| extent.add_texts(&it.1));
+        extent.leave_out_new_numbers(trials, &footprints);
+        extent.add_values(&values);
         extent.leave_out_access_logs(logs);
         extent.leave_out_repetitions(self.flows, &footprints);
         extent.leave_out_repeated(self.bench.repeated_calls(), trials);
@@ -141,9 +146,10 @@ impl<'s, 'l> Student<'s, 'l> {
             values,
             ..Studied::default()
         };
-        if self.try_detours(&mut studied).is_err() {
-            studied.extent.leave_out_detours();
-        }
+        let tried = self.try_detours(&mut studied);
+        self.note_end(Trial::Detours, tried);
+        let disturbed = self.in_turns.failure.map(|step| Gap::Disturbed(self.flows.describe(step)));
+        studied.extent.add_gaps(take(&mut self.bench.gaps).into_iter().chain(disturbed));
         self.note_idle_writes(&studied);
         let Student { in_turns, doubts, answers, .. } = self;
         Ok(Studied { in_turns: Some(in_turns), doubts, answers, ..studied })
@@ -169,14 +175,50 @@ impl<'s, 'l> Student<'s, 'l> {
         undisturbed.clone().try_for_each(|flow| self.cross_writes(flow, studied))?;
         undisturbed.clone().try_for_each(|flow| self.resend_writes(flow, studied))?;
         // A worker that a delay ends is a finding of the runs.
-        undisturbed.clone().try_for_each(|flow| self.vary_pace(flow, studied)).ok();
+        let paced = undisturbed.clone().try_for_each(|flow| self.vary_pace(flow, studied));
+        self.note_end(Trial::Paces, paced);
         // All rows of a lowered column end with one number, so no later trial may measure amounts.
         self.bench.awaits_late_work = false;
-        let may_change_data = !self.bench.manifest.has_own_checks();
-        all.filter(|_| may_change_data).try_for_each(|flow| self.lower_limits(flow, studied))?;
+        all.into_iter().try_for_each(|flow| self.lower_limits(flow, studied))?;
         // A server that a burst ends is no finding.
-        undisturbed.into_iter().try_for_each(|flow| self.flood_writes(flow, studied)).ok();
+        let flooded = undisturbed.into_iter().try_for_each(|flow| self.flood_writes(flow, studied));
+        self.note_end(Trial::Bursts, flooded);
         Ok(())
+    }
+
+    /// Notes the error that has ended some trials.
+    fn note_end(&mut self, trials: Trial, result: Result<(), String>) {
+        self.bench.gaps.extend(result.err().map(|error| Gap::ended(trials, &error)));
+    }
+
+    /// The first candidates for the trials of a flow. Notes a gap if there are more.
+    pub(super) fn at_most<T>(
+        &mut self,
+        most: usize,
+        (trials, flow): (Trial, usize),
+        mut candidates: Vec<T>,
+    ) -> Vec<T> {
+        if candidates.len() > most {
+            let flow = self.flows.listed[flow].name().to_owned();
+            self.bench.gaps.insert(Gap::Capped {
+                trials,
+                flow,
+                tried: most,
+                all: candidates.len(),
+            });
+            candidates.truncate(most);
+        }
+        candidates
+    }
+
+    /// Makes the current step of a replay, on which further trials depend. Returns false, and notes a gap, if it fails.
+    pub(super) fn needed_step(&mut self, flow: usize, replay: &mut Replay) -> Result<bool, String> {
+        let step = replay.step().map(|step| StepId { flow, step });
+        let has_succeeded = self.bench.step(replay)?.is_ok();
+        if let Some(step) = step.filter(|_| !has_succeeded && !self.in_turns.has_failure()) {
+            self.bench.gaps.insert(Gap::Unrepeatable(self.flows.describe(step)));
+        }
+        Ok(has_succeeded)
     }
 
     /// The novelties of a trial with these steps. There are none if a job follows, since it may take both items at once.
@@ -258,7 +300,7 @@ impl<'s, 'l> Student<'s, 'l> {
         for step in self.steps(flow) {
             let (mut request, is_write) = (self.bench.request(&mut replay)?, !self.is_read(step));
             let (time, key) = (self.bench.unix_time(), replay.unique_key());
-            let mut watched = self.bench.watched_step(&mut replay, is_write)?;
+            let mut watched = self.bench.watched_step(step, &mut replay, is_write)?;
             // A hold or a token may have expired during the pauses.
             if watched.is_err()
                 && let Some(mut quick) = self.after(flow, step.step)?
@@ -266,7 +308,7 @@ impl<'s, 'l> Student<'s, 'l> {
                 (request, replay) = (self.bench.request(&mut quick)?, quick);
                 self.bench.has_seen_late_work = true;
                 self.bench.measure()?;
-                watched = self.bench.watched_step(&mut replay, is_write)?;
+                watched = self.bench.watched_step(step, &mut replay, is_write)?;
             }
             let (response, course, change) =
                 watched.map_err(|stuck| self.account_of_later(step, &replay, stuck))?;
@@ -375,6 +417,10 @@ impl<'s, 'l> Student<'s, 'l> {
             if slow.iter().all(|(_, it)| it.step().is_none()) {
                 break;
             }
+        }
+        for (flow, _) in slow.iter().filter(|(_, replay)| replay.step().is_some()) {
+            let writes = self.steps(*flow).filter(|step| !self.is_read(*step)).collect();
+            self.at_most(MOST_INTERRUPTIONS, (Trial::Interruptions, *flow), writes);
         }
         Ok(())
     }

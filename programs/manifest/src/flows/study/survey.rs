@@ -10,8 +10,10 @@ use stormglass_process::internal::Laboratory;
 use stormglass_stores::{Address, Contents, Error, Kind, MAX_ROWS, Read};
 
 use super::extent::Reason;
+use super::identities::{Found, is_read_elsewhere};
 use super::waiting::Waiting as _;
 use crate::Manifest;
+use crate::automatic::footprint::gaps::Gap;
 use crate::automatic::footprint::snapshot::Snapshot;
 use crate::automatic::footprint::stores::{Session, Stores, Unread, sqlite, sqlite_paths};
 use crate::manifest::Role;
@@ -36,8 +38,9 @@ pub(super) struct Survey {
     pub(super) unread: BTreeMap<String, Reason>,
     /// The other nodes have gone on during a reading, as they must if the server is a proxy.
     pub(super) has_thawed: bool,
+    pub(super) gaps: BTreeSet<Gap>,
     longest_hold: Duration,
-    logins: Vec<Address>,
+    pub(super) logins: Vec<Address>,
     outside: Option<NodeId>,
     /// The name and the first files of each server. A database of SQLite shows only once it is written.
     first_files: Vec<(NodeId, String, Files)>,
@@ -95,10 +98,11 @@ impl Survey {
         for address in self.stores.addresses(&self.logins) {
             match self.read(laboratory, &address, TRIES.0)? {
                 Ok(Read::Contents(contents)) => snapshot.add_server(&address, contents),
-                Ok(Read::Databases(_)) => unreachable!("the address names a database"),
+                Ok(_) => unreachable!("the address names a database"),
                 Err(error) => return Err(unreadable(&address.to_string(), &error)),
             }
         }
+        self.stores.count_once(&mut snapshot, &self.logins);
         Ok(snapshot)
     }
 
@@ -114,6 +118,7 @@ impl Survey {
             };
             snapshot.add_server(&address, contents);
         }
+        self.stores.count_once(snapshot, &self.logins);
         Ok(true)
     }
 
@@ -188,6 +193,7 @@ impl Survey {
         let replicas = manifest.replicas.keys().map(|it| manifest.host(*it));
         let replicas = Vec::from_iter(replicas.map(|it| laboratory.kernel().look_up(&it)));
         let (logins, mut seen, mut first) = (self.logins.clone(), BTreeSet::new(), 0);
+        let (mut found, mut unread) = (Vec::new(), Vec::new());
         for group in logins
             .chunk_by(|one, next| !is_listed && (&one.host, one.port) == (&next.host, next.port))
         {
@@ -206,10 +212,13 @@ impl Survey {
                         if !is_named
                             && contents == Contents::default()
                             && address.database == "postgres" => {}
-                    Ok(contents) => {
-                        self.base.add_server(&address, contents);
-                        self.stores.servers.push((position, address.database));
-                    }
+                    Ok(contents) => found.push(Found {
+                        login: position,
+                        address,
+                        contents,
+                        identity: None,
+                        is_proxy: false,
+                    }),
                     Err(error) if is_listed && is_named => {
                         return Err(format!(
                             "{address}: {error}; correct its URL in `checks.stores`"
@@ -217,16 +226,17 @@ impl Survey {
                     }
                     Err(Unread::Unreachable) if is_named => {}
                     Err(Unread::Server(Error::Refused(text))) => {
-                        _ = self.unread.insert(address.to_string(), Reason::Refused(text))
+                        unread.push((address, Reason::Refused(text)))
                     }
-                    Err(error) => {
-                        _ = self
-                            .unread
-                            .insert(address.to_string(), Reason::Error(error.to_string()))
-                    }
+                    Err(error) => unread.push((address, Reason::Error(error.to_string()))),
                 }
             }
         }
+        self.identify(laboratory, &mut found)?;
+        unread.retain(|(address, _)| !is_read_elsewhere(address, &found));
+        self.unread
+            .extend(unread.into_iter().map(|(address, reason)| (address.to_string(), reason)));
+        self.keep_distinct(found);
         Ok(())
     }
 
@@ -237,8 +247,7 @@ impl Survey {
         positions: Range<usize>,
     ) -> Result<Readings, String> {
         let (mut best, mut existing) = (Readings::new(), BTreeSet::new());
-        let rank =
-            |it: &Result<Contents, _>| it.as_ref().ok().map(|it| it.tables.len() + it.counts.len());
+        let rank = |it: &Result<Contents, _>| it.as_ref().ok().map(Contents::table_count);
         for position in positions {
             let login = self.logins[position].clone();
             let mut databases = vec![login.database.clone()];
@@ -260,6 +269,7 @@ impl Survey {
                     }
                     Ok(Read::Databases(names)) => Err(names),
                     Ok(Read::Contents(contents)) => Ok(Ok(contents)),
+                    Ok(Read::Identity(_)) => unreachable!("the reader asks for data"),
                     Err(error) => Ok(Err(error)),
                 };
                 match reading {
@@ -320,18 +330,27 @@ impl Survey {
         }
     }
 
-    /// Reads a server while the other nodes wait.
     fn read_once(
         &mut self,
         laboratory: &mut Laboratory<'_>,
         address: &Address,
     ) -> Result<Result<Read, Unread>, String> {
-        let deadline = laboratory.now() + TIMEOUT;
         let mut session = match Session::open(address, &self.stores.counted, laboratory.kernel()) {
             Ok(session) => session,
             Err(error) => return Ok(Err(error)),
         };
-        let thaws = laboratory.now() + self.longest_hold;
+        let result = self.finish(laboratory, &mut session)?;
+        session.close(laboratory.kernel());
+        Ok(result)
+    }
+
+    /// Waits for the result of a session, while the other nodes wait.
+    pub(super) fn finish(
+        &mut self,
+        laboratory: &mut Laboratory<'_>,
+        session: &mut Session,
+    ) -> Result<Result<Read, Unread>, String> {
+        let (deadline, thaws) = (laboratory.now() + TIMEOUT, laboratory.now() + self.longest_hold);
         laboratory.hold_packets();
         let result = loop {
             match session.advance(laboratory.kernel()).transpose() {
@@ -345,7 +364,6 @@ impl Survey {
             }
         };
         laboratory.release_packets();
-        session.close(laboratory.kernel());
         Ok(result)
     }
 }

@@ -9,6 +9,8 @@ use stormglass_machine::Time;
 
 use super::{Checker, FIRST_PAUSE, SHORTEST_PAUSE, STALE, Task};
 use crate::automatic::footprint::detours::Outcome;
+use crate::automatic::footprint::finding::Finding;
+use crate::automatic::footprint::gaps::Gap;
 use crate::automatic::footprint::outcomes::Totals;
 use crate::automatic::footprint::round::Round;
 use crate::flows::Ledger;
@@ -46,23 +48,33 @@ impl Checker {
                 (self.task, self.begins) = (Task::Returns(now), now + FIRST_PAUSE);
             }
             Task::Awaits(it) if now < it.until => self.begins = now + SHORTEST_PAUSE,
-            Task::Awaits(_) => self.end_comeback(),
+            Task::Awaits(_) => self.give_up_comeback(),
             _ => {}
         }
     }
 
     /// Ends a round that has repeated the step. The user tries again while the step is blocked.
     pub(super) fn end_return(&mut self, round: Result<Round, String>, began: Time, now: Time) {
-        let Ok(round) = round else { return self.end_comeback() };
+        let Some(round) = round.ok().filter(|it| it.unanswered.is_empty()) else {
+            return self.give_up_comeback();
+        };
         let (totals, base) =
             (Totals::of(&round.snapshot, &self.studied.footprints), &self.notes.snapshots[0]);
         let outcome = Outcome::new((&self.flows, &self.read), &self.studied, base, &round, &totals);
         match outcome.of_return() {
             Some(it) if self.automatic.accepts(&it.name) => self.notes.accepted.push(it.name),
+            Some(Finding { excuse: Some(excuse), .. }) => self.notes.excuses.push(excuse),
             Some(_) if !self.plan_round(began..began + STALE, now) => return,
             Some(it) => (self.notes.finding, self.notes.snapshots[1]) = (Some(it), round.snapshot),
             None => {}
         }
+        self.end_comeback();
+    }
+
+    fn give_up_comeback(&mut self) {
+        self.notes
+            .gaps
+            .extend(self.dead_end.map(|step| Gap::NoComeback(self.flows.describe(step))));
         self.end_comeback();
     }
 

@@ -4,6 +4,7 @@ mod comeback;
 mod comparison;
 
 use std::any::Any;
+use std::collections::BTreeSet;
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -15,19 +16,23 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_outside::Effect;
 use stormglass_process::internal::{Agent, Exchange, Peers};
+use stormglass_simulator::Counters;
 use stormglass_stores::Address;
 
 use self::comeback::Awaited;
+use self::comparison::Comparison;
 use super::census::Quantity;
 use super::detours::reads_of;
+use super::excuses::Excuse;
 use super::finding::Finding;
+use super::gaps::Gap;
 use super::round::Round;
 use super::snapshot::Snapshot;
 use super::values::file_names;
 use crate::Manifest;
 use crate::automatic::{Automatic, broad};
 use crate::flows::study::{Extent, LATE, Studied};
-use crate::flows::{Flows, Ledger};
+use crate::flows::{Flows, Ledger, StepId};
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
@@ -48,9 +53,14 @@ const LEAD: Duration = Duration::from_secs(1);
 /// The results of the checker, for the [ghost state](crate::checkers::Checkers).
 #[derive(Default)]
 pub(crate) struct Notes {
-    pub(crate) finding: Option<Finding>,
+    finding: Option<Finding>,
+    /// A finding whose excuse [needs a fault](Excuse::needs_fault).
+    unfounded: Option<Finding>,
     /// The missing work of answered steps that a recorded failure excuses, although no request has failed.
-    pub(crate) excused: Option<Finding>,
+    excused: Option<Finding>,
+    /// The excuses and the gaps of the last round.
+    excuses: Vec<Excuse>,
+    gaps: BTreeSet<Gap>,
     /// A user who has left will come back, so the run must go on.
     pub(crate) awaits_comeback: bool,
     /// An outside call that has recurred although its caller has got the first answer.
@@ -66,6 +76,22 @@ pub(crate) struct Notes {
     pub(crate) with_sqlite: Vec<NodeId>,
     /// The data before the first request, and those that the finding is about.
     pub(crate) snapshots: [Snapshot; 2],
+}
+
+impl Notes {
+    /// The finding of a run. A run `is_calm` if it has had no fault but a stall, and `is_brief` if that was short and has met one user.
+    pub(crate) fn finding(&self, is_calm: bool, is_brief: bool) -> Option<&Finding> {
+        let unfounded = self.unfounded.as_ref().filter(|_| is_calm);
+        self.finding.as_ref().or(unfounded).or(self.excused.as_ref().filter(|_| is_brief))
+    }
+
+    /// Adds the gaps of a run to its scope, and the excuses that have let it pass.
+    pub(crate) fn count(&self, is_calm: bool, is_brief: bool, counters: &mut Counters) {
+        self.gaps.iter().for_each(|gap| gap.count(counters));
+        if self.finding(is_calm, is_brief).is_none() {
+            self.excuses.iter().for_each(|excuse| excuse.count(counters));
+        }
+    }
 }
 
 pub(crate) struct Checker {
@@ -87,6 +113,8 @@ pub(crate) struct Checker {
     task: Task,
     /// A command of the manifest judges the data, too, so no user may come back.
     has_own_checks: bool,
+    /// The step at which a user has left who will come back.
+    dead_end: Option<StepId>,
     begins: Time,
     round: Option<Result<Round, String>>,
 }
@@ -127,6 +155,7 @@ impl Checker {
             check: None,
             task: Task::Starts,
             has_own_checks: manifest.has_own_checks(),
+            dead_end: None,
             begins: Time::ZERO,
             round: None,
         }
@@ -169,7 +198,9 @@ impl Checker {
     /// Ends a round. Returns the answer of the check, or plans the next round.
     fn conclude(&mut self, round: Result<Round, String>, began: Time, now: Time) -> Option<Answer> {
         let compared = round.map(|round| (self.compare(&round), round.snapshot));
-        let flaw = compared.as_ref().ok().and_then(|((it, _), _)| Flaw::of(&it.as_ref()?.name));
+        let first =
+            compared.as_ref().ok().and_then(|(it, _)| it.findings.first().or(it.open.first()));
+        let flaw = first.and_then(|it| Flaw::of(&it.name));
         let end = began
             + match flaw {
                 Some(Flaw::Foreign | Flaw::Expiry | Flaw::Repetition | Flaw::Jam) => Duration::ZERO,
@@ -178,17 +209,44 @@ impl Checker {
             };
         let is_last = self.plan_round(began..end, now);
         match compared {
-            Ok(((None, is_final), _)) if is_final || is_last => Some(Answer::Done),
-            Ok(((Some(finding), _), snapshot)) if is_last => {
-                let answer = Answer::Objection(Text(broad(&finding.name).to_owned()));
-                (self.notes.finding, self.notes.snapshots[1]) = (Some(finding), snapshot);
-                Some(answer)
+            Ok((comparison, snapshot)) if is_last || comparison.is_final() => {
+                Some(self.note(comparison, snapshot))
             }
             Err(problem) if is_last => {
                 self.notes.unread = Some(problem.clone());
                 Some(Answer::Unknown(Text(problem)))
             }
             _ => None,
+        }
+    }
+
+    /// Keeps the results of the last round, and returns the answer of the check.
+    fn note(&mut self, comparison: Comparison, snapshot: Snapshot) -> Answer {
+        let Comparison { findings, open, excused, excuses, gaps, accepted, copy, dead_end, .. } =
+            comparison;
+        let notes = &mut self.notes;
+        let needs_fault = |it: &Finding| it.excuse.as_ref().is_some_and(|it| it.needs_fault);
+        notes.finding = findings.into_iter().next();
+        notes.unfounded = open.into_iter().find(needs_fault);
+        (notes.excused, notes.excuses, notes.gaps, notes.copy) = (excused, excuses, gaps, copy);
+        notes.accepted.extend(accepted);
+        if notes.finding(true, true).is_some() {
+            notes.snapshots[1] = snapshot;
+        }
+        if comparison.has_accepted_sums {
+            notes.extent.leave_out_values_beside_accepted();
+        }
+        if let Some(step) = dead_end.filter(|_| self.has_own_checks) {
+            notes.extent.leave_out_for_own_checks(format!(
+                "a late retry of {}",
+                self.flows.operation(step)
+            ));
+        }
+        self.dead_end = dead_end.filter(|_| !self.has_own_checks);
+        notes.awaits_comeback = self.dead_end.is_some();
+        match &notes.finding {
+            Some(finding) => Answer::Objection(Text(broad(&finding.name).to_owned())),
+            None => Answer::Done,
         }
     }
 }
@@ -277,7 +335,12 @@ impl Agent<Request, Answer> for Checker {
         let is_late = now >= self.begins + TIMEOUT;
         match (
             round.and_then(|mut it| {
-                Ok((it.advance(kernel, &self.studied.stores.counted, is_late)?, it))
+                let stores = &self.studied.stores;
+                let is_complete = it.advance(kernel, &stores.counted, is_late)?;
+                if is_complete {
+                    stores.count_once(&mut it.snapshot, &self.logins);
+                }
+                Ok((is_complete, it))
             }),
             self.task,
         ) {

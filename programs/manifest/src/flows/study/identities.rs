@@ -1,0 +1,104 @@
+//! Finds the addresses that lead to one database, such as those of a server and of its pooler.
+//!
+//! Two databases may have equal contents, so each server is asked for its identity.
+
+use stormglass_process::internal::Laboratory;
+use stormglass_stores::{Address, Contents, Identity, Read};
+
+use super::survey::Survey;
+use crate::automatic::footprint::gaps::Gap;
+use crate::automatic::footprint::stores::{Server, Session};
+
+/// A successful reading of a database.
+pub(super) struct Found {
+    /// The position of its login.
+    pub(super) login: usize,
+    pub(super) address: Address,
+    pub(super) contents: Contents,
+    /// `None` if it was not asked for, or if the server does not tell.
+    pub(super) identity: Option<Identity>,
+    /// The server has needed another node for its answer.
+    pub(super) is_proxy: bool,
+}
+
+impl Found {
+    /// True if it has all tables of another reading, and will have those that appear later.
+    fn covers(&self, other: &Found) -> bool {
+        let both = self.identity.as_ref().zip(other.identity.as_ref());
+        let Some((own, its)) = both.filter(|(own, its)| own.overlaps(its)) else { return false };
+        let mut rest = other.contents.clone();
+        rest.remove_shared(its, (&self.contents, own));
+        let is_as_wide = own.database.is_empty() || !its.database.is_empty();
+        // Another user may have the rights to other tables.
+        let has_its_rights =
+            self.address.user == other.address.user || other.contents.table_count() > 0;
+        is_as_wide && has_its_rights && rest.table_count() == 0
+    }
+
+    fn is_at(&self, address: &Address) -> bool {
+        (&self.address.host, self.address.port) == (&address.host, address.port)
+    }
+}
+
+/// True if a database that cannot be read at an address is read at another address of the same server.
+pub(super) fn is_read_elsewhere(address: &Address, all: &[Found]) -> bool {
+    let at_address = all.iter().filter(|it| it.is_at(address));
+    let mut servers = at_address.filter_map(|it| Some(it.identity.as_ref()?.server.clone()));
+    servers.next().is_some_and(|server| {
+        let wanted = Identity { server, database: address.database.clone() };
+        all.iter().any(|it| it.identity.as_ref() == Some(&wanted))
+    })
+}
+
+impl Survey {
+    /// Asks the servers for their identities, if there are several addresses of their kind.
+    pub(super) fn identify(
+        &mut self,
+        laboratory: &mut Laboratory<'_>,
+        all: &mut [Found],
+    ) -> Result<(), String> {
+        let kinds = Vec::from_iter(all.iter().map(|it| it.address.kind));
+        // PostgreSQL knows a server by the locks of the earlier sessions, so all sessions stay open.
+        let mut sessions = Vec::new();
+        for (number, found) in all.iter_mut().enumerate() {
+            if kinds.iter().filter(|kind| **kind == found.address.kind).count() > 1
+                && let Ok(mut session) =
+                    Session::identifying(&found.address, number, laboratory.kernel())
+            {
+                self.has_thawed = false;
+                if let Ok(Read::Identity(identity)) = self.finish(laboratory, &mut session)? {
+                    found.identity = Some(identity);
+                }
+                found.is_proxy = self.has_thawed;
+                sessions.push(session);
+            }
+        }
+        sessions.into_iter().for_each(|session| session.close(laboratory.kernel()));
+        Ok(())
+    }
+
+    /// Keeps the readings that add any table. A direct address comes first, since only there can the study see each commit.
+    pub(super) fn keep_distinct(&mut self, mut all: Vec<Found>) {
+        all.sort_by_key(|it| it.is_proxy);
+        let mut kept = Vec::<Found>::new();
+        for found in all {
+            if kept.iter().any(|it| it.covers(&found)) {
+                continue;
+            }
+            let may_be_copy = |other: &Found| {
+                (found.identity.is_none() || other.identity.is_none())
+                    && other.address.kind == found.address.kind
+                    && other.contents == found.contents
+            };
+            if found.contents.table_count() > 0 && kept.iter().any(may_be_copy) {
+                self.gaps.insert(Gap::Unidentified(found.address.to_string()));
+            }
+            kept.push(found);
+        }
+        for Found { login, address, contents, identity, .. } in kept {
+            self.base.add_server(&address, contents);
+            self.stores.servers.push(Server::new(login, address.database, identity));
+        }
+        self.stores.count_once(&mut self.base, &self.logins);
+    }
+}
