@@ -172,6 +172,9 @@ pub struct Claim {
     pub name: String,
     /// Number of its commits in SQL databases.
     pub commits: u64,
+    /// Number of its statements whose inner commits get no faults.
+    #[serde(default)]
+    pub unfaulted: u64,
     /// Number of its writes to other stores, such as Redis.
     pub writes: u64,
     /// Number of its calls to the outside world.

@@ -66,6 +66,7 @@ impl Report {
             calls,
             files,
             shared,
+            unfaulted,
             resets,
             errors,
             crashes,
@@ -100,6 +101,10 @@ impl Report {
             (1.., ..) => format!("{subject} {fail} in {}", counted(failing, "run")),
             (_, 1.., _) => format!("{subject} {need} up to {} more", counted(left, "run")),
             _ if !is_listed => format!("`{name}` may have further effects"),
+            _ if unfaulted > 0 => {
+                let statements = counted(unfaulted, "statement");
+                format!("no fault separates the commits inside {statements} of `{name}`")
+            }
             (.., Some(faults)) => format!("{subject} {survive} {faults}"),
             (.., None) => format!("no allowed fault fits `{name}`"),
         };

@@ -64,12 +64,13 @@ impl SweptPart {
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
     /// The figures of each of its types of requests. The name of the type follows `of`.
-    pub(crate) const OF_REQUEST: [&str; 12] = [
+    pub(crate) const OF_REQUEST: [&str; 13] = [
         "commits",
         "writes",
         "outside calls",
         "files",
         "shared steps",
+        "unfaulted statements",
         "resets",
         "errors",
         "crashes",
@@ -94,7 +95,7 @@ impl SweptPart {
                 self.skipped.contains(&Some(it.request)).into(),
             );
             let (effects, faults) = (
-                [it.commits, it.writes, it.calls, it.files, it.shared],
+                [it.commits, it.writes, it.calls, it.files, it.shared, it.unfaulted],
                 [it.resets, it.errors, it.crashes, it.races],
             );
             names.into_iter().zip(effects.into_iter().chain(faults).chain([left, failing, skips]))

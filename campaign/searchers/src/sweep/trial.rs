@@ -23,7 +23,7 @@ const RECOVERY: Duration = Duration::from_secs(2);
 /// The time after the fault phase in which the steps of flows are still listed. It covers a job that runs once a minute.
 const LATE_WORK: Duration = Duration::from_secs(65);
 /// Of equal steps, so many of the first ones are listed, and the last one.
-const FIRST_PASSES: u32 = 256;
+pub(super) const FIRST_PASSES: u32 = 256;
 /// The times at which each client adds a request to a [backlog](Sequel::Backlog), in percent of its length. The first requests
 /// time out, and the last ones meet the late answers.
 const BACKLOG: [u32; 4] = [0, 0, 99, 99];

@@ -1,4 +1,7 @@
 //! The built-in functions of PostgreSQL and MySQL. Any other function may write.
+//!
+//! An application may define a function with one of these names, too. So a read is only a first guess, and the sweep takes each
+//! statement for a commit for which its server syncs.
 
 use super::{Dialect, tables};
 use crate::work::{Access, Level, channel};
@@ -36,19 +39,10 @@ fn is_advisory(name: &str) -> bool {
 }
 
 pub(super) fn changes_nothing(name: &str) -> bool {
-    let has_ends = |start, end| name.starts_with(start) && name.ends_with(end);
     NAMES.split(' ').any(|known| known == name)
-        || PREFIXES.split(' ').any(|prefix| name.starts_with(prefix))
-        || has_ends("pg_", "_is_visible")
-        || has_ends("pg_", "_size")
-        || has_ends("has_", "_privilege")
 }
 
-/// The families of functions that change no data.
-const PREFIXES: &str = "array_ information_schema._pg_ json_ jsonb_ pg_current_ pg_get_ pg_is_ pg_last_ \
-    pg_stat_get_ regexp_ regr_ st_ to_reg ts_ txid_ uuid_generate_";
-
-/// The other functions that change no data. Some keywords look like functions to the parser.
+/// The functions that change no data. Some keywords look like functions to the parser.
 const NAMES: &str = "\
     all any array coalesce exists greatest grouping if ifnull interval isnull least nullif num_nonnulls num_nulls \
     row some value values default \
@@ -85,4 +79,29 @@ const NAMES: &str = "\
     obj_description pg_backend_pid pg_blocking_pids pg_client_encoding pg_encoding_to_char pg_has_role \
     pg_listening_channels pg_my_temp_schema pg_options_to_table pg_partition_ancestors pg_postmaster_start_time \
     pg_relation_is_publishable pg_size_pretty pg_sleep pg_tablespace_location pg_typeof pg_wal_lsn_diff row_count \
-    schema session_user set_config shobj_description sleep system_user user version";
+    schema session_user set_config shobj_description sleep system_user user version \
+    array_agg array_append array_cat array_dims array_fill array_length array_lower array_ndims array_position \
+    array_positions array_prepend array_remove array_replace array_to_json array_to_string array_upper \
+    json_agg json_array json_array_append json_array_elements json_array_elements_text json_array_insert \
+    json_array_length json_arrayagg json_build_array json_build_object json_contains json_contains_path json_each \
+    json_each_text json_exists json_extract json_extract_path json_extract_path_text json_insert json_keys \
+    json_length json_merge_patch json_merge_preserve json_object json_object_agg json_object_keys json_objectagg \
+    json_overlaps json_populate_record json_populate_recordset json_query json_quote json_remove json_replace \
+    json_search json_set json_strip_nulls json_to_record json_to_recordset json_type json_typeof json_unquote \
+    json_valid json_value \
+    jsonb_agg jsonb_array_elements jsonb_array_elements_text jsonb_array_length jsonb_build_array \
+    jsonb_build_object jsonb_each jsonb_each_text jsonb_exists jsonb_extract_path jsonb_extract_path_text \
+    jsonb_insert jsonb_object jsonb_object_agg jsonb_object_keys jsonb_path_exists jsonb_path_match jsonb_path_query \
+    jsonb_path_query_array jsonb_path_query_first jsonb_populate_record jsonb_populate_recordset jsonb_pretty \
+    jsonb_set jsonb_strip_nulls jsonb_to_record jsonb_to_recordset jsonb_typeof \
+    regexp_count regexp_instr regexp_like regexp_match regexp_matches regexp_replace regexp_split_to_array \
+    regexp_split_to_table regexp_substr ts_headline ts_rank ts_rank_cd uuid_generate_v1 uuid_generate_v4 \
+    uuid_generate_v5 \
+    st_area st_asbinary st_asewkb st_asgeojson st_astext st_contains st_distance st_distance_sphere st_dwithin \
+    st_geomfromtext st_intersects st_makepoint st_point st_setsrid st_transform st_within st_x st_y \
+    has_column_privilege has_database_privilege has_schema_privilege has_table_privilege \
+    information_schema._pg_expandarray pg_column_size pg_current_wal_lsn pg_current_xact_id pg_database_size \
+    pg_function_is_visible pg_get_constraintdef pg_get_expr pg_get_indexdef pg_get_serial_sequence \
+    pg_get_userbyid pg_get_viewdef pg_is_in_recovery pg_last_wal_receive_lsn pg_last_wal_replay_lsn \
+    pg_last_xact_replay_timestamp pg_relation_size pg_table_is_visible pg_table_size pg_total_relation_size \
+    pg_type_is_visible to_regclass to_regnamespace to_regproc to_regtype txid_current";

@@ -54,7 +54,10 @@ fn statements_of_postgres_have_their_tables() {
         Durable writes a <= ALTER TABLE a ADD COLUMN x varchar(9) NULL
         Durable writes a b <= DROP TABLE IF EXISTS a, b CASCADE
         Durable writes a <= TRUNCATE a RESTART IDENTITY
+        Nothing reads a <= SELECT json_agg(x), array_agg(y), jsonb_build_object('z', z) FROM a
         Unknown <= SELECT transfer(1, 2)
+        Unknown <= SELECT json_add_order(1)
+        Unknown <= SELECT st_book(1), array_store(2), ts_touch(3)
         Unknown <= SELECT * FROM jobs.take()
         Unknown reads a <= SELECT process(id) FROM a
         Unknown <= SELECT * INTO b FROM a

@@ -260,6 +260,10 @@ impl<'a> Analysis<'a> {
             }
             _ if self.has_undone_commit() => SYNC_SQLITE,
             _ if is_surplus => "Make the work idempotent, for example with a unique key.",
+            // The writes of a stored function or procedure are not visible on its connection.
+            Harm::HalfDone if work.saved.is_empty() && work.skipped.is_empty() => {
+                "Put the writes of this request into one transaction."
+            }
             _ => "Answer only when the work is durable, and let a retry finish it.",
         }
     }

@@ -5,7 +5,7 @@
 
 use stormglass_simulator::internal::steps::{Action, Protocol, Step, StepFault, Way};
 
-use super::trace::{Kind, share_input};
+use super::trace::{Item, Kind, share_input};
 use super::uses::Use;
 use crate::sweep::faults::fitting;
 
@@ -27,6 +27,19 @@ impl Use<'_> {
             Some(hold) => vec![kill, StepFault { lasts: kill.lasts, ..hold }],
             None => vec![self.fault(Some(commit), Way::PowerFailure)?],
         })
+    }
+
+    /// True for a later commit of an input if kills are allowed, but none of the faults that replace them.
+    pub(super) fn is_inseparable(&self, commit: &Item) -> bool {
+        let (step, position) = (self.step(commit), Some(commit.position));
+        commit.kind == Kind::EmbeddedCommit
+            && step.object.ends_with("-wal")
+            && self.commits_beside(step).first() != Some(&commit.position)
+            && self.fault(position, Way::Kill).is_some()
+            && self
+                .hold_before(commit.position)
+                .or(self.fault(position, Way::PowerFailure))
+                .is_none()
     }
 
     /// The hold before the write of a commit. The list has the last write of each input, from which this counts back.

@@ -19,7 +19,8 @@ use crate::sweep::waves::Targets;
 #[derive(Default)]
 pub(super) struct Links {
     broken: BTreeSet<(NodeId, NodeId)>,
-    timeouts: BTreeSet<(NodeId, NodeId, u32)>,
+    /// A request that causes an effect counts by itself, so it has its key.
+    timeouts: BTreeSet<(NodeId, NodeId, u32, Option<u64>)>,
 }
 
 impl Links {
@@ -30,8 +31,11 @@ impl Links {
                 it.kind.is_effect() && used.step(it).request == used.step(request).request
             })
         };
-        let matters =
-            |it: &&Item| it.kind.is_effect() || it.kind == Kind::Request && has_effects(it);
+        let matters = |it: &&Item| {
+            it.kind.is_effect()
+                || used.causes.contains_key(&it.position)
+                || it.kind == Kind::Request && has_effects(it)
+        };
         let (effects, others): (Vec<&Item>, Vec<&Item>) =
             used.items.iter().rev().partition(matters);
         let mut entries = Vec::new();
@@ -82,7 +86,8 @@ impl Links {
             whole_millis(timeout).saturating_add(used.system.settings.latency * 4 + MILLISECOND);
         let fault = used.fault(exchange.replied, Way::Delay(caller))?;
         let fits = lasts <= used.breaker(exchange.sent).longest_delay();
-        (fits && self.timeouts.insert((caller, server, lasts.as_millis().ilog2())))
+        let cause = used.causes.contains_key(&item.position).then_some(step.id.key);
+        (fits && self.timeouts.insert((caller, server, lasts.as_millis().ilog2(), cause)))
             .then_some(StepFault { lasts, ..fault })
     }
 }

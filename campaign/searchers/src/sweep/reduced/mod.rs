@@ -6,6 +6,8 @@
 //! | module | job |
 //! |---|---|
 //! | `trace` | finds the statements and the effects among the steps |
+//! | `commits` | the commits that a database shows by its syncs |
+//! | `services` | the requests between two services that cause effects |
 //! | `uses` | one use of a request |
 //! | `plan` | the runs that its work gets |
 //! | `variations` | the runs in which a user leaves the course of a flow |
@@ -13,12 +15,16 @@
 //! | `embedded` | the crashes between two commits of SQLite |
 //! | `reactions` | the classes of errors |
 //! | `cells` | the place of each run in the table of a report |
+//! | `gaps` | the places at which it gives up |
 
 mod cells;
+mod commits;
 mod embedded;
+mod gaps;
 mod links;
 mod plan;
 mod reactions;
+mod services;
 #[cfg(test)]
 mod tests;
 mod trace;
@@ -32,6 +38,7 @@ use stormglass_simulator::internal::execution::{End, Observed};
 use stormglass_simulator::internal::steps::{Step, Way};
 use stormglass_simulator::internal::strategy::whole_millis;
 
+use self::gaps::Gaps;
 use self::links::Links;
 use self::reactions::{Phase, Reaction, Site};
 pub(super) use self::trace::{drop_needless, has_stock_database};
@@ -78,6 +85,7 @@ pub(super) struct Reduction {
     /// The keys of the steps of the idle system.
     idle: BTreeSet<u64>,
     claims: Vec<Claim>,
+    gaps: Gaps,
     entries: Vec<Entry>,
     /// The classes of the errors that have had a whole run.
     classes: BTreeSet<u64>,
@@ -127,6 +135,8 @@ impl Reduction {
     ) -> Vec<Planned> {
         let ([early, late], mut links) = (procedures(system, targets), Links::default());
         let (mut all, mut beginnings) = (Vec::new(), BTreeSet::new());
+        self.find_missing_uses(system, lists);
+        let gaps = &mut self.gaps;
         for request in (0..system.types()).map(Some).chain([None]) {
             let listed = &lists[request.map_or(0, |it| it as usize + 1)];
             let first = Use::new(
@@ -138,18 +148,18 @@ impl Reduction {
             let later = request.and_then(|it| self.later.get(&it));
             let later = later.map(|(trial, listed)| Use::new(system, lists, trial.clone(), listed));
             let shared = first.shared_steps(&mut beginnings);
-            let mut own = first.entries(later.as_ref(), shared, targets);
+            let mut own = first.entries(later.as_ref(), shared, targets, gaps);
             // The other work that only a first use has would not come again.
             let reconnects = |it: &Entry| it.site.is_some_and(|it| it.phase == Phase::Connecting);
             for entry in own.iter_mut().filter(|it| later.is_some() && !reconnects(it)) {
                 entry.repetition = None;
             }
-            own.extend(later.iter().flat_map(|it| it.entries(None, shared, targets)));
+            own.extend(later.iter().flat_map(|it| it.entries(None, shared, targets, gaps)));
             own.extend(later.iter().chain([&first]).flat_map(|it| links.entries(it, targets)));
             own.sort_by_key(|it| (it.run.trial.later.is_some(), it.run.trial.faults[0].at));
             let prepared = self.prepared.values().filter(|it| it.0.request == request);
             own.extend(prepared.flat_map(|(trial, listed)| {
-                Use::new(system, lists, trial.clone(), listed).last_races(targets)
+                Use::new(system, lists, trial.clone(), listed).last_races(targets, gaps)
             }));
             let effects = request.map(|it| first.claim(it, later.as_ref(), shared));
             let steps = later.iter().chain([&first]).flat_map(|it| it.steps());
@@ -165,6 +175,22 @@ impl Reduction {
             .chain(late.into_iter().map(Entry::of))
             .collect();
         self.entries.iter().map(|it| it.run.clone()).collect()
+    }
+
+    /// Adds the gaps of the uses that have no list. A first use without a whole list already makes the sweep incomplete.
+    fn find_missing_uses(&mut self, system: &System, lists: &[Listed]) {
+        let types = system.workload.requests.iter().zip(&lists[1..]).zip(0..);
+        for ((name, first), request) in types {
+            if first.is_whole && !self.later.contains_key(&request) {
+                let text = format!(
+                    "only the first use of `{name}` gets faults, since a second one fails or takes too long"
+                );
+                self.gaps.add(&text, "raise `faults.lasts`");
+            }
+        }
+        if lists.iter().all(|it| it.is_whole) {
+            variations::find_gaps(system, |it| self.prepared.contains_key(&it), &mut self.gaps);
+        }
     }
 
     /// Takes a result of the first wave.
@@ -208,6 +234,7 @@ impl Reduction {
         Coverage {
             weight_to_come,
             claims: self.claims.iter().map(claim).collect(),
+            gaps: self.gaps.0.clone(),
             ..Coverage::default()
         }
     }

@@ -7,6 +7,7 @@ use stormglass_simulator::internal::execution::{End, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, Listing, StepFault, Way};
 
 use super::Entry;
+use super::gaps::Gaps;
 use super::reactions::{Phase, Site};
 use super::trace::{Item, Kind, next_with, share_input};
 use super::uses::{Job, Use};
@@ -26,6 +27,7 @@ const REPLICATION: Duration = Duration::from_millis(200);
 pub(super) struct Plan<'p> {
     pub(super) used: &'p Use<'p>,
     targets: &'p mut Targets,
+    pub(super) gaps: &'p mut Gaps,
     pub(super) entries: Vec<Entry>,
     /// Number of the predictions of half-done work, and of races.
     predicted: [usize; 2],
@@ -34,8 +36,15 @@ pub(super) struct Plan<'p> {
 }
 
 impl<'p> Plan<'p> {
-    pub(super) fn new(used: &'p Use<'p>, targets: &'p mut Targets) -> Self {
-        Plan { used, targets, entries: Vec::new(), predicted: [0; 2], powered: BTreeSet::new() }
+    pub(super) fn new(used: &'p Use<'p>, targets: &'p mut Targets, gaps: &'p mut Gaps) -> Self {
+        Plan {
+            used,
+            targets,
+            gaps,
+            entries: Vec::new(),
+            predicted: [0; 2],
+            powered: BTreeSet::new(),
+        }
     }
 
     pub(super) fn target(&mut self, position: usize) -> Option<Target> {
@@ -87,10 +96,14 @@ impl<'p> Plan<'p> {
                 _ if !is_new(item) => {}
                 Kind::Request if count > 0 => self.add_answer(item, items),
                 Kind::Request => {}
-                Kind::Statement => self.add_probes(item, (job, effects)),
+                Kind::Statement => {
+                    self.add_probes(item, (job, effects));
+                    self.add_inner_answer(item);
+                }
                 Kind::File => self.add_file(item),
                 _ => {
                     self.add_effect(item, (job, effects), count);
+                    self.add_inner_crashes(item);
                     self.add_lag(item);
                     self.add_late_commit(item, items);
                 }
@@ -163,6 +176,21 @@ impl<'p> Plan<'p> {
                 self.entries.extend(lost.map(Entry::of));
             }
             (lost, sequel) => self.entries.extend(lost.map(|it| Entry { sequel, ..Entry::of(it) })),
+        }
+    }
+
+    /// Loses the answer to a request between two services, if it causes an effect.
+    fn add_inner_answer(&mut self, item: &Item) {
+        if let Some(cause) = self.used.causes.get(&item.position) {
+            self.add_faults(cause.answer, &[Way::Error]);
+        }
+    }
+
+    /// Crashes a database between the commits of one statement. A lost connection would not stop that statement.
+    fn add_inner_crashes(&mut self, item: &Item) {
+        for crash in self.used.inner_commits(item).crashes {
+            let run = self.used.run((crash, Sequel::Nothing), &self.target(item.position));
+            self.add(Entry::of(run), Some(0));
         }
     }
 

@@ -354,3 +354,47 @@ fn only_a_known_write_can_commit_in_a_message_that_leaves_a_transaction_open() {
         assert_eq!(sweep.progress().coverage.claims[0].commits, commits, "{change:?}");
     }
 }
+
+/// The names of the answers that are lost. Each letter of `course` is a message: the shop's request `Q` to a service, a first and
+/// a second reply `A` and `B`, and a commit `C` of the service.
+fn lost_answers(protocol: Protocol, change: Change, course: &str) -> Vec<String> {
+    const SERVICE: NodeId = NodeId(7);
+    let mut trace = Trace { steps: Vec::new(), now: Duration::ZERO };
+    let request = Meaning { protocol, change, ..Meaning::default() };
+    let commit =
+        Meaning { protocol: Protocol::Postgres, change: Change::Durable, ..Meaning::default() };
+    for letter in course.chars() {
+        match letter {
+            'Q' => trace.message("Q", [WEB, SERVICE], false, &request),
+            'C' => {
+                trace.message("C", [SERVICE, DB], false, &commit);
+                trace.message("C", [DB, SERVICE], true, &commit);
+            }
+            _ => {
+                let reply = Meaning { is_continuation: letter == 'B', ..request.clone() };
+                trace.message(&letter.to_string(), [SERVICE, WEB], true, &reply);
+            }
+        }
+    }
+    let items = super::trace::items(&trace.steps, &shop(&["buy"]));
+    let causes = super::services::causes(&items, &trace.steps);
+    causes
+        .values()
+        .map(|it| trace.steps[it.answer].object.replace("receives reply to ", ""))
+        .collect()
+}
+
+#[test]
+fn a_request_to_a_service_loses_the_answer_that_follows_its_effect() {
+    for (protocol, change, course, lost) in [
+        (Protocol::Http, Change::Nothing, "QCA", &["A"][..]),
+        (Protocol::Http, Change::Nothing, "QAC", &[]),
+        (Protocol::Http, Change::Unknown, "QAC", &["A"]),
+        (Protocol::Http, Change::Unknown, "CQA", &[]),
+        (Protocol::Http, Change::Unknown, "QACB", &["B"]),
+        (Protocol::Unknown, Change::Unknown, "QACB", &["B"]),
+        (Protocol::Unknown, Change::Unknown, "QAQBC", &["B"]),
+    ] {
+        assert_eq!(lost_answers(protocol, change, course), lost, "{protocol:?} {course}");
+    }
+}

@@ -8,6 +8,7 @@ use stormglass_simulator::internal::steps::{
     Action, Actor, Change, Passage, Protocol, Status, Step, Way,
 };
 
+use super::commits;
 use crate::System;
 use crate::sweep::lists::samples;
 
@@ -24,6 +25,8 @@ pub(super) struct Exchange {
     pub(super) received: Option<usize>,
     pub(super) replied: Option<usize>,
     pub(super) answered: Option<usize>,
+    /// The last message of a reply that has several, such as the result of a statement that has sent a notice.
+    pub(super) concluded: Option<usize>,
 }
 
 /// The kinds of work, by their consequences.
@@ -66,7 +69,7 @@ pub(super) fn share_input(one: &Step, other: &Step) -> bool {
     (one.id.node, one.at) == (other.id.node, other.at)
 }
 
-fn has_commits(step: &Step) -> bool {
+pub(super) fn has_commits(step: &Step) -> bool {
     matches!(step.meaning.protocol, Protocol::Postgres | Protocol::MySql | Protocol::MongoDb)
 }
 
@@ -79,7 +82,7 @@ fn passage(step: &Step) -> Option<Passage> {
 }
 
 /// The passage of a step that begins a request.
-fn request_of(step: &Step) -> Option<Passage> {
+pub(super) fn request_of(step: &Step) -> Option<Passage> {
     let is_sent = matches!(step.action, Action::Sends(_)) && !step.meaning.is_continuation;
     passage(step).filter(|it| is_sent && !it.is_reply)
 }
@@ -99,7 +102,7 @@ pub(in crate::sweep) fn has_stock_database(steps: &[Step]) -> bool {
     of_clients.all(|it| it == Protocol::Http) && servers().any(uses_database)
 }
 
-fn exchanges(steps: &[Step]) -> Vec<Exchange> {
+pub(super) fn exchanges(steps: &[Step]) -> Vec<Exchange> {
     let (mut arrivals, mut replies) = (BTreeMap::new(), BTreeMap::<_, Vec<usize>>::new());
     for (position, step) in steps.iter().enumerate() {
         let Some(it) = passage(step) else { continue };
@@ -117,17 +120,52 @@ fn exchanges(steps: &[Step]) -> Vec<Exchange> {
     };
     let exchange = |(sent, step): (usize, &Step)| {
         let (connection, received) = (request_of(step)?.connection, arrival(sent));
-        let replied = replies
+        let later = replies
             .get(&connection)
             .zip(received)
-            .and_then(|(all, received)| all.get(all.partition_point(|it| *it < received)).copied());
-        Some(Exchange { sent, received, replied, answered: replied.and_then(arrival) })
+            .map_or(&[][..], |(all, received)| &all[all.partition_point(|it| *it < received)..]);
+        let replied = later.first().copied();
+        let rest = later.iter().skip(1).take_while(|it| follows_reply(**it, steps));
+        let concluded = rest.copied().filter(|it| is_requested(&steps[*it])).last().or(replied);
+        Some(Exchange { sent, received, replied, answered: replied.and_then(arrival), concluded })
     };
     steps.iter().enumerate().filter_map(exchange).collect()
 }
 
+/// True if no new request has arrived on the connection of a reply since its previous one.
+fn follows_reply(position: usize, steps: &[Step]) -> bool {
+    let end = |step: &Step| Some((step.id.node, passage(step)?.connection));
+    let mut earlier = steps[..position].iter().rev().filter(|it| end(it) == end(&steps[position]));
+    let previous =
+        earlier.find(|it| matches!(it.action, Action::Sends(_)) || !it.meaning.is_continuation);
+    previous.is_some_and(|it| matches!(it.action, Action::Sends(_)))
+}
+
+/// False for a notice or a notification.
+fn is_requested(Step { meaning, .. }: &Step) -> bool {
+    meaning.protocol == Protocol::Unknown || meaning.status.is_some() || meaning.is_continuation
+}
+
+/// The positions at which the messages of a reply are sent.
+pub(super) fn replies(exchange: &Exchange, steps: &[Step]) -> impl Iterator<Item = usize> {
+    let connection = passage(&steps[exchange.sent]).map(|it| it.connection);
+    let all =
+        exchange.replied.zip(exchange.concluded).into_iter().flat_map(|(first, last)| first..=last);
+    all.filter(move |it| {
+        matches!(steps[*it].action, Action::Sends(it) if it.is_reply && Some(it.connection) == connection)
+    })
+}
+
+/// The position at which a message arrives.
+pub(super) fn arrival(sent: usize, steps: &[Step]) -> Option<usize> {
+    let identity = |it: Passage| (it.connection, it.is_reply, it.position);
+    let own = identity(passage(&steps[sent])?);
+    (sent..steps.len())
+        .find(|it| matches!(steps[*it].action, Action::Receives(it) if identity(it) == own))
+}
+
 /// The positions of the messages that leave their transaction open. Only its last message can commit it.
-fn within_transactions(steps: &[Step], exchanges: &[Exchange]) -> BTreeSet<usize> {
+pub(super) fn within_transactions(steps: &[Step], exchanges: &[Exchange]) -> BTreeSet<usize> {
     let mut latest = BTreeMap::new();
     let previous = |it: &Exchange| {
         let step = &steps[it.sent];
@@ -151,37 +189,17 @@ fn stores(steps: &[Step]) -> BTreeSet<NodeId> {
     requests().filter(is_store).map(|(_, peer)| peer).filter(|it| !others.contains(it)).collect()
 }
 
-/// Removes the steps of stores on their own files, apart from their [samples]. Before that, it settles the commits that the
-/// decoders do not understand: one that changes no file, while others do, has changed nothing.
+/// [Settles](commits::settle) the commits of databases. It then removes the steps of stores on their own files, apart from those of
+/// the commits and the [samples].
 pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
+    let of_commits = commits::settle(steps);
     let (stores, samples) = (stores(steps), samples(steps, system));
     let is_inner = |it: &Step| stores.contains(&it.id.node) && it.action.passage().is_none();
-    let writes = |it: &Exchange| {
-        let (received, replied) = it.received.zip(it.replied)?;
-        let node = steps[received].id.node;
-        Some(steps[received..replied].iter().any(|it| it.id.node == node && it.action.is_on_file()))
-    };
-    let exchanges = exchanges(steps);
-    let open = within_transactions(steps, &exchanges);
-    let all = exchanges.into_iter().filter(|it| has_commits(&steps[it.sent]));
-    let all = Vec::from_iter(
-        all.filter(|it| steps[it.sent].meaning.is_effect()).map(|it| (it, writes(&it))),
-    );
-    let peer = |it: &Exchange| it.received.map(|it| steps[it].id.node);
-    let syncing =
-        BTreeSet::from_iter(all.iter().filter(|it| it.1 == Some(true)).map(|it| peer(&it.0)));
-    let verdicts = Vec::from_iter(
-        all.iter()
-            .map(|(it, writes)| (it.sent, *writes == Some(false) && syncing.contains(&peer(it)))),
-    );
-    for (sent, is_empty) in verdicts {
-        let change = &mut steps[sent].meaning.change;
-        if *change == Change::Unknown && (is_empty || !open.contains(&sent)) {
-            *change = if is_empty { Change::Pending } else { Change::Durable };
-        }
-    }
-    let mut samples = samples.into_iter();
-    steps.retain(|it| samples.next() == Some(true) || !is_inner(it));
+    let mut needed = samples
+        .into_iter()
+        .enumerate()
+        .map(|(nth, is_sample)| is_sample || of_commits.contains(&nth));
+    steps.retain(|it| needed.next() == Some(true) || !is_inner(it));
 }
 
 /// The work in a list of steps, in its order.

@@ -8,14 +8,19 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 use stormglass_machine::internal::hash_of;
-use stormglass_simulator::internal::steps::{Action, Actor, Meaning, Step, StepFault, Way};
+use stormglass_simulator::internal::steps::{
+    Action, Actor, Meaning, Protocol, Step, StepFault, Way,
+};
 
 use super::Entry;
+use super::commits::{Servers, runs_procedure};
+use super::gaps::Gaps;
 use super::plan::Plan;
+use super::services::{Cause, causes};
 use super::trace::{Item, Kind, drop_housekeeping, items};
 use crate::sweep::faults::{Breaker, fitting};
 use crate::sweep::lists::Listed;
-use crate::sweep::trial::{Sequel, Trial};
+use crate::sweep::trial::{FIRST_PASSES, Sequel, Trial};
 use crate::sweep::waves::{Planned, Targets};
 use crate::{Claim, System, Target};
 
@@ -40,6 +45,19 @@ pub(super) struct Use<'u> {
     pub(super) trial: Trial,
     listed: &'u Listed,
     pub(super) items: Vec<Item>,
+    /// The requests between two services that cause effects, by their positions.
+    pub(super) causes: BTreeMap<usize, Cause>,
+    servers: Servers<'u>,
+}
+
+/// The commits of a statement after its first one.
+#[derive(Default)]
+pub(super) struct InnerCommits {
+    count: u64,
+    /// A crash of the server before each of them.
+    pub(super) crashes: Vec<StepFault>,
+    /// The cure, if the statement may have such commits that get no fault.
+    remedy: Option<&'static str>,
 }
 
 impl<'u> Use<'u> {
@@ -59,8 +77,9 @@ impl<'u> Use<'u> {
                 items.iter_mut().for_each(|it| it.kind = Kind::Statement);
             }
         }
+        let causes = causes(&items, steps);
         items.retain(|it| trial.later.is_none() || listed.awaits(&steps[it.position]));
-        Use { system, lists, trial, listed, items }
+        Use { system, lists, trial, listed, items, causes, servers: Servers::new(steps) }
     }
 
     pub(super) fn steps(&self) -> &'u [Step] {
@@ -98,15 +117,73 @@ impl<'u> Use<'u> {
         let count =
             |kinds: &[Kind]| own.iter().filter(|it| kinds.contains(&it.kind)).count() as u64;
         let files = own.iter().filter(|it| it.kind == Kind::File && !self.is_first_file(it, later));
+        let inner = Vec::from_iter(own.iter().map(|it| self.inner_commits(it)));
         Claim {
             request,
             name: self.system.workload.requests[request as usize].clone(),
-            commits: count(&[Kind::Commit, Kind::EmbeddedCommit]),
+            commits: count(&[Kind::Commit, Kind::EmbeddedCommit])
+                + inner.iter().map(|it| it.count).sum::<u64>(),
+            unfaulted: inner.iter().filter(|it| it.remedy.is_some()).count() as u64,
             writes: count(&[Kind::Write]),
             calls: count(&[Kind::Call]),
             files: BTreeSet::from_iter(files.map(|it| &self.step(it).meaning.writes)).len() as u64,
             shared: shared.into(),
             ..Claim::default()
+        }
+    }
+
+    pub(super) fn inner_commits(&self, item: &Item) -> InnerCommits {
+        let step = self.step(item);
+        let is_procedure = runs_procedure(step);
+        let may_commit = item.kind == Kind::Commit
+            || is_procedure && step.meaning.protocol == Protocol::MySql && step.meaning.is_effect();
+        let request = item.exchange.filter(|_| may_commit && self.trial.request.is_some());
+        let Some((request, passage)) = request.zip(step.action.passage()) else {
+            return InnerCommits::default();
+        };
+        let changes = self.servers.changes(&request).unwrap_or_default();
+        let shows_commits = |it: &Listed| Servers::new(&it.steps).shows_commits(passage.peer);
+        match changes.commits() {
+            0 if is_procedure && !self.lists.iter().any(shows_commits) => InnerCommits {
+                remedy: Some("let its server sync each commit"),
+                ..InnerCommits::default()
+            },
+            count @ 1.. if is_procedure || count > 1 && self.servers.is_alone(&request) => {
+                let crash = |position| {
+                    let mut ways = [Way::Kill, Way::PowerFailure].into_iter();
+                    ways.find_map(|way| self.fault(Some(position), way))
+                };
+                let crashes = Vec::from_iter(changes.later_commits().into_iter().filter_map(crash));
+                let remedy = (crashes.len() < count - 1).then_some("allow crashes of its server");
+                InnerCommits { count: count as u64 - 1, crashes, remedy }
+            }
+            _ => InnerCommits::default(),
+        }
+    }
+
+    /// Adds the effects that lack some of their faults.
+    fn find_gaps(&self, gaps: &mut Gaps) {
+        let mut passes = BTreeMap::<_, u32>::new();
+        for item in &self.items {
+            let Step { id, object, at, .. } = self.step(item);
+            if let Some(remedy) = self.inner_commits(item).remedy {
+                gaps.add(&format!("no fault separates the commits inside `{object}`"), remedy);
+            }
+            let passes = passes.entry((id.key, self.system.is_late(*at))).or_default();
+            *passes += u32::from(matches!(item.kind, Kind::Commit | Kind::Write));
+            // The list also has the last pass, so only its number tells of missing ones.
+            if *passes > FIRST_PASSES && id.nth > FIRST_PASSES {
+                let text = format!(
+                    "only the first {FIRST_PASSES} passes of `{object}` and its last one get faults"
+                );
+                gaps.add(&text, "give the flow fewer items");
+            }
+            if self.is_inseparable(item) {
+                let text = format!(
+                    "no crash separates two commits to `{object}` that follow each other at once"
+                );
+                gaps.add(&text, "allow the fault `power failure`");
+            }
         }
     }
 
@@ -134,7 +211,14 @@ impl<'u> Use<'u> {
             }
             found => found.is_none(),
         };
-        self.items.iter().filter(is_new).map(|it| it.position).collect()
+        let mut new = BTreeSet::from_iter(self.items.iter().filter(is_new).map(|it| it.position));
+        // A request may cause an effect only in its first use.
+        for (position, cause) in self.causes.iter().rev() {
+            if cause.effects.iter().any(|it| new.contains(it)) {
+                new.insert(*position);
+            }
+        }
+        new
     }
 
     /// Number of its first steps that do the same work as those of an earlier flow, such as a login. `beginnings` has the
@@ -160,8 +244,10 @@ impl<'u> Use<'u> {
         later: Option<&Use<'_>>,
         shared: u32,
         targets: &mut Targets,
+        gaps: &mut Gaps,
     ) -> Vec<Entry> {
-        let mut plan = Plan::new(self, targets);
+        self.find_gaps(gaps);
+        let mut plan = Plan::new(self, targets, gaps);
         let firsts = Vec::from_iter(self.items.iter().filter(|it| self.is_first_file(it, later)));
         for item in firsts.iter().step_by(firsts.len().div_ceil(FIRST_FILES).max(1)) {
             plan.add_faults(item.position, &[Way::Kill]);

@@ -9,6 +9,7 @@ use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
 use stormglass_simulator::internal::steps::{Protocol, StepFault, Way};
 
 use super::Entry;
+use super::gaps::Gaps;
 use super::plan::Plan;
 use super::trace::{Item, Kind, next_with};
 use super::uses::{Job, Use};
@@ -64,6 +65,21 @@ pub(super) fn prepared(system: &System, later: &[Trial]) -> Vec<Trial> {
     all(system).filter_map(trial).collect()
 }
 
+/// Adds the variations that get no run. `has_use` tells if the preparation of a variation has been listed.
+pub(super) fn find_gaps(system: &System, has_use: impl Fn(u32) -> bool, gaps: &mut Gaps) {
+    if all(system).count() < system.workload.variations.len() {
+        gaps.add("the detours that need a second client are left out", "raise `clients.count`");
+    }
+    for (nth, Variation { name, occasion, .. }) in all(system) {
+        if matches!(occasion, Occasion::Prepared(_)) && !has_use(nth) {
+            gaps.add(
+                &format!("{name} is left out, since its preparation fails or takes too long"),
+                "",
+            );
+        }
+    }
+}
+
 impl Use<'_> {
     fn stage(&self, job: Job) -> Option<Stage> {
         let requests = || self.items.iter().filter(|it| it.kind == Kind::Request);
@@ -91,8 +107,8 @@ impl Use<'_> {
         all
     }
 
-    /// The items of one step at which an occasion has its faults.
-    fn places<'i>(&self, occasion: Occasion, items: &'i [Item]) -> Vec<&'i Item> {
+    /// The items of one step at which an occasion has its faults, and the number of all that would fit.
+    fn places<'i>(&self, occasion: Occasion, items: &'i [Item]) -> (Vec<&'i Item>, usize) {
         let (mut has_read, mut has_effect, mut written) = (false, false, BTreeSet::new());
         let counts = |item: &&Item| {
             let (step, is_effect) = (self.step(item), item.kind.is_effect());
@@ -123,7 +139,10 @@ impl Use<'_> {
             matches!(occasion, Occasion::Stall(_) | Occasion::Prepared(_)) && self.relies(it, items)
         });
         let room = MOST_PLACES.saturating_sub(best.len());
-        spread(&best, MOST_PLACES).chain(spread(&others, room)).collect()
+        (
+            spread(&best, MOST_PLACES).chain(spread(&others, room)).collect(),
+            best.len() + others.len(),
+        )
     }
 
     /// True for an effect on a table that an earlier one of the `items` has read.
@@ -148,8 +167,8 @@ impl Use<'_> {
     }
 
     /// The runs of a use that follows a preparation. The scenario has seen a limit or a conflict there, so they are predictions.
-    pub(super) fn last_races(&self, targets: &mut Targets) -> Vec<Entry> {
-        let mut plan = Plan::new(self, targets);
+    pub(super) fn last_races(&self, targets: &mut Targets, gaps: &mut Gaps) -> Vec<Entry> {
+        let mut plan = Plan::new(self, targets, gaps);
         for (_, items) in
             self.jobs().into_iter().filter(|it| matches!(it.0, Job::Request(_))).take(MOST_PLACES)
         {
@@ -179,9 +198,14 @@ impl Plan<'_> {
 
     fn add_variation(&mut self, nth: u32, items: &[Item]) {
         let (used, mut seen) = (self.used, BTreeSet::new());
-        let Variation { kind, occasion, .. } = used.system.workload.variations[nth as usize];
+        let Variation { kind, occasion, ref name, .. } =
+            used.system.workload.variations[nth as usize];
         let items = &used.work_of(items);
-        for item in used.places(occasion, items) {
+        let (places, fitting) = used.places(occasion, items);
+        if places.len() < fitting {
+            self.gaps.add(&format!("{name} gets faults at only {MOST_PLACES} of its places"), "");
+        }
+        for item in places {
             let faults = match occasion {
                 Occasion::Failure(_) => Vec::from_iter(self.failure(item)),
                 _ => Vec::from_iter(
