@@ -181,6 +181,37 @@ fn a_baseline_survives_moved_lines_and_fails_only_for_new_findings() {
 
 #[test]
 #[ignore = "slow"]
+fn one_cause_gets_one_line_although_it_damages_two_tables() {
+    let shop = Shop::new("ship", "kill", "");
+    let spared = "nodes.db = { server = 'redis', faults.off = ['crash'] }";
+    let manifest = shop.read("stormglass.toml").replace("nodes.db.server = 'redis'", spared);
+    for (flags, signatures) in [("--fail-fast", 1), ("", 2)] {
+        shop.write("stormglass.toml", &manifest);
+        let finding = only_finding(&shop.campaign(&format!("--json -j1 {flags}"), 1));
+        assert_eq!(finding["signatures"].as_array().unwrap().len(), signatures, "{finding:#}");
+        shop.run("accept", 0);
+        let text = shop.read("stormglass.toml");
+        assert_eq!(text.lines().filter(|it| it.contains("namely")).count(), 1, "{text}");
+        let green = shop.campaign("", 0).out;
+        assert!(!green.contains("matched nothing"), "{green}");
+    }
+    shop.write("flaws", "ship order");
+    assert_eq!(only_finding(&shop.campaign("--json", 1))["rule"], "half-done");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_mended_application_may_send_the_statement_of_a_finding_less_often() {
+    let shop = Shop::new("split", "connection reset", "");
+    let log = only_finding(&shop.campaign("--json --fail-fast -j1", 1))["log"].take();
+    let mended = shop.confirm(log.as_str().unwrap(), "", 1).out;
+    let evidence =
+        "once, and the finding needs it twice. With the fault at the last one, the data are right";
+    assert!(mended.starts_with("not confirmed") && mended.contains(evidence), "{mended}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_mild_finding_only_warns_if_the_manifest_says_so() {
     assert_eq!(
         only_finding(&Shop::new("race", "delay", "").campaign("--json --fail-fast", 1))["level"],

@@ -27,6 +27,9 @@ def order(link: socket.socket, name: str) -> int:
     if "order" not in FLAWS:
         ask(link, "MULTI")
     ask(link, "HSET", f"order:{name}", "note", f"<b>{name}</b>", "token", os.environ["API_TOKEN"])
+    if "split" in FLAWS:
+        ask(link, "EXEC")
+        ask(link, "MULTI")
     ask(link, "HSET", f"item:{name}", "book", name)
     if "order" not in FLAWS and b":0" in ask(link, "EXEC") and "race" in FLAWS:
         raise RuntimeError(f"no new order for {os.environ['API_TOKEN']}")
@@ -43,6 +46,16 @@ def count() -> None:
         count()
 
 
+def ship() -> None:
+    """A worker that takes each job before its work. So a crash loses the job, wholly or in part."""
+    with socket.create_connection((sys.argv[2], int(sys.argv[3])), timeout=9) as link:
+        while True:
+            time.sleep(1)
+            for name in ask(link, "LPOP", "jobs").decode().split()[1:]:
+                ask(link, "HSET", f"invoice:{name}", "note", name)
+                ask(link, "HSET", f"shipment:{name}", "note", name)
+
+
 def pay(link: socket.socket, name: str) -> int:
     if ask(link, "HEXISTS", f"payment:{name}", "note") == b":1\r\n":
         return 409
@@ -50,6 +63,8 @@ def pay(link: socket.socket, name: str) -> int:
         ask(link, "MULTI")
     ask(link, "HSET", f"payment:{name}", "note", name)
     ask(link, "HSET", f"receipt:{name}", "note", name)
+    if "ship" in FLAWS:
+        ask(link, "RPUSH", "jobs", name)
     if "pay" not in FLAWS:
         ask(link, "EXEC")
     return 201
@@ -77,6 +92,8 @@ def serve(client: socket.socket) -> None:
             pass
 
 
+if "ship" in FLAWS:
+    threading.Thread(target=ship).start()
 listener = socket.create_server((os.environ.get("BIND", ""), int(sys.argv[1])))
 while True:
     threading.Thread(target=serve, args=listener.accept()[:1]).start()

@@ -1,6 +1,6 @@
 //! The requests, statements and faults of one run. Its texts have no secrets.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -223,6 +223,10 @@ pub struct Residue {
     pub amounts: Vec<String>,
     /// The new and the updated rows of these tables.
     pub rows: Vec<StoredRow>,
+    /// For each wrong table, the name of a finding that has it as its first one.
+    pub names: BTreeMap<String, String>,
+    /// If background work is lost: such a name for each table that this work has changed before.
+    pub earlier_losses: BTreeMap<String, String>,
 }
 
 /// A row at the end of a run.

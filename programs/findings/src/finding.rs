@@ -18,6 +18,8 @@ pub struct Finding {
     pub also: Vec<String>,
     /// The signatures of all these failures.
     pub signatures: Vec<String>,
+    /// The signatures that the same cause has if its fault comes at another moment.
+    pub synonyms: Vec<String>,
     /// It does not fail its test.
     pub is_warning: bool,
     /// It occurs in the run without faults.
@@ -87,6 +89,8 @@ pub struct Recipe {
     pub server: String,
     /// The text of the statement that the fault hits.
     pub statement: String,
+    /// The answer to that step has waited for this statement.
+    pub is_awaited: bool,
     /// The keys of some statements from the beginning of that step on, in their order. The fault hits the last one.
     pub keys: Vec<u64>,
 }
@@ -120,6 +124,7 @@ impl Finding {
             title: name.to_owned(),
             also: Vec::new(),
             signatures: vec![name.to_owned()],
+            synonyms: Vec::new(),
             is_warning: false,
             needs_no_fault: false,
             labels: Vec::new(),
@@ -161,6 +166,12 @@ impl Finding {
         {
             return self.harm == other.harm;
         }
+        let explains = |one: &Finding, other: &Finding| {
+            other.signatures.iter().any(|it| one.synonyms.contains(it))
+        };
+        if explains(self, other) || explains(other, self) {
+            return true;
+        }
         let Some((own, its)) = self.recipe.as_ref().zip(other.recipe.as_ref()) else {
             return false;
         };
@@ -191,6 +202,7 @@ pub fn by_cause(mut all: Vec<Finding>) -> Vec<Finding> {
             first.also.push(finding.title);
         }
         first.signatures.extend(finding.signatures);
+        first.synonyms.extend(finding.synonyms);
     }
     causes
 }

@@ -207,7 +207,7 @@ impl Checkers {
                 && (call.repetition == Repetition::Harmful || self.watch.is_calm())
             {
                 let cause = "the same requests make it less often in turns";
-                self.report(outside::ONCE, outside::repetition(call, cause));
+                self.report(outside::ONCE, outside::repetition(manifest, cluster, call, cause));
             }
             self.ended.extend(unread.is_none().then_some(node));
             self.comeback = awaits_comeback.then_some(node);

@@ -15,6 +15,7 @@ use stormglass_simulator::{
 use crate::antithesis::SUCCEED;
 use crate::automatic::watch::{ANSWERED, NO_LEAK};
 use crate::checkers::{ASSERTIONS, CHECKS, CHECKS_END, Checkers, Node};
+use crate::findings::without_steps;
 use crate::manifest::{Manifest, Role};
 use crate::operators::FINISH;
 use crate::work;
@@ -43,9 +44,11 @@ pub(crate) struct Defect {
 impl Defect {
     /// True if it lists a part of this signature, or of its heading in reports.
     pub(crate) fn lists(&self, signature: &Signature) -> bool {
-        let name = signature.to_string();
-        let heading = heading(&name, true);
-        self.failures.iter().any(|part| name.contains(part) || heading.contains(part))
+        let whole = signature.to_string();
+        without_steps(&whole).into_iter().chain([whole]).any(|name| {
+            let heading = heading(&name, true);
+            self.failures.iter().any(|part| name.contains(part) || heading.contains(part))
+        })
     }
 }
 

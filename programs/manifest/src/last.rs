@@ -35,6 +35,7 @@ impl Manifest {
         let http = self.http.iter().filter(|_| clients.workload.checker.is_none());
         let of_http = http.flat_map(|it| it.values()).map(|it| it.hosts.len());
         let hosts = of_http.chain(self.flows.as_ref().map(|it| it.site.hosts.len())).max();
+        let manifest = self.clone();
         Some(Last {
             progress: PROGRESS,
             readable: recovery,
@@ -44,6 +45,7 @@ impl Manifest {
             driven: clients.operations,
             // The last requests cost most of a swept run. A client with a process has a state of its own.
             swept_clients: hosts.map(|it| it as u32),
+            particulars: Box::new(move |peers, request| manifest.step_of_failure(peers, request)),
             workload: Box::new(clients),
         })
     }

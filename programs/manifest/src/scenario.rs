@@ -406,6 +406,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         failure: &Failure,
     ) -> Option<&str> {
         let listed = self.defect_of(checkers, cluster, failure).map(|it| &*self.known[it].name);
+        checkers.watch.accepted.borrow_mut().extend(self.lines_of(failure).cloned());
         listed.or_else(|| Some(self.excuse(failure)?.name()))
     }
 

@@ -248,7 +248,8 @@ fn a_row_may_wait_for_the_number_that_a_call_with_a_key_returns() {
 #[ignore = "slow"]
 fn the_retry_after_a_charge_needs_a_key_or_a_refund() {
     let with = |flaw| service(flaw, &format!("{ORDER}, 'POST /pay/{{1.id}}'"));
-    let signature = "outside calls take effect once [POST pay.test/charges]";
+    let signature =
+        "outside calls take effect once [POST pay.test/charges, namely for POST /pay/{1.id}]";
     with("plain again").assert_run_fails(&fails_at(0), signature, "less often in turns");
     with("plain none").assert_run_passes(&fails_at(0));
     with("plain voids").assert_run_passes(&fails_at(0));

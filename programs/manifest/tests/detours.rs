@@ -462,7 +462,8 @@ fn a_running_balance_skips_no_row() {
 fn two_workers_do_not_send_one_mail_unless_a_fault_has_hit() {
     let (steps, second) =
         ([CREATE, "'POST /announce/{1.id}'"], Event::Request { client: 1, name: "use", at: 30 });
-    let finding = ["outside calls take effect once [mail]", "in turns"];
+    let finding =
+        ["outside calls take effect once [mail, namely for POST /announce/{1.id}]", "in turns"];
     assert_only_first_fails(&["unlocked", "none"], &steps[1..], &[USE, second], finding);
     let fault = Event::Pause { node: "web-0", at: 5_000 };
     service("unlocked", "'pause'", &steps).assert_run_passes(&[USE, second, fault]);

@@ -116,6 +116,105 @@ fn the_first_steps_of_two_flows_are_swept_once_if_they_are_equal() {
     assert!(shared < apart, "{shared} and {apart} runs");
 }
 
+#[test]
+#[ignore = "slow"]
+fn each_request_in_a_chain_of_services_loses_its_answer() {
+    let chain = |[web, middle]: [&str; 2]| {
+        let services = format!(
+            "nodes.middle.run = '/usr/bin/python3 -S tickets.py {middle} shop'
+            nodes.shop = {{ run = '/usr/bin/python3 -S tickets.py none', depends_on = 'migrate' }}"
+        );
+        let text = manifest(&format!("{web} middle"), "'connection reset'", &services)
+            .replace("['POST /'], flow.terms = ['GET /']", "['POST /', 'GET /']");
+        tickets("", "").with("stormglass.toml", text)
+    };
+    for flaws in [["repeats", "forwards"], ["forwards", "repeats"]] {
+        chain(flaws).assert_swept(&["namely too many after POST /"]);
+    }
+    let correct = chain(["forwards"; 2]).swept();
+    assert!(correct.passed, "{correct}");
+}
+
+/// A shop that sends these queries for each ticket.
+fn with_routines(queries: &str, faults: &str) -> Project {
+    let routines = "
+        create function json_book() returns void language sql as 'insert into tickets values (1)';
+        create function upper(paid boolean) returns void language sql as 'insert into payments values (1)';
+        create procedure sell(is_split boolean) language plpgsql as $$ begin
+            raise notice 'begins';
+            perform json_book();
+            if is_split then commit; end if;
+            perform upper(true);
+        end $$;";
+    tickets(&format!("runs {queries}"), faults).with("schema.sql", [SCHEMA, routines].concat())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_function_that_writes_is_a_commit_whatever_its_name() {
+    with_routines(r#""SELECT json_book()" "SELECT upper(true)""#, "'connection reset'")
+        .assert_swept(&["the 2 commits of `buy`", "tickets without payments"]);
+    let queries = r#""SELECT upper(chr(97))" "SELECT json_book(), upper(true)""#;
+    let correct = with_routines(queries, "'connection reset'").swept();
+    assert_eq!(claim(&correct, "buy"), "the 1 commit of `buy` survives lost connections");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_database_crashes_between_the_commits_of_one_statement() {
+    for query in
+        [r#""CALL sell(true)""#, r#""BEGIN; SELECT json_book(); COMMIT; SELECT upper(true)""#]
+    {
+        with_routines(query, "'kill'")
+            .assert_swept(&["the 2 commits of `buy`", "tickets without payments"]);
+    }
+    let correct = with_routines(r#""CALL sell(false)""#, "'kill'").swept();
+    assert_eq!(claim(&correct, "buy"), "the 1 commit of `buy` survives kills");
+    assert_eq!(correct.scope().reservations(), [""; 0]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_commits_of_a_procedure_are_a_gap_if_no_crash_can_separate_them() {
+    let without_crashes = with_routines(r#""CALL sell(true)""#, "'connection reset'");
+    let queries = r#""SET synchronous_commit = off" "CALL sell(true)""#;
+    let without_syncs = with_routines(queries, "'kill'");
+    for (project, remedy) in
+        [(without_crashes, "allow crashes"), (without_syncs, "sync each commit")]
+    {
+        let report = project.swept();
+        assert!(report.facts.keys().any(|it| it.contains(remedy)), "{report}");
+        let gaps = report.scope().reservations();
+        assert!(
+            gaps.iter().any(|it| it.contains("the commits inside `CALL sell true`")),
+            "{report}"
+        );
+        assert_eq!(
+            claim(&report, "buy"),
+            "no fault separates the commits inside 1 statement of `buy`"
+        );
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_open_transaction_and_a_stuck_flow_name_their_steps() {
+    for (flaw, released) in [
+        ("forgets", "nothing leaks [leak: transaction of web at db]"),
+        ("aborted", "changes complete after the faults [buy]"),
+    ] {
+        let accepting = |line: &str| {
+            let text = manifest(flaw, "'deadlock victim'", &format!("checks.accept = ['{line}']"));
+            tickets("", "")
+                .with("stormglass.toml", text.replace("['POST /']", "['GET /a', 'POST /']"))
+        };
+        let at = |step: &str| released.replace(']', &format!(", namely for {step}]"));
+        accepting(&at("GET /a")).assert_swept(&[&at("POST /")]);
+        let report = accepting(released).swept();
+        assert!(report.passed && report.scope().unused_accepts.is_empty(), "{report}");
+    }
+}
+
 /// Sells the 500 seats of two halls. Its second step, if it has one, reads from a replica.
 fn halls(flaw: &str, has_replica: bool) -> Project {
     let [node, step] = match has_replica {

@@ -6,7 +6,7 @@ import struct
 import sys
 
 FLAW = sys.argv[1]
-pool, sold = [], []
+pool, sold, forgotten = [], [], []
 
 
 class Refused(Exception):
@@ -62,11 +62,33 @@ def sell():
         ask(link, "COMMIT")
     except Refused as error:
         assert b"40P01" in error.args[0] or FLAW == "aborted", error
+        if FLAW == "forgets":
+            forgotten.append(link)
+            raise
         if FLAW != "aborted":
             ask(link, "ROLLBACK")
         pool.append(link)
         raise
     pool.append(link)
+
+
+def forward(request):
+    """Passes a request on to the host in the second argument."""
+    for _ in range(2 if FLAW == "repeats" else 1):
+        try:
+            with socket.create_connection((sys.argv[2], 80), timeout=60) as link:
+                link.sendall(request)
+                return int(link.recv(999).split()[1])
+        except (OSError, IndexError):
+            pass
+    return 503
+
+
+def run_statements():
+    """Sends each further argument as a query."""
+    with connect() as link:
+        for statement in sys.argv[2:]:
+            ask(link, statement)
 
 
 def holds(link, condition):
@@ -103,7 +125,11 @@ def serve(client):
     try:
         request = client.recv(999)
         status = 204
-        if request.startswith(b"PUT"):
+        if request and FLAW in ("forwards", "repeats"):
+            status = forward(request)
+        elif request.startswith(b"POST") and FLAW == "runs":
+            run_statements()
+        elif request.startswith(b"PUT"):
             status = reserve(request.split(b"[")[1].decode().strip("]").split(",") if b"[" in request else [])
         elif request.startswith(b"GET /mine"):
             status = show()

@@ -77,6 +77,7 @@ where
             recovery: RECOVERY,
             driven: 0,
             swept_clients: None,
+            particulars: Box::new(|_, _| None),
         })
     }
 }

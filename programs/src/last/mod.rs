@@ -21,6 +21,7 @@ use stormglass_simulator::{Asked, Checker, Cluster, Counters, LoggedRequest, Sce
 
 pub use self::tries::Tries;
 pub(crate) use self::tries::successes;
+use crate::internal::Peers;
 use crate::scenario::families_of;
 use crate::strategy::position_of;
 use crate::{Program, Programs};
@@ -171,7 +172,11 @@ pub struct Last<Q, A> {
     pub driven: u32,
     /// Number of the clients that make these requests in a swept run, unless all do.
     pub swept_clients: Option<u32>,
+    /// Continues the cause of a change that keeps failing, from its last try.
+    pub particulars: Box<Particulars<Q>>,
 }
+
+type Particulars<Q> = dyn Fn(&dyn Peers, &Q) -> Option<String> + Send + Sync;
 
 impl<Q, A, C> Programs<Q, A, C>
 where

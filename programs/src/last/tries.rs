@@ -156,7 +156,8 @@ where
         tries: &Tries<'_, Q, A>,
         kind: &str,
     ) -> FollowUp<Q> {
-        let (Last { workload, recovery, .. }, (_, latest)) = (self.last(), tries.latest());
+        let (Last { workload, recovery, particulars, .. }, (_, latest)) =
+            (self.last(), tries.latest());
         let is_of_kind =
             |call: &&Call<Q, A>| workload.type_of_change(&call.operation).as_deref() == Some(kind);
         let calls = tries.history.calls();
@@ -188,7 +189,8 @@ where
             && began(latest) >= self.healed() + cluster.extension() + *recovery;
         if is_of_kind(&latest) && turns(due) >= nodes.len() && is_late {
             let failure = self.failure(cluster, demand, tries, &workload.remedy(tries.request()));
-            return FollowUp::Unmet(CHANGES, failure.because(kind));
+            let particulars = particulars(cluster, &latest.operation).unwrap_or_default();
+            return FollowUp::Unmet(CHANGES, failure.because([kind, &particulars].concat()));
         }
         let number = self.new_number(calls.len());
         let next = workload.next(tries, number);

@@ -15,7 +15,7 @@ use std::time::Duration;
 use self::interruption::Interruption;
 use self::race::Race;
 use self::source::Source;
-use crate::account::{Account, Act, ActId, Exception, Fault, Request};
+use crate::account::{Account, Act, ActId, Exception, Fault, FaultKind, Request};
 use crate::{Finding, Harm};
 
 /// The statements of one background job follow each other within this time.
@@ -207,6 +207,24 @@ impl<'a> Analysis<'a> {
                 |it: &&&Act| account.acts.as_ptr_range().contains(&std::ptr::from_ref(**it));
             all.iter().filter(is_own).map(|it| it.id).collect()
         })
+    }
+
+    /// The names under which the cause of wrong data shows. A crash that loses the rest of a job would lose the earlier
+    /// writes of that job, too, if it came before them.
+    pub fn names_of_cause(&self) -> Vec<&'a String> {
+        let Some(residue) = &self.run.residue else { return Vec::new() };
+        let crash =
+            self.fault.filter(|it| matches!(it.kind, FaultKind::Kill | FaultKind::PowerFailure));
+        let is_of_job = |act: &&Act| {
+            crash.is_some_and(|it| it.node == act.node && act.at <= it.at && it.at < act.at + BURST)
+        };
+        let job = Vec::from_iter(self.run.acts.iter().filter(is_of_job));
+        let is_written = |table: &String| {
+            let table = BTreeSet::from([table.clone()]);
+            job.iter().any(|it| it.writes_any(&table))
+        };
+        let earlier = residue.earlier_losses.iter().filter(|(table, _)| is_written(table));
+        residue.names.values().chain(earlier.map(|(_, name)| name)).collect()
     }
 
     /// Completes a [plain](Finding::plain) finding.

@@ -1,7 +1,7 @@
 //! Turns the fault of a finding into one that a proxy can make.
 
 use super::{Analysis, Course};
-use crate::account::{Act, FaultKind};
+use crate::account::{Act, Answer, FaultKind};
 use crate::{Break, Harm, Recipe};
 
 impl<'a> Analysis<'a> {
@@ -17,6 +17,11 @@ impl<'a> Analysis<'a> {
             fault: self.as_break(course).unwrap_or_else(|| Break::Other(self.faults().join("; "))),
             server: hit.and_then(|it| it.server.clone()).unwrap_or_default(),
             statement: hit.map(|it| it.text.clone()).unwrap_or_default(),
+            is_awaited: hit.is_some_and(|hit| {
+                let end = hit.ended.or(self.fault.map(|it| it.at));
+                let follows = |answer: &Answer| Some(answer.at) > end;
+                hit.request.is_some() && request.answer.as_ref().is_none_or(follows)
+            }),
             keys: hit.map(|it| self.keys(it)).unwrap_or_default(),
         })
     }

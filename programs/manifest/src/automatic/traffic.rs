@@ -31,6 +31,16 @@ pub(super) struct Connection {
     pub(super) is_disturbed: bool,
     /// Only the dialer still has it, or the network no longer passes its packets.
     pub(super) is_lost: bool,
+    /// The transaction that its latest answer has reported.
+    pub(super) transaction: Option<Transaction>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Transaction {
+    /// The time at which it has begun.
+    pub(super) began: Time,
+    /// Its node has then served a request.
+    pub(super) is_for_request: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -92,13 +102,20 @@ impl Traffic {
                     has_answered: false,
                     is_disturbed,
                     is_lost: false,
+                    transaction: None,
                 };
                 self.0.insert(number, new);
                 None
             }
             Segment::Data { connection, ref bytes, .. } => {
+                let before = *self.0.get(&connection)?;
+                let is_answer = from == before.service;
+                let transaction = match is_answer {
+                    true => self.transaction_after(&before, bytes, now),
+                    false => before.transaction,
+                };
                 let connection = self.0.get_mut(&connection)?;
-                let (before, is_answer) = (*connection, from == connection.service);
+                connection.transaction = transaction;
                 (connection.used, connection.is_disturbed) = (now, is_disturbed);
                 connection.has_answered |= is_answer;
                 connection.state = match before.state {
@@ -122,6 +139,24 @@ impl Traffic {
                 Some((change, before))
             }
             _ => None,
+        }
+    }
+
+    /// The transaction of a connection after a part of an answer.
+    fn transaction_after(
+        &self,
+        before: &Connection,
+        answer: &[u8],
+        now: Time,
+    ) -> Option<Transaction> {
+        match answer.split_last() {
+            _ if is_in_transaction(answer) => before.transaction.or_else(|| {
+                let is_for_request =
+                    self.iter().any(|it| it.service == before.dialer && it.is_awaited());
+                Some(Transaction { began: now, is_for_request })
+            }),
+            Some((_, rest)) if rest.ends_with(READY_FOR_QUERY) => None,
+            _ => before.transaction,
         }
     }
 

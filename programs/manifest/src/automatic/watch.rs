@@ -4,7 +4,7 @@
 //! counts only if the fault-free run does not show the same [`Subject`]. Seeds and logs list those subjects as bounds.
 
 use std::cell::RefCell;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use super::errors::{Errors, Finding};
 use super::faults::Faults;
 use super::levels::{Levels, Resource};
 use super::races::Stall;
-use super::traffic::{Change, Connection, State, Traffic};
+use super::traffic::{Change, Connection, State, Traffic, Transaction};
 use super::{Mode, REQUESTS, Warnings, unit_of};
 use crate::Manifest;
 use crate::checkers::{Checkers, Healed, Node, PROGRESS};
@@ -103,6 +103,8 @@ pub(crate) struct Watch {
     now: Time,
     /// The run already fails for a last request.
     has_failed: bool,
+    /// The end of the name of each transaction that has been open after the faults.
+    steps: BTreeMap<Transaction, String>,
 }
 
 impl Watch {
@@ -154,6 +156,7 @@ impl Watch {
                 self.has_failed = self.has_failed
                     || [PROGRESS, CHANGES].iter().any(|it| cluster.meets_demands(it).is_err());
                 self.levels.recount(cluster, node);
+                self.name_transactions(manifest, cluster);
             }
             Event::Stepped { node, .. } if clients.contains(&node.0) => {
                 let client = (node, (node.0 - clients.start) as usize);
@@ -162,6 +165,16 @@ impl Watch {
             _ => {}
         }
         None
+    }
+
+    /// Finds the steps of the transactions that may have leaked.
+    fn name_transactions(&mut self, manifest: &Manifest, cluster: &Cluster<Node>) {
+        let disturbed = self.traffic.iter().filter(|it| it.is_disturbed);
+        for it @ Transaction { began, is_for_request } in disturbed.filter_map(|it| it.transaction)
+        {
+            let step = || manifest.step_of_transaction(cluster, is_for_request.then_some(began));
+            self.steps.entry(it).or_insert_with(step);
+        }
     }
 
     fn follow_client(
@@ -278,7 +291,11 @@ impl Watch {
                         host(dialer),
                         host(service)
                     );
-                    add(NO_LEAK, Subject::Transaction(dialer, service), "", it.used, detail);
+                    let step = it
+                        .transaction
+                        .and_then(|it| self.steps.get(&it))
+                        .map_or("", String::as_str);
+                    add(NO_LEAK, Subject::Transaction(dialer, service), step, it.used, detail);
                 }
                 _ => {}
             }

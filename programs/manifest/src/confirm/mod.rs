@@ -132,6 +132,7 @@ impl Manifest {
             database,
             proxy,
             wait: system.wait,
+            is_first_use: system.has_control_last,
         };
         if bench.patience() > system.wait {
             say(&format!(

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use rustix::net::sockopt::set_socket_linger;
 use stormglass_conversations::{Conversation, Message};
-use stormglass_findings::{Break, Recipe};
+use stormglass_findings::Break;
 use stormglass_stores::Address;
 
 use super::sockets::connect;
@@ -22,6 +22,8 @@ pub(super) struct Proxy(Arc<(Mutex<State>, Condvar)>);
 pub(super) struct State {
     /// The keys of the statements that are still to come, and the fault of the last one.
     trap: Option<(VecDeque<u64>, Break)>,
+    /// Number of the statements of the latest trap that have come.
+    pub(super) passed: usize,
     pub(super) is_sprung: bool,
     is_released: bool,
     /// Number of all messages of the application, and of those that it has understood.
@@ -66,8 +68,15 @@ impl Proxy {
         lock(&self.0.0)
     }
 
-    pub(super) fn arm(&self, recipe: &Recipe) {
-        self.state().trap = Some((recipe.keys.iter().copied().collect(), recipe.fault.clone()));
+    /// Awaits the statements with these keys, and gives the last one a fault.
+    pub(super) fn arm(&self, keys: &[u64], fault: &Break) {
+        self.state().trap = Some((keys.iter().copied().collect(), fault.clone()));
+    }
+
+    /// Forgets the earlier trap.
+    pub(super) fn reset(&self) {
+        let mut state = self.state();
+        (state.passed, state.is_sprung, state.is_released) = (0, false, false);
     }
 
     /// Waits for the statement. False if it does not come in time, or if the trap is released before.
@@ -90,6 +99,7 @@ impl Proxy {
         state.understood += u64::from(!meaning.reads.is_empty() || !meaning.writes.is_empty());
         let (keys, _) = state.trap.as_mut()?;
         keys.pop_front_if(|it| *it == key)?;
+        state.passed += 1;
         let (_, fault) = state.trap.take_if(|(keys, _)| keys.is_empty())?;
         state.is_sprung = true;
         self.0.1.notify_all();

@@ -39,6 +39,8 @@ pub(super) struct Bench<'b> {
     pub(super) database: Address,
     pub(super) proxy: Proxy,
     pub(super) wait: Duration,
+    /// The fault meets the first use of the flow.
+    pub(super) is_first_use: bool,
 }
 
 /// The requests of one user.
@@ -242,11 +244,15 @@ impl Bench<'_> {
     }
 
     /// Returns the visits of the user who meets the fault, and of the rival if there is one.
-    fn break_visit(&self) -> (Visit, Option<Visit>) {
+    fn break_visit(&self, keys: &[u64]) -> (Visit, Option<Visit>) {
+        self.proxy.reset();
         let held = &OnceLock::new();
-        let arm = |step, request: &HttpRequest| {
+        let arm = |step: StepId, request: &HttpRequest| {
             if step == self.step && held.set(request.clone()).is_ok() {
-                self.proxy.arm(self.recipe);
+                self.proxy.arm(keys, &self.recipe.fault);
+            } else if step > self.step && self.recipe.is_awaited {
+                // An equal statement of a later step must not get the fault.
+                self.proxy.release();
             }
         };
         thread::scope(|scope| {
@@ -267,26 +273,61 @@ impl Bench<'_> {
         })
     }
 
-    /// Makes the fault, and looks for the harm.
+    /// Makes the fault, and looks for the harm. If a changed application sends the statement less often, its last one gets the fault.
     pub(super) fn trial(&self, say: &mut dyn FnMut(&str)) -> Result<Confirmation, String> {
-        let (base, (mut user, rival)) = (self.data()?, self.break_visit());
-        say(&format!("  with fault   {}", user.statuses()));
+        const RUN_AGAIN: &str = "if you have changed it, run the campaign again";
+        let Recipe { keys, statement, is_first_use, .. } = self.recipe;
+        if let Some(result) = self.trial_at(keys, say)? {
+            return Ok(result);
+        }
+        let passed = &keys[..self.proxy.state().passed];
+        let sent = Vec::from_iter((0..passed.len()).filter(|it| passed.get(*it) == keys.last()));
+        let other_use = (*is_first_use && !self.is_first_use)
+            .then_some("; if the first use differs, start it with new data, and add --first-use");
+        let other_use = other_use.unwrap_or_default();
+        let Some(last) = sent.last() else {
+            return Err(format!(
+                "the application has not sent `{statement}`; {RUN_AGAIN}{other_use}"
+            ));
+        };
+        let needed = keys.iter().filter(|it| Some(*it) == keys.last()).count();
+        let change = format!(
+            "the application has sent `{statement}` {}, and the finding needs it {}",
+            times(sent.len()),
+            times(needed)
+        );
+        // A further replay would be no first use.
+        let result = if self.is_first_use { None } else { self.trial_at(&keys[..=*last], say)? };
+        match result {
+            Some(Confirmation::NotShown(evidence)) => Ok(Confirmation::NotShown(masked(&format!(
+                "{change}. With the fault at the last one, {evidence}{other_use}"
+            )))),
+            Some(shown) => Ok(shown),
+            None => Err(format!("{change}; {RUN_AGAIN}")),
+        }
+    }
+
+    /// Gives the fault to the last of the statements with these keys. `None` if they do not all come.
+    fn trial_at(
+        &self,
+        keys: &[u64],
+        say: &mut dyn FnMut(&str),
+    ) -> Result<Option<Confirmation>, String> {
+        let (base, (mut user, rival)) = (self.data()?, self.break_visit(keys));
+        let is_sprung = self.proxy.state().is_sprung;
+        say(&format!(
+            "  {:<12} {}",
+            if is_sprung { "with fault" } else { "no fault" },
+            user.statuses()
+        ));
+        self.check_proxy()?;
+        if !is_sprung {
+            return Ok(None);
+        }
         if let Some(rival) = rival {
             say(&format!("  beside it    {}", rival.statuses()));
             user.ledger.add(&rival.ledger);
             user.answers.extend(rival.answers);
-        }
-        self.check_proxy()?;
-        if !self.proxy.state().is_sprung {
-            let remedy = if self.recipe.is_first_use {
-                "start it with new data, and add --first-use"
-            } else {
-                "run the campaign again"
-            };
-            return Err(format!(
-                "the application has not sent `{}`; {remedy}",
-                self.recipe.statement
-            ));
         }
         let harm = &self.explained.finding.harm;
         // The data may be right until a job is repeated.
@@ -301,9 +342,17 @@ impl Bench<'_> {
         } else {
             self.evidence(self.footprints(base)?.as_ref(), &user)?
         };
-        Ok(evidence.map_or_else(
+        Ok(Some(evidence.map_or_else(
             || Confirmation::NotShown(otherwise.to_owned()),
             |it| Confirmation::Shown(masked(&it)),
-        ))
+        )))
+    }
+}
+
+fn times(count: usize) -> String {
+    match count {
+        1 => "once".to_owned(),
+        2 => "twice".to_owned(),
+        _ => format!("{count} times"),
     }
 }

@@ -4,7 +4,7 @@ use stormglass_findings::Finding;
 use stormglass_replay::shown;
 use toml::de::{DeTable, DeValue};
 
-use super::severity::line_for;
+use super::severity::{AND, has_signature, line_for};
 use crate::read::without_accepted;
 use crate::{Error, Manifest};
 
@@ -43,6 +43,24 @@ fn with_items(text: &str, items: &str) -> Option<String> {
     }
 }
 
+/// The line for a finding, with those of its signatures that no `known` line has.
+fn new_line(
+    Finding { harm, signatures, synonyms, .. }: &Finding,
+    known: &[String],
+) -> Option<String> {
+    let mut all = Vec::from_iter(signatures.iter().chain(synonyms));
+    // A signature with one step also stands for those that have it among several.
+    all.sort_by_key(|it| it.len());
+    let mut new = Vec::new();
+    for signature in all {
+        if !known.iter().chain(&new).any(|line| has_signature(line, harm, signature)) {
+            new.extend(line_for(harm, signature));
+        }
+    }
+    new.sort();
+    (!new.is_empty()).then(|| new.join(AND))
+}
+
 impl Manifest {
     /// True if a baseline may have a finding. A failure without any fault would hide all others.
     #[doc(hidden)]
@@ -64,13 +82,10 @@ impl Manifest {
     ) -> Result<Option<String>, Error> {
         let (mut known, mut items) = (self.checks.automatic.accepted.clone(), String::new());
         for finding in findings {
-            let mut comment = Some(format!("    # {}\n", shown(&finding.title)));
-            for line in finding.signatures.iter().filter_map(|it| line_for(&finding.harm, it)) {
-                if !known.contains(&line) {
-                    items.extend(comment.take());
-                    items += &format!("    {},\n", serde_json::Value::from(&*line));
-                    known.push(line);
-                }
+            if let Some(line) = new_line(finding, &known) {
+                let quoted = serde_json::Value::from(&*line);
+                items += &format!("    # {}\n    {quoted},\n", shown(&finding.title));
+                known.push(line);
             }
         }
         if items.is_empty() {

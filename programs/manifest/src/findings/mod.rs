@@ -4,6 +4,7 @@
 //! |---|---|
 //! | `severity` | the harm of a failure, and the failures that only warn or are accepted |
 //! | `baseline` | adds findings to `accept` in the text of a manifest |
+//! | `steps` | names the step of a repeated call, an open transaction or a stuck flow |
 //! | `witness` | writes the account of a run |
 //! | `faults` | adds the faults to that account |
 //! | `exceptions` | reads the exceptions that an application prints |
@@ -17,6 +18,7 @@ mod rows;
 mod severity;
 mod source_maps;
 mod sources;
+mod steps;
 mod witness;
 
 use std::collections::BTreeSet;
@@ -28,10 +30,11 @@ use stormglass_replay::internal::{View, is_fault};
 use stormglass_replay::{AnyWorld, Log};
 use stormglass_simulator::internal::execution::Spec;
 use stormglass_simulator::internal::{Excuse, unlisted};
-use stormglass_simulator::{Deviation, Failure};
+use stormglass_simulator::{Deviation, Failure, Signature};
 
 pub(crate) use self::severity::EXPLAINED;
 use self::severity::plain_signature;
+pub(crate) use self::steps::without_steps;
 pub(crate) use self::witness::{Witness, answer_in_words};
 use crate::Manifest;
 
@@ -130,7 +133,13 @@ impl Manifest {
             is_warning,
             ..Finding::plain(harm.clone(), &name, &failure.violation.detail)
         };
-        let finding = Analysis::new(&harm, &name, accounts.each_ref()).explain(plain);
+        let analysis = Analysis::new(&harm, &name, accounts.each_ref());
+        let signature = |cause: &String| {
+            Signature { property: failure.property.clone(), cause: cause.clone() }.to_string()
+        };
+        let names = analysis.names_of_cause().into_iter().filter(|_| harm == Harm::WrongAmount);
+        let synonyms = names.map(signature).filter(|it| *it != name).collect();
+        let finding = Finding { synonyms, ..analysis.explain(plain) };
         Some(Explained {
             finding,
             studied,

@@ -8,6 +8,7 @@ use stormglass_process::internal::CHANGES;
 use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Failure, NO_PANIC, Signature};
 
+use super::steps::{with_each_step, without_steps};
 use crate::automatic::broad;
 use crate::automatic::footprint::{HONEST, IN_TURNS, ONCE, WHOLE};
 use crate::automatic::watch::{ANSWERED, CAUSED, LOST_ANSWER, NO_LEAK};
@@ -17,6 +18,32 @@ use crate::{Manifest, outside};
 /// The properties that Stormglass checks by itself. All others are the user's own, or concern the test.
 pub(crate) const EXPLAINED: [&str; 10] =
     [ONCE, WHOLE, HONEST, IN_TURNS, CAUSED, ANSWERED, NO_LEAK, PROGRESS, CHANGES, outside::ONCE];
+
+/// Joins the signatures of one finding in a line of `accept`. Baselines contain it, so it is final.
+pub(super) const AND: &str = " and ";
+
+/// The signatures in a line of `accept`.
+fn signatures_in(line: &str) -> impl Iterator<Item = &str> {
+    let mut rest = Some(line);
+    std::iter::from_fn(move || {
+        let text = rest.take()?;
+        let mut ends = text.match_indices(AND).map(|(at, _)| at);
+        let begins_signature =
+            |at: &usize| EXPLAINED.iter().any(|it| text[at + AND.len()..].starts_with(it));
+        let Some(end) = ends.find(begins_signature) else { return Some(text) };
+        rest = Some(&text[end + AND.len()..]);
+        Some(&text[..end])
+    })
+}
+
+/// True if a line of `accept` has a signature.
+pub(super) fn has_signature(line: &str, harm: &Harm, signature: &str) -> bool {
+    let own = [harm, &Harm::Hang].map(|it| line_for(it, signature));
+    // A user's own check has no line, whatever its name contains.
+    let others = own[1].iter().flat_map(|it| with_each_step(it).chain(without_steps(it)));
+    let mut forms = own.iter().flatten().cloned().chain(others);
+    forms.any(|form| signatures_in(line).any(|it| it == form))
+}
 
 /// The signature of a failure, whether or not it is known.
 pub(super) fn plain_signature(Failure { property, violation, .. }: &Failure) -> String {
@@ -71,8 +98,17 @@ impl Manifest {
     }
 
     fn has_in_baseline(&self, harm: &Harm, signature: &str) -> bool {
-        let lines = [harm, &Harm::Hang].map(|it| line_for(it, signature));
-        lines.iter().flatten().any(|it| self.checks.automatic.accepted.contains(it))
+        self.checks.automatic.accepted.iter().any(|line| has_signature(line, harm, signature))
+    }
+
+    /// The lines of the baseline that hide a failure.
+    pub(crate) fn lines_of(&self, failure: &Failure) -> impl Iterator<Item = &String> {
+        let (harm, signature) = (self.harm_of(failure), plain_signature(failure));
+        self.checks
+            .automatic
+            .accepted
+            .iter()
+            .filter(move |line| has_signature(line, &harm, &signature))
     }
 
     /// True if a finding fails a campaign without `--strict`.

@@ -54,6 +54,8 @@ pub(crate) struct Ledger {
     pub(super) waiting: BTreeMap<u64, Replay>,
     /// The step that one client has begun last, with the number of its replay.
     pub(crate) latest: Option<(StepId, u64)>,
+    /// Each request of a replay, with its end.
+    requests: Vec<(Attempt, Option<Time>)>,
 }
 
 /// One request for a step. Its times are those of the run.
@@ -143,6 +145,35 @@ impl Ledger {
         self.tallies.values().map(|it| it.unanswered).sum()
     }
 
+    pub(super) fn note_request(&mut self, attempt: Attempt) {
+        self.requests.push((attempt, None));
+    }
+
+    /// Notes that the open request of a replay has got its answer or an error.
+    pub(super) fn end_request(&mut self, replay: u64, now: Time) {
+        if let Some((_, end)) = self.requests.iter_mut().rfind(|(it, _)| it.replay == replay) {
+            *end = Some(now);
+        }
+    }
+
+    /// The steps whose requests have waited for their answers at a time.
+    pub(crate) fn steps_open_at(&self, time: Time) -> BTreeSet<StepId> {
+        let open = self
+            .requests
+            .iter()
+            .filter(|(it, end)| it.sent <= time && end.is_none_or(|end| time < end));
+        open.map(|(it, _)| it.step).collect()
+    }
+
+    pub(crate) fn steps_begun_by(&self, time: Time) -> BTreeSet<StepId> {
+        self.requests.iter().filter(|(it, _)| it.sent <= time).map(|(it, _)| it.step).collect()
+    }
+
+    /// The step that a replay has sent last.
+    pub(crate) fn last_step_of(&self, replay: u64) -> Option<StepId> {
+        self.requests.iter().rfind(|(it, _)| it.replay == replay).map(|(it, _)| it.step)
+    }
+
     pub(super) fn tally(&mut self, step: StepId) -> &mut Tally {
         self.tallies.entry(step).or_default()
     }
@@ -159,6 +190,7 @@ impl Ledger {
         self.unusual.extend(other.unusual.clone());
         self.foreign.extend(other.foreign.clone());
         self.whole.extend(&other.whole);
+        self.requests.extend(&other.requests);
         self.trip = self.trip.take().or(other.trip.clone());
         self.stranded = self.stranded.take().or(other.stranded.clone());
         self.doubled.extend(&other.doubled);

@@ -110,9 +110,12 @@ impl Manifest {
             return programs;
         }
         let allows = Vec::from_iter(self.nodes().map(|(_, it)| it.rules.allows_unsimulated_calls));
+        let manifest = self.clone();
         programs
             .always(SIMULATED_CALLS, move |world, _| is_simulated(world, &allows))
-            .finally(ONCE, |world| verdict(world).and(Checkers::verdict(world.ghost(), ONCE)))
+            .finally(ONCE, move |world| {
+                verdict(&manifest, world).and(Checkers::verdict(world.ghost(), ONCE))
+            })
     }
 
     /// Tells the outside world what no provider can see: the requests of clients, the arrival of its answers, and
@@ -123,6 +126,9 @@ impl Manifest {
             Event::Client { what: ClientEvent::Invoked { request }, .. } => {
                 let body = body(request);
                 server.ledger().note_request(body.as_ref().map_or(request.kind(), type_of));
+            }
+            Event::Stepped { node, .. } if node.0 + 1 == cluster.count() => {
+                server.times.borrow_mut().resize(server.ledger().effects().len(), cluster.now());
             }
             Event::Stepped { node, .. }
                 if let Some(connection) = cluster.get(node).and_then(Node::outside_answer) =>
@@ -212,23 +218,33 @@ fn is_simulated(cluster: &Cluster<Node>, allows: &[bool]) -> Verdict {
     Err(Violation::new(detail).because(&refusal.part))
 }
 
-fn verdict(cluster: &Cluster<Node>) -> Verdict {
+fn verdict(manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
     let Some(server) = server(cluster) else { return Ok(()) };
-    let ledger = server.ledger();
-    let mut harmful =
-        ledger.repeats().into_iter().filter(|it| it.repetition == Repetition::Harmful);
-    let found = harmful.find_map(|it| Some((it.effect, server.host_of(it.effect.caller)?)));
+    let found = {
+        let ledger = server.ledger();
+        let mut harmful =
+            ledger.repeats().into_iter().filter(|it| it.repetition == Repetition::Harmful);
+        harmful.find_map(|it| Some((it.effect.clone(), server.host_of(it.effect.caller)?)))
+    };
     let Some((call, host)) = found else { return Ok(()) };
     let cause = "after a lost or late answer, without the same idempotency key";
-    Err(repetition(call, &format!("{host} has repeated it {cause}")))
+    Err(repetition(manifest, cluster, &call, &format!("{host} has repeated it {cause}")))
 }
 
 /// The violation for a call that has taken effect twice.
-pub(crate) fn repetition(Effect { pattern, open_request, .. }: &Effect, cause: &str) -> Violation {
+pub(crate) fn repetition(
+    manifest: &Manifest,
+    cluster: &Cluster<Node>,
+    call: &Effect,
+    cause: &str,
+) -> Violation {
+    let Effect { pattern, open_request, .. } = call;
+    let original = server(cluster).and_then(|it| it.time_of_original(call));
+    let step = manifest.step_of_call(cluster, pattern, original.unwrap_or(cluster.now()));
     let detail = format!(
         "`{pattern}` has taken effect twice: {cause}. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
     );
-    Violation::new(detail).because(pattern).shown_by(open_request.map(CallId))
+    Violation::new(detail).because(format!("{pattern}{step}")).shown_by(open_request.map(CallId))
 }
 
 /// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.

@@ -9,7 +9,9 @@ use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Dialed, Family, Listening};
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::Time;
-use stormglass_outside::{Caller, Config, Fault, Ledger, Providers, Refusal, Served, Session};
+use stormglass_outside::{
+    Caller, Config, Effect, Fault, Ledger, Providers, Refusal, Served, Session,
+};
 use stormglass_process::internal::{Fires, Service};
 
 /// Interval at which a node with a late answer checks if the faults have ended.
@@ -26,6 +28,8 @@ pub(super) struct Server {
     deadline: Option<Time>,
     /// The faults have ended, so no answer may be late any more.
     pub(super) is_healed: Cell<bool>,
+    /// The time of the run at which each effect has occurred. Its own clock may differ.
+    pub(super) times: RefCell<Vec<Time>>,
     /// The reasons for which it could not serve connections.
     pub(super) problems: BTreeSet<String>,
     /// The call that its latest input has completed, with true if that has had an effect.
@@ -52,6 +56,7 @@ impl Server {
             connections,
             deadline,
             is_healed,
+            times: RefCell::default(),
             problems,
             latest,
         }
@@ -59,6 +64,13 @@ impl Server {
 
     pub(super) fn ledger(&self) -> RefMut<'_, Ledger> {
         RefMut::map(self.providers.borrow_mut(), |it| &mut it.ledger)
+    }
+
+    /// The time of the call that this one repeats.
+    pub(super) fn time_of_original(&self, copy: &Effect) -> Option<Time> {
+        let is_earlier = |it: &Effect| it.content == copy.content && it.at < copy.at;
+        let position = self.ledger().effects().iter().rposition(is_earlier)?;
+        self.times.borrow().get(position).copied()
     }
 
     /// Describes the calls that have reused an idempotency key.

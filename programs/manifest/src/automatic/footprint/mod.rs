@@ -15,6 +15,7 @@
 //! | `excuses`, `gaps` | the correct designs that explain a difference, and the places at which the checker gives up |
 //! | `verdict`, `difference` | finds and names the defect if no choice explains the data |
 //! | `residue` | describes that defect in the application's terms |
+//! | `synonyms` | the further names under which its cause shows |
 //! | `values` | follows the texts of each replay into rows and pages, and the names in rows to their files |
 //! | `serials` | finds the columns that number their rows or carry a balance on, and the rows that break their sequence |
 //! | `novelties` | finds the numbers that only a second item or a further write leaves in rows |
@@ -47,6 +48,7 @@ pub(crate) mod serials;
 pub(crate) mod snapshot;
 mod states;
 pub(crate) mod stores;
+mod synonyms;
 pub(crate) mod values;
 mod verdict;
 

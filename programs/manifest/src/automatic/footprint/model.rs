@@ -144,6 +144,13 @@ impl Footprints {
         ledger.begun > FEW_REPLAYS && self.measures.iter().any(is_its_length)
     }
 
+    /// The steps that make the outside calls of each pattern.
+    pub(super) fn callers(&self) -> BTreeMap<String, BTreeSet<StepId>> {
+        let calls = self.measures.iter().filter(|it| it.quantity.is_call());
+        let steps = |it: &Measure| it.effects.iter().map(|it| it.step).collect();
+        calls.map(|it| (it.quantity.owner().to_owned(), steps(it))).collect()
+    }
+
     /// The steps that change any data.
     pub(crate) fn steps(&self) -> impl Iterator<Item = StepId> {
         self.works.iter().map(|it| it.0)

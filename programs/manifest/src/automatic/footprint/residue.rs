@@ -7,11 +7,16 @@ use super::difference::{Difference, listed, sides};
 use super::model::Footprints;
 use super::outcomes::{Run, Totals};
 use super::snapshot::Snapshot;
+use super::synonyms;
 use super::verdict::{Failures, Verdict};
 use crate::flows::{Flows, Ledger};
 
 /// The residue of some differences with one cause.
-pub(super) fn of(differences: &[Difference<'_>], flows: &Flows) -> Residue {
+pub(super) fn of(
+    differences: &[Difference<'_>],
+    footprints: &Footprints,
+    flows: &Flows,
+) -> Residue {
     let first = &differences[0];
     let blamed = if let Difference::Amount { step, .. } = first { *step } else { None };
     Residue {
@@ -25,6 +30,8 @@ pub(super) fn of(differences: &[Difference<'_>], flows: &Flows) -> Residue {
         is_of_two_nodes: matches!(first, Difference::Doubled { .. }),
         amounts: differences.iter().flat_map(amounts).collect(),
         rows: Vec::new(),
+        names: synonyms::of_tables(differences, flows),
+        earlier_losses: footprints.earlier_losses(first, flows),
     }
 }
 
@@ -39,7 +46,7 @@ impl Footprints {
         let (valid, totals) = (self.valid_for(ledger), Totals::of(snapshot, self));
         let run = Run::new(&valid, ledger, &totals);
         if let (Verdict::Differs(all), _) = run.verdict(Failures::Any, |_| false) {
-            Some(of(&all, flows))
+            Some(of(&all, self, flows))
         } else {
             None
         }

@@ -253,6 +253,8 @@ impl Client {
     fn begin_attempt(&mut self, open: &mut Open, step: StepId) -> HttpRequest {
         self.ledger.waiting.insert(open.number, open.replay.clone());
         self.ledger.latest = Some((step, open.number));
+        let (replay, replay_began) = (open.number, open.began);
+        self.ledger.note_request(Attempt { step, replay, replay_began, sent: self.time });
         *self.attempts(step, open.sent) += 1;
         open.sent += 1;
         self.flows.request(open.client, &open.replay)
@@ -267,6 +269,7 @@ impl Client {
         sent: Time,
     ) -> Result<Duration, Option<Answer>> {
         self.ledger.waiting.remove(&open.number);
+        self.ledger.end_request(open.number, self.time);
         open.status = ended.as_ref().ok().map(|it| it.status);
         let error = match &ended {
             Ok(response) => (response.status >= 400).then(|| format!("HTTP {}", response.status)),

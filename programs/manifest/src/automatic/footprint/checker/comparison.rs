@@ -170,7 +170,7 @@ impl Checker {
             property: first.property(),
             name,
             companions: Vec::from_iter(companions),
-            residue: Some(residue::of(differences, flows)),
+            residue: Some(residue::of(differences, &self.studied.footprints, flows)),
             detail,
             calls,
             excuse: None,

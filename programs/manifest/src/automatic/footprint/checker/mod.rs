@@ -4,7 +4,7 @@ mod comeback;
 mod comparison;
 
 use std::any::Any;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
@@ -65,6 +65,8 @@ pub(crate) struct Notes {
     pub(crate) awaits_comeback: bool,
     /// An outside call that has recurred although its caller has got the first answer.
     pub(crate) copy: Option<Effect>,
+    /// The steps that make the outside calls of each pattern.
+    pub(crate) callers: BTreeMap<String, BTreeSet<StepId>>,
     pub(crate) extent: Extent,
     /// The warnings about steps that may not replay as recorded.
     pub(crate) doubts: Vec<String>,
@@ -255,6 +257,7 @@ impl Agent<Request, Answer> for Checker {
     fn learn(&mut self, studied: &str) {
         self.studied = Studied::read(studied);
         self.read = self.studied.read_flows(&self.flows);
+        self.notes.callers = self.studied.footprints.callers();
         self.notes.doubts = self.studied.warnings(&self.flows);
         let Studied { footprints, extent, stores, .. } = &mut self.studied;
         let all = footprints.measures.iter().map(|it| &it.quantity);
