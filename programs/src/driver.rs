@@ -156,6 +156,9 @@ where
         None
     }
 
+    /// True if a client, a check or an assertion has judged the servers in this run.
+    fn has_judged(&self, ghost: &C) -> bool;
+
     /// Adds to the counters at the end of a run.
     fn count(&self, ghost: &C, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters);
 

@@ -73,6 +73,8 @@ pub struct Executable {
     pub(crate) startup: crate::startup::Options,
     pub(crate) runs_once: bool,
     pub(crate) restarts: bool,
+    /// Its group [must end](crate::Programs::must_end).
+    pub(crate) must_end: bool,
     /// `None` if it has those of the scenario.
     pub(crate) rules: Option<Rules>,
     /// It has a [`Duty`](crate::internal::Duty).
@@ -175,6 +177,7 @@ impl Executable {
             startup: Default::default(),
             runs_once: false,
             restarts: false,
+            must_end: false,
             rules: None,
             is_driven: false,
             inner_commands: Vec::new(),

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
@@ -23,6 +24,8 @@ pub(crate) struct Group {
     pub(crate) name: &'static str,
     count: u32,
     pub(crate) is_service: bool,
+    /// The time after the faults within which its nodes must end, if they must.
+    pub(crate) time_to_end: Option<Duration>,
     /// The programs, by the version of the scenario from which on they run.
     pub(crate) versions: BTreeMap<usize, Describe>,
 }
@@ -33,6 +36,7 @@ impl Group {
             name,
             count,
             is_service: false,
+            time_to_end: None,
             versions: [(0, Temporary::of_test().give(describe))].into(),
         }
     }
@@ -40,7 +44,8 @@ impl Group {
     /// The program of one of its nodes in a version.
     pub(crate) fn program(&self, node: Node, version: usize, knobs: &Tunables) -> Executable {
         let (_, describe) = self.versions.range(..=version).next_back().expect("there is a first");
-        knobs.show_to(|| describe(node))
+        let program = knobs.show_to(|| describe(node));
+        if self.time_to_end.is_some() { program.ending() } else { program }
     }
 
     /// The programs of one of its nodes in all versions, the oldest first.

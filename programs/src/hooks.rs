@@ -4,16 +4,16 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Duration;
 
-use stormglass_machine::{Kind, NodeId, Rng};
+use stormglass_machine::{Kind, NodeId, Rng, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
 use stormglass_simulator::internal::{
     AnyHooks, Hooks, KeptRuns, LastRequests, Names, Pacing, ProgramInfo, Sharing, Witness,
 };
-use stormglass_simulator::{Checker, Cluster, Failure, LoggedRequest, Scenario};
+use stormglass_simulator::{Checker, Cluster, Failure, LoggedRequest, Scenario, Violation, World};
 
 use crate::groups::nodes_of;
-use crate::{Program, Programs};
+use crate::{Program, Programs, must_end};
 
 /// Difference between the clocks of successive nodes. It also shows in whole microseconds.
 const CLOCK_LEAD: Duration = Duration::from_nanos(1_001);
@@ -137,10 +137,21 @@ where
         cluster: &Cluster<Program<Q, A>>,
         failure: &Failure,
     ) -> Option<Duration> {
+        // The run would continue with a second start of that node.
+        if cluster.live().any(|(_, program)| program.has_failed_before_its_end()) {
+            return None;
+        }
         self.driver.as_ref()?.meet_defect(ghost, cluster, failure)
     }
 
     fn last_requests(&self) -> Option<&dyn LastRequests<Program<Q, A>, C>> {
         self.has_last().then_some(self)
+    }
+
+    fn await_programs(
+        &self,
+        world: &World<'_, Self>,
+    ) -> Result<Option<Time>, (&'static str, Violation)> {
+        self.await_ending_nodes(world).map_err(|violation| (must_end::IN_TIME, violation))
     }
 }

@@ -14,14 +14,15 @@ use stormglass_simulator::{
 };
 #[cfg(doc)]
 use stormglass_simulator::{MachineInfo, Scenario};
-use stormglass_symbols::fix_addresses;
-use stormglass_symbols::internal::{import, is_stopping};
+use stormglass_symbols::internal::{import, is_stopping, last_published};
+use stormglass_symbols::{fix_addresses, publish};
 
 use crate::boot::Common;
 use crate::clients::Client;
 use crate::executable::{Code, Workers, block_on};
 use crate::groups::{Group, NODE};
 use crate::internal::{Driver, Last};
+use crate::must_end::{self, MustEnd, Returned};
 use crate::preparation::{Measurements, Prepared, Unprepared};
 use crate::published::Kept;
 use crate::strategy::{Derived, Wishes};
@@ -84,7 +85,8 @@ pub(crate) struct Servers {
 /// Name of the first version of a program that has upgrades.
 const ORIGINAL: &str = "original";
 
-/// Describes the nodes of an async function whose tasks go on after it has returned, except in a graceful stop.
+/// Describes the nodes of an async function whose tasks go on after it has returned, unless the node
+/// stops gracefully or must end.
 fn everlasting<F: Future<Output = ()>>(
     program: impl Fn(Node) -> F + Send + Sync + 'static,
 ) -> impl Fn(Node) -> Executable + Send + Sync + 'static {
@@ -97,7 +99,8 @@ fn everlasting<F: Future<Output = ()>>(
                 let main = Box::pin(import(&program)(node));
                 async {
                     main.await;
-                    if !is_stopping() {
+                    if !is_stopping() && last_published::<MustEnd>().is_none() {
+                        publish(Returned);
                         pending::<()>().await;
                     }
                 }
@@ -109,7 +112,8 @@ fn everlasting<F: Future<Output = ()>>(
 
 impl Programs {
     /// Creates a cluster of `nodes` nodes that all run `program` on a single-threaded tokio runtime. Its tasks
-    /// go on after it has returned. But if it returns after `SIGTERM`, they end, and the process exits.
+    /// go on after it has returned. But if it returns after `SIGTERM`, or if the nodes
+    /// [must end](Programs::must_end), they end, and the process exits.
     ///
     /// Each node has its own statics. So `program` must not capture a reference into a changeable static, such as a
     /// `OnceLock`, behind a pointer such as an `Arc` or a `Vec`: a read is undefined behaviour. Capture a copy.
@@ -175,7 +179,7 @@ where
             recall: None,
             last: None,
         };
-        published.into_iter().fold(programs.replanned(), Programs::keep)
+        published.into_iter().fold(programs.replanned().with_properties_of_ends(), Programs::keep)
     }
 
     /// Checks that the scenario can change its type.
@@ -189,7 +193,10 @@ where
             self.driver.is_none(),
             "a driver takes the ghost state, so no clients or checkers can follow it"
         );
-        let is_kept = |name: &&str| self.servers.published.iter().any(|kept| kept.name == *name);
+        let is_kept = |name: &&str| {
+            self.servers.published.iter().any(|kept| kept.name == *name)
+                || [must_end::SUCCEED, must_end::IN_TIME].contains(name)
+        };
         let mut names = self.checks.properties.iter().map(Property::name);
         let (what, remedy) = if let Some(name) = names.find(|name| !is_kept(name)) {
             (format!("the property {name:?}"), ", or use a method that ends in `_published`")

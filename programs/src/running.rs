@@ -237,6 +237,17 @@ impl Running {
         deadline.into_iter().chain([*start]).min()
     }
 
+    /// Describes the wait of each thread.
+    pub(crate) fn waits(&self) -> Vec<String> {
+        match self {
+            Running::Function(process) => {
+                process.stacks().into_iter().map(|(wait, _)| wait).collect()
+            }
+            Running::Executable(processes) => processes.peek_kernel().describe_threads(),
+            Running::Waiting(..) => Vec::new(),
+        }
+    }
+
     /// The real executables and libraries that it has loaded.
     pub(crate) fn loaded(&self) -> impl Iterator<Item = &Path> {
         let processes =

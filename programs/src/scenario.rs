@@ -174,7 +174,16 @@ where
     fn families(&self, node: NodeId) -> Families {
         let all = || families_of(&self.setup.settings.faults, &self.setup.switches);
         let own = self.strategy().and_then(|it| it.limits.nodes.get(node.index()));
-        self.servers.derived.families.get_or_init(all).without(own.map_or(&[], |it| &it.spared))
+        let families = self
+            .servers
+            .derived
+            .families
+            .get_or_init(all)
+            .without(own.map_or(&[], |it| &it.spared));
+        match self.ending_nodes().any(|(_, ending)| ending.id == node) {
+            true => self.families_of_ending_node(families),
+            false => families,
+        }
     }
 
     /// True if the test has switched a family on.
@@ -269,7 +278,8 @@ where
             if self.servers.waits_out_outages && !self.is_on(AIMED_FAULTS) {
                 program.restarts.rest_of_outage.set(Some(cluster.rest_of_outage()));
             }
-            program.startup().release(|other| cluster.get(other).map(Program::startup));
+            let is_warm = cluster.now() >= cluster.end_of_warm_up();
+            program.startup().release(is_warm, |other| cluster.get(other).map(Program::startup));
             if let Some(duty) = &program.duty {
                 duty.show(cluster.history(), cluster, matches!(input, Input::Request { .. }));
             }
@@ -284,6 +294,7 @@ where
         if let Some(driver) = &self.driver {
             driver.count(world.ghost(), world, counters);
         }
+        self.count_cut_off(world, counters);
         for damaged @ (node, folder) in &self.servers.common.damaged {
             let has_target = damage::has_target(&mut self.files_of(world, *node), folder);
             counters.add(&damage::counter(damaged), has_target.into());

@@ -15,7 +15,7 @@ use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
 
 use crate::last::{CHANGES, EFFECTS};
 use crate::preemption::place_of;
-use crate::{Program, Programs};
+use crate::{Program, Programs, must_end};
 
 /// The default number of seeds per start, if a start is expensive.
 const SHARING: u32 = 16;
@@ -99,6 +99,7 @@ where
         if learns || !limits.nodes.is_empty() {
             limits.nodes.resize(count as usize, NodeFaults::OF_TEST);
         }
+        self.spare_ending_nodes(&mut limits);
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();
@@ -150,7 +151,8 @@ where
             self.properties().into_iter().filter(|it| it.is_liveness()).map(|it| it.name());
         let stuck = liveness.chain(self.last.iter().flat_map(|last| [last.progress, CHANGES]));
         let of_driver = self.driver.iter().flat_map(|it| it.damages()).copied();
-        stuck.map(|property| (property, Damage::Stuck)).chain(of_driver).collect()
+        let stuck = stuck.map(|property| (property, Damage::Stuck));
+        stuck.chain(of_driver).chain(must_end::DAMAGES).collect()
     }
 
     /// `calls` are those of the busiest node until it is ready.

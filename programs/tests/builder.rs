@@ -229,6 +229,9 @@ fn a_checker_is_refused_after_a_driver() {
         }
         fn requests(&self, _: Duration, _: &mut Rng, _: &mut Vec<Asked<Word>>) {}
         fn observe(&self, (): &mut (), _: Duration, _: &Cluster<Machine>, _: Event<'_, Machine>) {}
+        fn has_judged(&self, (): &()) -> bool {
+            false
+        }
         fn count(&self, (): &(), _: &Cluster<Machine>, _: &mut Counters) {}
         fn inputs(&self) -> Vec<(String, String)> {
             Vec::new()

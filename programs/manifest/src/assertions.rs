@@ -191,6 +191,11 @@ impl Assertions {
         self.results.contains_key(message)
     }
 
+    /// True if no program has declared or reached any assertion.
+    pub(crate) fn is_empty(&self) -> bool {
+        self.results.is_empty()
+    }
+
     /// Adds the results of the assertions, and the edges that the run has reached.
     pub fn count(&self, counters: &mut Counters) {
         for (nth, (id, &result)) in self.results.iter().enumerate() {

@@ -24,8 +24,9 @@ const DRAWS: u32 = 32;
 impl Manifest {
     pub(crate) fn last(&self) -> Option<Last<Request, Answer>> {
         // Checks must wait for operators and test commands, also without clients.
-        // The end must wait for servers that are down.
-        let waits = !self.operators.recovering.is_empty();
+        // They also wait for nodes that must end, and the end must wait for servers that are down.
+        let waits = !self.operators.recovering.is_empty()
+            || self.nodes().any(|(_, node)| node.time_to_end.is_some());
         let idle =
             (waits || !self.operators.is_empty() || self.set_up.is_some()).then(Clients::default);
         let (clients, recovery) = (self.clients.clone().or(idle)?, self.phases.recovery);

@@ -110,6 +110,8 @@ pub(crate) struct Node {
     pub(crate) files: Vec<(String, Content)>,
     pub(crate) options: Change<Executable>,
     pub(crate) rules: Rules,
+    /// The time after the faults within which it must end, if it must.
+    pub(crate) time_to_end: Option<Duration>,
     /// The commands that operators and comparisons run inside it.
     pub(crate) inner: Vec<Command>,
     /// The node as it is until a deploy replaces it, if that differs.
@@ -294,12 +296,31 @@ impl Manifest {
         self.groups.iter().flat_map(Group::hosts).collect()
     }
 
+    /// The command that lists the steps of its flows.
+    pub(crate) fn flow_command(&self) -> String {
+        if self.file == Path::new("stormglass.toml") {
+            return "stormglass flow".to_owned();
+        }
+        let file = self.file.to_string_lossy();
+        let end_of_options = if file.starts_with('-') { "-- " } else { "" };
+        format!("stormglass flow {end_of_options}{}", shlex::try_quote(&file).unwrap_or_default())
+    }
+
     pub(crate) fn host(&self, node: NodeId) -> String {
         self.hosts().swap_remove(node.index())
     }
 
     pub(crate) fn node(&self, node: NodeId) -> (Role, &Node) {
         self.nodes().nth(node.index()).expect("the cluster has only these nodes")
+    }
+
+    /// True if the user has added a workload, a checker, or a node that must end.
+    pub(crate) fn is_judged(&self) -> bool {
+        let judges = |role| !matches!(role, Role::Server | Role::Operator | Role::Outside);
+        self.nodes().any(|(role, node)| judges(role) || node.time_to_end.is_some())
+            || !self.operators.compared.is_empty()
+            || self.set_up.is_some()
+            || !self.checks.sometimes.is_empty()
     }
 
     pub(crate) fn group_of(&self, node: NodeId) -> &Group {

@@ -96,7 +96,14 @@ impl Manifest {
             Some(error) => Err(self.located(error)),
             None => match programs.studied().and_then(|it| flows::study::Studied::read(it).failure)
             {
-                Some(failure) => Err(Error::new(&self.file, None, failure)),
+                Some(failure) => {
+                    let command = self.flow_command();
+                    Err(Error::new(
+                        &self.file,
+                        None,
+                        format!("{failure}\n`{command}` lists all steps."),
+                    ))
+                }
                 None => Ok(programs),
             },
         }
@@ -118,6 +125,11 @@ impl Manifest {
             .filter(|it| it.nodes[0].upgrade.is_some() || it.nodes[0].old.is_some())
         {
             programs = programs.upgrade_group(&group.name, UPGRADE, self.describe(group, true));
+        }
+        for group in &self.groups {
+            if let Some(time) = group.nodes[0].time_to_end {
+                programs = programs.must_end_within(&group.name, time);
+            }
         }
         let has_clients = self.clients.is_some();
         let mut programs = programs
@@ -448,6 +460,10 @@ impl Driver<Request, Answer, Checkers> for Manifest {
 
     fn senders(&self) -> Option<Vec<(u32, NodeId)>> {
         Some(self.all_senders())
+    }
+
+    fn has_judged(&self, checkers: &Checkers) -> bool {
+        self.is_judged() || !checkers.assertions.is_empty()
     }
 
     fn count(

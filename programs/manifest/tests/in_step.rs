@@ -14,6 +14,7 @@ const RENAMED: &[(&str, &[&str])] = &[
     ("ready", &["ready_at", "ready_after", "ready_at_url", "ready_if"]),
     ("depends_on", &["starts_after"]),
     ("upgrade", &["upgrade_group"]),
+    ("must_end", &["must_end_within"]),
     ("allow_signals", &["allow_signal"]),
     ("checker", &["bank", "counter", "identifiers", "set", "store", "stream", "transactions"]),
     ("requests", &["ask", "ask_numbered"]),

@@ -41,6 +41,7 @@ mod limits;
 mod lines;
 mod linux;
 mod logs;
+mod must_end;
 mod operators;
 mod options;
 mod outside;

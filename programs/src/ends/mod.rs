@@ -88,10 +88,13 @@ impl Ends {
 
     /// The same, with the last output, and with a hint at the switch that changes the verdict.
     fn fail_with(&mut self, place: String, message: &str, output: &str, hint: String) {
-        let lines = LAST_LINES[usize::from(self.executable.is_some())];
-        let message = with_output(message, &masked(output), lines);
+        let message = self.with_last_output(message, output);
         self.has_failed = true;
         self.add(CaughtPanic::Avoidable { place, message, hint });
+    }
+
+    fn with_last_output(&self, message: &str, output: &str) -> String {
+        with_output(message, &masked(output), LAST_LINES[usize::from(self.executable.is_some())])
     }
 
     /// Adds the features that the node has lacked to its latest failure.
@@ -121,6 +124,7 @@ impl Ends {
     /// True if the test accepts a stop because of the disk. `is_for_disk` is the kernel's opinion.
     fn is_excused(&self, is_for_disk: bool, kernel: &Kernel) -> bool {
         !self.rules.must_survive_disk_errors
+            && !self.rules.must_end
             && (is_for_disk || self.rules.allows_late_disk_stops && kernel.has_disk_failed())
     }
 

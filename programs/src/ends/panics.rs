@@ -46,13 +46,11 @@ impl Ends {
         if self.tolerated.as_ref() == Some(&panic) {
             return;
         }
-        let Panic { place, message } = panic;
-        let others = printed.replace(&format!("panicked at {place}: {message}\n"), "");
         // Only a panic with a line has passed the hook, which applies the switches.
-        let Some((line, _column)) = file_name(&place).rsplit_once(':') else {
-            return self.fail(place, with_output(&message, &others, LAST_LINES[0]));
+        let Some((line, _column)) = file_name(&panic.place).rsplit_once(':') else {
+            return self.fail_by_panic(panic, printed, None);
         };
-        let hint = if message.starts_with(NESTED_RUNTIME) {
+        let hint = if panic.message.starts_with(NESTED_RUNTIME) {
             "Run a function with `#[tokio::main]` by `Programs::executables` and `Executable::from_fn`."
                 .to_owned()
         } else {
@@ -61,8 +59,18 @@ impl Ends {
             );
             self.with_disk(hint, kernel.stops_for_disk(true), kernel)
         };
-        self.fail_with(place, &message, &others, hint);
+        self.fail_by_panic(panic, printed, Some(hint));
         self.name_missing_features(kernel);
+    }
+
+    /// Fails the run with a panic and the output before it.
+    pub(super) fn fail_by_panic(&mut self, panic: Panic, printed: &str, hint: Option<String>) {
+        let Panic { place, message } = panic;
+        let others = printed.replace(&format!("panicked at {place}: {message}\n"), "");
+        match hint {
+            Some(hint) => self.fail_with(place, &message, &others, hint),
+            None => self.fail(place, with_output(&message, &others, LAST_LINES[0])),
+        }
     }
 
     /// True if the test allows this deadlock. Otherwise fails the run.

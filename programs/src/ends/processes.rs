@@ -6,9 +6,10 @@ use stormglass_host::signal_name;
 use stormglass_kernel::internal::endings::{CRASH_SIGNALS, Ending};
 use stormglass_kernel::{Kernel, ProcessId};
 use stormglass_machine::{CaughtPanic, Time};
+use stormglass_simulator::Violation;
 
 use super::rules::ANY_PROGRAM;
-use super::{ALLOWED, DISK_ERROR, Ends};
+use super::{ALLOWED, DISK_ERROR, Ends, missing_features};
 use crate::output::gist;
 use crate::running::{End, file_name};
 
@@ -155,6 +156,42 @@ impl Ends {
         !self.has_failed
     }
 
+    /// Judges the end of the first process of a node that must end. Returns the violation for a wrong status. An end
+    /// without any status fails the step.
+    pub(crate) fn judge_required_end(
+        &mut self,
+        end: &End,
+        host: &str,
+        output: &str,
+        kernel: &Kernel,
+    ) -> Option<Violation> {
+        let cause = match end.clone() {
+            _ if end
+                .status()
+                .is_some_and(|it| it == 0 || self.rules.allowed_exits.contains(&it)) =>
+            {
+                return None;
+            }
+            End::Exited(status) => format!("status {status}"),
+            End::Killed(signal) => signal_name(signal),
+            End::Panicked(panic) => {
+                self.fail_by_panic(panic, output, None);
+                return None;
+            }
+            End::Refused { place, message } => {
+                self.refuse(place, message);
+                return None;
+            }
+            End::Unsupported { place, message } => {
+                self.fail(place, message);
+                return None;
+            }
+        };
+        let detail = self.with_last_output(&format!("{host} {end}"), output);
+        let notes = self.rules.hidden_paths(kernel, output) + &missing_features(kernel);
+        Some(Violation::new(detail + &notes).because(cause))
+    }
+
     /// True if the first process has ended without a crash, and for no error of its disk.
     pub(crate) fn is_voluntary(&self) -> bool {
         self.of_first.as_ref().is_none_or(|ending| ending.crash.is_none() && !ending.is_for_disk)
@@ -197,6 +234,8 @@ impl Ends {
             (Some(signal), _) if names.any(|name| self.rules.allows_signal(name, signal)) => {
                 return Ok(ALLOWED);
             }
+            // A test suite may let its children crash.
+            (Some(_), Some(reason)) if self.rules.must_end => return Ok(reason),
             (Some(signal), _) => {
                 let signal = signal_name(signal);
                 let switch = self.rules.switch(
@@ -222,7 +261,11 @@ impl Ends {
             (None, None) => {
                 let switch = self.rules.switch(".restart(true)", "restart = true");
                 let owner = if self.rules.table.is_some() { "" } else { " of an `Executable`" };
-                format!("If a supervisor starts it again, {switch}{owner} allows this.")
+                let must_end = self.rules.switch(".must_end(group)", "must_end = true");
+                format!(
+                    "If a supervisor starts it again, {switch}{owner} allows this. If it is a test or a job, \
+                     {must_end} lets its status judge the run."
+                )
             }
         };
         Err(if is_deliberate { self.with_disk(hint, is_for_disk, kernel) } else { hint })

@@ -29,6 +29,8 @@ pub struct Rules {
     pub forbidden_output: Vec<String>,
     /// The first process may exit.
     pub restarts: bool,
+    /// See [`Programs::must_end`].
+    pub must_end: bool,
     /// With these statuses it may exit, and then stays down.
     pub allowed_exits: Vec<i32>,
     /// See [`Programs::allow_deadlock`].

@@ -293,6 +293,7 @@ impl Prepared {
                 .map_err(|problem| Unprepared::from(problem).in_node(node.name()))?;
         (boot.stop_signal, boot.ports) = (program.stop_signal, program.declared_ports());
         boot.common.rules.restarts = program.restarts;
+        boot.common.rules.must_end = program.must_end;
         boot.is_recreated = programs[0].disks.is_recreated();
         boot.common.limits = program.limits.unwrap_or(common.limits);
         Ok(Boot { rewritten, prepared_reports: base.reports.clone(), ..boot })
@@ -306,7 +307,9 @@ impl Prepared {
     ) -> Result<(Rehearsal, Vec<Layout>), Unprepared> {
         let (mut actors, mut layouts) = (BTreeMap::new(), Vec::new());
         let studies = |node: &Node| stage.study.is_some_and(|it| it.node() == node.id);
-        for (node, programs) in all.iter().filter(|(node, it)| !it[0].is_driven || studies(node)) {
+        let takes_part = |program: &Executable| !program.is_driven && !program.starts_late();
+        for (node, programs) in all.iter().filter(|(node, it)| takes_part(&it[0]) || studies(node))
+        {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;
             layouts.push(boot.layout.clone());
             let actor = Actor::new(boot, Code::of(&programs[0], stage.knobs));

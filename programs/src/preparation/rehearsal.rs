@@ -183,7 +183,9 @@ impl Rehearsal {
             held.insert(place, (node, input));
             return Ok(Some(node));
         }
-        self.nodes[&node].startup().release(|other| self.nodes.get(&other).map(Actor::startup));
+        self.nodes[&node]
+            .startup()
+            .release(false, |other| self.nodes.get(&other).map(Actor::startup));
         let (wall, mut effects) = (self.date + now.since(Time::ZERO), Vec::new());
         let actor = self.nodes.get_mut(&node).expect("only nodes have events");
         actor.step(input, &mut Env::new(node, now, wall, &mut self.rng, &mut effects));

@@ -26,6 +26,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     #[inline(never)]
     pub(super) fn handle_end(&mut self, end: End, printed: &str, now: Time) -> bool {
         let end = self.with_usual_signal(end);
+        if self.rules().must_end {
+            return self.handle_required_end(end, printed);
+        }
         if self.is_final(&end) {
             self.end_for_good(end);
             return true;
@@ -71,6 +74,28 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.stop = Stop::None(now + delay);
         self.spawn(kernel, now, delay);
         true
+    }
+
+    /// Judges the end of a node that must end. False if it fails the run at once, as a panic does.
+    fn handle_required_end(&mut self, end: End, printed: &str) -> bool {
+        let kernel = self.running.as_mut().expect("it has been started").kernel();
+        let output = if matches!(end, End::Panicked(_)) { printed } else { self.output.latest() };
+        let host = &self.boot.launch.host_name;
+        self.failed_end = self.ends.borrow_mut().judge_required_end(&end, host, output, kernel);
+        if self.ends.borrow().has_failed {
+            return false;
+        }
+        // It does not run again, so no power failure of a neighbour may take its work.
+        self.volumes.get().inspect(|_| kernel.sync());
+        kernel.kill();
+        self.boot.startup.end();
+        self.end = Some(end);
+        true
+    }
+
+    /// True if it must end, and a step of it has failed the run.
+    pub(crate) fn has_failed_before_its_end(&self) -> bool {
+        self.rules().must_end && self.ends.borrow().has_failed
     }
 
     /// True if the node stays down after this end of its first process.

@@ -20,8 +20,8 @@ use stormglass_host::Processes;
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::internal::SharedVolumes;
-use stormglass_machine::{Env, Kind, Machine, RequestId, Rng, Time};
-use stormglass_simulator::Counters;
+use stormglass_machine::{Env, Kind, Machine, NodeId, RequestId, Rng, Time};
+use stormglass_simulator::{Counters, Violation};
 use stormglass_symbols::{Process, publish};
 
 use self::jobs::Jobs;
@@ -32,8 +32,9 @@ pub(crate) use self::sharing::Shared;
 use crate::boot::Boot;
 use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
-use crate::ends::{Ends, Verdict};
+use crate::ends::{Ends, Rules, Verdict};
 use crate::inspection::Inspection;
+use crate::must_end::MustEnd;
 use crate::node::Tunables;
 use crate::output::Output;
 use crate::places::Places;
@@ -75,6 +76,8 @@ pub struct Program<Q, A> {
     pub(crate) is_inert: bool,
     /// The end of a [command](Boot::is_command).
     pub(crate) end: Option<End>,
+    /// The failure of a node that must end, and has ended with an error.
+    pub(crate) failed_end: Option<Violation>,
     /// The status with which it has ended for good, before a crash.
     earlier_exit: Cell<Option<i32>>,
     pub(crate) duty: Option<OnDuty<Q, A>>,
@@ -138,6 +141,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             armed: None,
             stop: Stop::None(Time::ZERO),
             end: None,
+            failed_end: None,
             earlier_exit: Cell::default(),
             duty: None,
             output: Output::default(),
@@ -190,8 +194,16 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.duty.as_ref()?.wrong_answer.as_deref()
     }
 
+    pub(crate) fn node(&self) -> NodeId {
+        self.boot.node
+    }
+
     pub(crate) fn host_name(&self) -> &str {
         &self.boot.launch.host_name
+    }
+
+    pub(crate) fn rules(&self) -> &Rules {
+        &self.boot.common.rules
     }
 
     pub(crate) fn layout(&self) -> &Layout {
@@ -295,8 +307,10 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             }
         };
         let workers = self.boot.common.workers.filter(|_| matches!(self.code, Code::Server(_)));
+        let must_end = self.rules().must_end.then_some(MustEnd);
         let mut process = Process::new(kernel, move || {
             workers.into_iter().for_each(publish);
+            must_end.into_iter().for_each(publish);
             #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]
             std::thread::sleep(delay);
             main();
@@ -434,7 +448,10 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             return true;
         }
         self.is_inert = true;
-        deadlock::failure(running).is_none_or(|it| self.ends.borrow_mut().tolerate_deadlock(it))
+        // A node that must end fails for its hang.
+        self.boot.common.rules.must_end
+            || deadlock::failure(running)
+                .is_none_or(|it| self.ends.borrow_mut().tolerate_deadlock(it))
     }
 
     /// Further lines of an error, with the paths of the computer that the node has missed.

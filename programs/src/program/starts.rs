@@ -41,6 +41,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             self.end = status.map(End::Exited);
             self.boot.startup.finish();
         }
+        let rest_of_warm_up = self.boot.warm_up.saturating_sub(self.elapsed.get());
+        if self.startup().is_late() && !rest_of_warm_up.is_zero() {
+            // A fast clock wakes the node too early, and it waits again.
+            self.boot.startup.deadline = Some(env.now() + rest_of_warm_up);
+            return true;
+        }
         if self.startup().progress() == Progress::Waiting {
             self.restarts.postpone(env.now());
         } else if self.startup().is_cached && self.operated.replacement.is_none() {

@@ -52,6 +52,8 @@ pub(crate) struct Startup {
     pub(crate) runs_once: bool,
     /// It has run before, so it only passes the readiness of its dependencies on.
     pub(crate) is_cached: bool,
+    /// It waits for the end of the warm-up.
+    is_late: bool,
     /// The time at which the node must make a step for it.
     pub(crate) deadline: Option<Time>,
 }
@@ -87,7 +89,9 @@ impl Startup {
                 Some(HOOK_WITHIN),
             ));
         }
-        let progress = if dependencies.is_empty() { Progress::Started } else { Progress::Waiting };
+        let is_late = program.starts_late();
+        let waits = is_late || !dependencies.is_empty();
+        let progress = if waits { Progress::Waiting } else { Progress::Started };
         Ok(Startup {
             progress: progress.into(),
             dependencies,
@@ -97,6 +101,7 @@ impl Startup {
             probes,
             runs_once: program.runs_once,
             is_cached: program.startup.is_cached,
+            is_late,
             deadline: None,
         })
     }
@@ -106,15 +111,23 @@ impl Startup {
         self.progress.get()
     }
 
-    /// Lets the node start if the others have come far enough.
+    /// Lets the node start if the others have come far enough. `is_warm` is true after the warm-up.
     #[inline]
-    pub(crate) fn release<'s>(&self, of: impl Fn(NodeId) -> Option<&'s Startup>) {
+    pub(crate) fn release<'s>(&self, is_warm: bool, of: impl Fn(NodeId) -> Option<&'s Startup>) {
         let is_met = |(node, needed): &(NodeId, Progress)| {
             of(*node).is_some_and(|it| it.progress() >= *needed && it.exposed.0.is_empty())
         };
-        if self.progress() == Progress::Waiting && self.dependencies.iter().all(is_met) {
+        if self.progress() == Progress::Waiting
+            && (!self.is_late || is_warm)
+            && self.dependencies.iter().all(is_met)
+        {
             self.progress.set(Progress::Started);
         }
+    }
+
+    /// True until a node has started that waits for the end of the warm-up.
+    pub(crate) fn is_late(&self) -> bool {
+        self.is_late
     }
 
     /// Lets the node start without waiting for others.
@@ -127,9 +140,9 @@ impl Startup {
         self.probes.len()
     }
 
-    /// True if it has yet to start, or to meet a condition of readiness.
+    /// True if it has yet to start within the warm-up, or to meet a condition of readiness.
     pub(crate) fn has_conditions(&self) -> bool {
-        self.progress() == Progress::Waiting
+        self.progress() == Progress::Waiting && !self.is_late
             || !self.ports.is_empty()
             || self.text.is_some()
             || !self.probes.is_empty()

@@ -160,9 +160,27 @@ impl Executable {
         !self.ready_ports.is_empty() || self.ready_text.is_some() || is_probed || self.runs_once
     }
 
+    /// Makes it the program of a node that must end.
+    pub(crate) fn ending(self) -> Self {
+        let program = Executable { must_end: true, runs_once: false, restarts: false, ..self };
+        if program.starts_late() { program.without_exposed_ports() } else { program }
+    }
+
+    /// Keeps its exposed ports declared, but waits for none.
+    fn without_exposed_ports(mut self) -> Self {
+        self.startup.unawaited.append(&mut self.startup.exposed);
+        self
+    }
+
+    /// True if it starts only with the faults. A test that ran within the warm-up would meet none.
+    pub(crate) fn starts_late(&self) -> bool {
+        self.must_end && !self.has_conditions()
+    }
+
     /// True if requests and faults wait for it.
     pub(crate) fn is_awaited(&self) -> bool {
         !self.is_driven
+            && !self.starts_late()
             && (self.has_conditions()
                 || !self.startup.dependencies.is_empty()
                 || !self.startup.exposed.is_empty())
@@ -182,6 +200,13 @@ pub(crate) fn dependencies(
             let members = all.iter().filter(|(other, it)| other.group == group && !it[0].is_driven);
             if members.clone().next().is_none() {
                 let problem = format!("depends on {group:?}, which is no group of servers");
+                return Err(Unprepared::of(node.name(), problem));
+            }
+            if members.clone().any(|(_, it)| it[0].starts_late()) {
+                let problem = format!(
+                    "depends on {group:?}, which must end, and so starts after all servers; if that is a step of \
+                     the set-up, replace its `must_end` by `once`"
+                );
                 return Err(Unprepared::of(node.name(), problem));
             }
             found.extend(members.map(|(other, _)| (other.id, *progress)));

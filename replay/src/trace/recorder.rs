@@ -180,7 +180,9 @@ impl Recorder {
         });
         if let Some((number, wake)) = self.idle_wake
             && at_an_event
-            && number == self.trace.numbers().end
+            // The faults of that wake are noted after it has left the trace.
+            && (number..self.trace.numbers().end)
+                .all(|later| self.trace.get(later).is_some_and(|it| it.kind == EntryKind::Note))
         {
             self.trace.push(wake);
         }

@@ -50,6 +50,9 @@ impl<S: Scenario> Run<'_, '_, S> {
                 if clients.last.unmet.is_some() || !clients.are_idle() {
                     return;
                 }
+                if self.awaits_programs(QueuedEvent::FollowUp(None)) {
+                    return;
+                }
                 if rules.delays(&self.ghost, now, Some(self.cluster.operation(position).request)) {
                     return self.world.cluster.queue.push(now + POLL, QueuedEvent::FollowUp(None));
                 }
@@ -132,10 +135,31 @@ impl<S: Scenario> Run<'_, '_, S> {
         }
     }
 
-    /// Moves the end of the run if the last requests need more time.
+    /// True if an event must wait for programs that have yet to end. It is then queued again, unless the run fails.
+    fn awaits_programs(&mut self, event: QueuedEvent<S::Machine>) -> bool {
+        let world = &mut *self.world;
+        match world.scenario.hooks().await_programs(world) {
+            Ok(None) => false,
+            Ok(Some(time)) => {
+                world.cluster.queue.push(time, event);
+                true
+            }
+            Err((property, violation)) => {
+                if !world.cluster.beyond && world.scenario.recoverable(world) {
+                    world.fail(property, violation);
+                }
+                world.failure.is_some()
+            }
+        }
+    }
+
+    /// Moves the end of the run if programs or the last requests need more time.
     #[cold]
     #[inline(never)]
     pub(super) fn delays_end(&mut self) -> bool {
+        if self.awaits_programs(QueuedEvent::End) {
+            return self.failure.is_none();
+        }
         let Some(rules) = self.world.scenario.hooks().last_requests() else { return false };
         let (last, now) = (&self.cluster.clients.last, self.cluster.now);
         let is_open = last.turn.is_some() && !self.cluster.clients.are_idle();

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use stormglass_machine::{Machine, NodeId, Rng};
+use stormglass_machine::{Machine, NodeId, Rng, Time};
 
 use super::isolation::Sharing;
 use super::names::Names;
@@ -11,7 +11,7 @@ use super::program_info::ProgramInfo;
 use crate::strategy::{Baseline, Learner, Profile, Strategy};
 use crate::world::clients::last::LastRequests;
 use crate::world::pacing::Pacing;
-use crate::{Cluster, Failure, Scenario, Watch};
+use crate::{Cluster, Failure, Scenario, Violation, Watch, World};
 
 /// The hooks of a scenario that do not depend on the type of its machine.
 pub trait AnyHooks {
@@ -164,6 +164,18 @@ pub trait Hooks<S: Scenario>: AnyHooks {
     /// The rules for its last requests, if they must succeed.
     fn last_requests(&self) -> Option<&dyn LastRequests<S::Machine, S::Ghost>> {
         None
+    }
+
+    /// The time at which to ask again, if the last requests and the end of the run must wait for a program to end.
+    ///
+    /// # Errors
+    ///
+    /// The violated property and its violation, if the program has had all its time.
+    fn await_programs(
+        &self,
+        _world: &World<'_, S>,
+    ) -> Result<Option<Time>, (&'static str, Violation)> {
+        Ok(None)
     }
 }
 

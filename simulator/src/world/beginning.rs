@@ -4,6 +4,7 @@ use stormglass_machine::{NodeId, Time};
 
 use crate::decisions::deviation::Deviation;
 use crate::faults::{FAULTY_NODE, LOAD, Onset, Setting, WrongClock, load_gap};
+use crate::strategy::Outage;
 use crate::world::clock::Clock;
 use crate::world::cluster::Cluster;
 use crate::world::queued::QueuedEvent;
@@ -105,7 +106,11 @@ impl<S: Scenario> World<'_, S> {
         let (deviation, count) = (&self.cluster.plan[position], self.cluster.count());
         let Some(Onset::Heal(nodes, _)) = deviation.onset() else { return };
         let left = self.cluster.core().filter(|node| nodes.binary_search(node).is_err()).count();
+        let strategy = self.scenario.hooks().strategy();
+        let may_be_out =
+            |node: &NodeId| strategy.is_none_or(|it| self.cluster.admits(it, *node, Outage::Crash));
         if deviation.last_node().is_none_or(|node| node.0 < count)
+            && nodes.iter().all(may_be_out)
             && self.scenario.core(count).is_some_and(|core| left >= core as usize)
         {
             self.cluster.unhealed.push(position);

@@ -4,7 +4,6 @@ use std::collections::BTreeSet;
 
 use super::variables::Variables;
 use crate::Manifest;
-use crate::manifest::Role;
 
 #[derive(Default)]
 pub(super) struct Notes {
@@ -50,13 +49,5 @@ impl Manifest {
             )
         });
         compose.notes.iter().cloned().chain(scope).collect()
-    }
-
-    /// True if the user has added a workload or a checker.
-    fn is_judged(&self) -> bool {
-        self.nodes().any(|(role, _)| !matches!(role, Role::Server | Role::Operator | Role::Outside))
-            || !self.operators.compared.is_empty()
-            || self.set_up.is_some()
-            || !self.checks.sometimes.is_empty()
     }
 }

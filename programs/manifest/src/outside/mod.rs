@@ -79,6 +79,7 @@ impl Manifest {
             ready: None,
             image: None,
             upgrade: None,
+            time_to_end: None,
             old: None,
             prepare: Vec::new(),
             env: Vec::new(),

@@ -49,6 +49,11 @@ pub(super) fn complete(
                 item.error(format!("`{name}` is listed twice, or has a `failover`; remove it"))
             );
         }
+        if manifest.groups[position].nodes[0].time_to_end.is_some() {
+            return Err(
+                item.error(format!("`{name}` must end, so no deploy restarts it; remove it"))
+            );
+        }
         seen.push(*name);
         let first = manifest.groups[..position].iter().map(|it| it.nodes.len() as u32).sum();
         let nodes =

@@ -34,6 +34,7 @@ pub(super) fn complete(
         for ((node, index), id) in manifest.groups[group].nodes.iter_mut().zip(0..).zip(&mut ids) {
             // A server may refuse to start with damaged files.
             let is_spared = table.read("once", Value::boolean)? == Some(true)
+                || node.time_to_end.is_some()
                 || table.get("allow_exit").is_some_and(|it| !it.is_literal())
                 || damaged.is_some_and(|it| it.entry(&hosts[id.index()]).is_some());
             if table.read("must_recover", Value::boolean)?.unwrap_or(!is_spared) {
@@ -67,7 +68,8 @@ fn read(
 ) -> Result<Option<(Command, HealthCheck)>, Error> {
     let key = commands.table.get("health");
     let is_on = key.and_then(|it| it.boolean().ok());
-    if is_on == Some(false) || commands.table.read("once", Value::boolean)? == Some(true) {
+    let runs_once = commands.table.read("once", Value::boolean)? == Some(true);
+    if is_on == Some(false) || runs_once || node.time_to_end.is_some() {
         return Ok(None);
     }
     let keys = &["command", "interval", "timeout", "retries", "start_period"];

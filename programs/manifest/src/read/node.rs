@@ -56,6 +56,7 @@ impl Reader<'_> {
             files: table.read("files", |value| self.files(value))?.unwrap_or_default(),
             options: options::read(Some(table), &[options::NODE, options::SERVER].concat(), &self)?,
             rules: super::rules::rules(table)?,
+            time_to_end: super::rules::time_to_end(table)?,
             inner: Vec::new(),
             old: None,
             is_service: table.whole.is_literal(),

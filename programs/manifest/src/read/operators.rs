@@ -126,10 +126,11 @@ impl Reader<'_> {
         let targets = match table.get("in") {
             None => self.targets(&[name], None)?,
             Some(list) => {
-                // A node that runs once has no server.
+                // A node that runs once, or must end, has no server.
                 let groups = self.groups.iter().zip(self.servers);
-                let groups = groups.filter(|(_, (_, it))| {
+                let groups = groups.filter(|(group, (_, it))| {
                     it.get("once").is_none_or(|once| matches!(once.boolean(), Ok(false)))
+                        && group.nodes[0].time_to_end.is_none()
                 });
                 let names = Vec::from_iter(
                     groups.flat_map(|(it, _)| [it.name.clone()].into_iter().chain(it.hosts())),

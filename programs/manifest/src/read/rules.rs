@@ -1,7 +1,10 @@
 //! The keys for the crashes, exits and output of a node.
 
-use stormglass_process::internal::Rules;
+use std::time::Duration;
 
+use stormglass_process::internal::{Rules, USUAL_TIME_TO_END};
+
+use super::LONG_TIMES;
 use super::values::{Table, Value};
 use crate::Error;
 
@@ -15,6 +18,7 @@ pub(super) const KEYS: &[&str] = &[
 ];
 /// Those of servers alone.
 pub(super) const SERVER_KEYS: &[&str] = &[
+    "must_end",
     "allow_exit",
     "fail_on_error_exit",
     "fail_on_crash_loop",
@@ -53,6 +57,28 @@ pub(super) fn rules(table: &Table) -> Result<Rules, Error> {
             Err(key.error("contradicts `must_survive_disk_errors`; remove one of them"))
         }
         _ => Ok(rules),
+    }
+}
+
+/// The value of `must_end`: a switch, or the time after the faults within which the node must end.
+pub(super) fn time_to_end(table: &Table) -> Result<Option<Duration>, Error> {
+    let Some(key) = table.get("must_end") else { return Ok(None) };
+    let time = match key.boolean() {
+        Ok(false) => return Ok(None),
+        Ok(true) => USUAL_TIME_TO_END,
+        Err(mismatch) if key.string().is_err() => return Err(mismatch),
+        Err(_) => key.duration(LONG_TIMES)?,
+    };
+    // A service of Compose has a `restart` without asking for it.
+    let others = ["once", "restart", "must_recover", "upgrade", "spare", "failover", "equal"];
+    let is_set = |other: &&str| {
+        table.get(other).is_some_and(|it| {
+            !matches!(it.boolean(), Ok(false)) && (*other != "restart" || !it.is_literal())
+        })
+    };
+    match others.into_iter().find(is_set) {
+        Some(other) => Err(key.error(format!("contradicts `{other}`; remove one of them"))),
+        None => Ok(Some(time)),
     }
 }
 

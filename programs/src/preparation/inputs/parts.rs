@@ -117,6 +117,7 @@ fn seen_by_commands(program: &Executable) -> Executable {
         startup: none.startup,
         runs_once: none.runs_once,
         restarts: none.restarts,
+        must_end: none.must_end,
         rules: none.rules,
         files: none.files,
         installations: none.installations,

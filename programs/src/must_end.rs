@@ -1,0 +1,250 @@
+//! Nodes that must end, such as test suites and jobs, and the gap of a test that should have one.
+//!
+//! Such a node starts when the warm-up ends, and no fault kills it. The last requests and the end of the run wait for
+//! it. That wait is no event, so it costs only the steps of the programs that still have timers.
+
+use std::fmt::Debug;
+use std::hash::Hash;
+use std::time::Duration;
+
+use stormglass_decoders::secrets::masked;
+use stormglass_kernel::internal::{Families, Family};
+use stormglass_machine::{Kind, Time};
+use stormglass_simulator::internal::AnyHooks as _;
+use stormglass_simulator::internal::strategy::{Bound, Damage, Limits, NodeFaults, Outage};
+use stormglass_simulator::{
+    Checker, Counters, GapKind, LONGEST_SPAN, LoggedRequest, Scenario, Violation, World,
+    span_in_words,
+};
+
+use crate::groups::{Group, nodes_of};
+use crate::output::with_output;
+use crate::{Node, Program, Programs};
+
+/// The property that each node which must end has the status 0.
+pub(crate) const SUCCEED: &str = "programs end with success";
+/// The property that such a node does not hang.
+pub(crate) const IN_TIME: &str = "programs end in time";
+
+pub(crate) const DAMAGES: [(&str, Damage); 2] =
+    [(SUCCEED, Damage::Error), (IN_TIME, Damage::Stuck)];
+
+/// The default time after the faults within which a node must end.
+pub const USUAL_TIME_TO_END: Duration = Duration::from_mins(10);
+
+/// The shortest time between two looks at the nodes.
+const POLL: Duration = Duration::from_millis(100);
+/// After a long wait, the time between two looks is this fraction of the wait.
+const SLOWDOWN: u32 = 256;
+
+/// A wait ends before the last one of so many parts of `max_events`, whose failure would show no threads.
+const PARTS_OF_EVENTS: u64 = 10;
+
+/// Most threads, and lines of output, in the failure of a node that hangs.
+const MOST_THREADS: usize = 8;
+const LAST_LINES: usize = 3;
+
+/// A function that must end publishes this.
+#[derive(Clone, Copy)]
+pub(crate) struct MustEnd;
+
+/// The function of [`Programs::new`] publishes this when it has returned, and only its tasks go on.
+pub(crate) struct Returned;
+
+impl<Q, A, C> Programs<Q, A, C>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+    C: Checker<Program<Q, A>>,
+{
+    /// Lets the nodes of a group end, and judges them by their exit status, as for a test suite or a job. The first
+    /// group is `"node"`, unless it is [named](Programs::named).
+    ///
+    /// The nodes start when the warm-up ends, unless they have a condition of readiness. No fault kills them, and they
+    /// never [restart](crate::Executable::restart). The run waits for them, for up to ten minutes of virtual time after
+    /// the faults. A status other than 0, a panic and a hang fail the run.
+    ///
+    /// ```no_run
+    /// use stormglass_process::{Executable, Programs};
+    ///
+    /// let suite = Programs::executables("suite", 1, |_| Executable::new("pytest")).must_end("node");
+    /// stormglass_campaign::check(&suite, 0..100);
+    /// ```
+    ///
+    /// # Panics
+    ///
+    /// If there is no such group yet.
+    #[must_use]
+    #[track_caller]
+    pub fn must_end(self, group: &str) -> Self {
+        self.must_end_within(group, USUAL_TIME_TO_END)
+    }
+
+    /// Like [`must_end`](Programs::must_end), with another time after the faults for which the run waits.
+    ///
+    /// # Panics
+    ///
+    /// If there is no such group yet, or if the time is longer than half a year.
+    #[must_use]
+    #[track_caller]
+    pub fn must_end_within(mut self, group: &str, time: Duration) -> Self {
+        assert!(time <= LONGEST_SPAN / 2, "a run waits for at most half a year, not {time:?}");
+        let is_first = self.ending_nodes().next().is_none();
+        let Some(found) = self.servers.groups.iter_mut().find(|other| other.name == group) else {
+            panic!("there is no group {group:?}: add it with `beside` or `named` first")
+        };
+        found.time_to_end = Some(time);
+        if is_first { self.changed().with_properties_of_ends() } else { self.changed() }
+    }
+
+    /// The nodes that must end, each with its group.
+    pub(crate) fn ending_nodes(&self) -> impl Iterator<Item = (&Group, Node)> {
+        nodes_of(&self.servers.groups).filter(|(group, _)| group.time_to_end.is_some())
+    }
+
+    /// Adds both properties, if a node must end.
+    pub(crate) fn with_properties_of_ends(self) -> Self {
+        if self.ending_nodes().next().is_none() {
+            return self;
+        }
+        let judged = self.always(SUCCEED, |world, node| {
+            let Some(violation) = &world.machine(node).failed_end else { return Ok(()) };
+            let group = world.scenario().ending_nodes().find(|(_, ending)| ending.id == node);
+            let name = group.map_or("", |(group, _)| group.name);
+            Err(violation.clone().because(format!("{name}: {}", violation.cause)))
+        });
+        // The wait reports a hang. This check only keeps a run from ending early.
+        judged.finally(IN_TIME, |world| match world.scenario().unended(world).next() {
+            Some((group, _)) => Err(Violation::new("it has not ended").because(group.name)),
+            None => Ok(()),
+        })
+    }
+
+    /// Keeps all crashes from the nodes that must end. The bound also holds for the lists of shrinkers and logs.
+    pub(crate) fn spare_ending_nodes(&self, limits: &mut Limits) {
+        for (_, node) in self.ending_nodes() {
+            limits.nodes.resize(*self.nodes().end() as usize, NodeFaults::ALL);
+            let faults = &mut limits.nodes[node.id.index()].faults;
+            (faults.crash, faults.upgrade) = (false, false);
+            (faults.full_disk, faults.failing_flush) = (false, false);
+            let nodes = node.id()..node.id() + 1;
+            limits.bounds.push(Bound { nodes, outage: Outage::Crash, most: 0 });
+        }
+    }
+
+    /// Such a node meets the faults of clients, and the errors of calls that the test has switched on.
+    pub(crate) fn families_of_ending_node(&self, all: Families) -> Families {
+        let is_spared = |family: &&Family| {
+            let is_asked_for = family.row().switched_by(&self.setup.switches) == Some(true);
+            matches!(family, Family::GRACEFUL_STOP | Family::KILLED_WORKER)
+                || !is_asked_for && !all.of_clients().has(**family)
+        };
+        let spared = Family::ALL.iter().filter(is_spared).map(|family| family.row().switch(false));
+        all.without(&Vec::from_iter(spared))
+    }
+
+    /// The nodes that must end, and have not.
+    fn unended<'w>(
+        &'w self,
+        world: &'w World<'_, Self>,
+    ) -> impl Iterator<Item = (&'w Group, &'w Program<Q, A>)> {
+        let programs =
+            self.ending_nodes().filter_map(|(group, node)| Some((group, world.get(node.id)?)));
+        programs.filter(|(_, program)| program.end.is_none())
+    }
+
+    /// The time of the next look at the nodes that have yet to end, if there are any.
+    ///
+    /// # Errors
+    ///
+    /// If one of them hangs.
+    pub(crate) fn await_ending_nodes(
+        &self,
+        world: &World<'_, Self>,
+    ) -> Result<Option<Time>, Violation> {
+        let waited = world.time_in_recovery().unwrap_or_default();
+        let most_events = self.setup.settings.max_events;
+        let mut next = None;
+        for (group, program) in self.unended(world) {
+            let limit = group.time_to_end.unwrap_or_default();
+            if program.is_inert {
+                return Err(hang(group, program, "cannot end, since no thread can continue", ""));
+            }
+            let remedy = if waited >= limit {
+                let (name, longer) = (group.name, 6 * limit.as_secs().max(10));
+                let in_rust = format!(".must_end_within({name:?}, Duration::from_secs({longer}))");
+                let longer = humantime::format_duration(Duration::from_secs(longer));
+                let switch = program.rules().switch(&in_rust, &format!("must_end = \"{longer}\""));
+                format!("\nIf it only needs more time, {switch} allows that.")
+            } else if world.events() >= most_events - most_events / PARTS_OF_EVENTS {
+                format!(
+                    "\nThe run has had {} events. If it only needs more, raise `max_events`.",
+                    world.events()
+                )
+            } else {
+                let pause = POLL.max(waited / SLOWDOWN).min(limit - waited);
+                next = Some(pause.min(next.unwrap_or(pause)));
+                continue;
+            };
+            let problem = format!("has not ended {} after the faults", span_in_words(waited));
+            return Err(hang(group, program, &problem, &remedy));
+        }
+        Ok(next.map(|pause| world.now() + pause))
+    }
+
+    /// Raises a gap for each program that the run has cut off, if only the end of a program could have failed the test.
+    ///
+    /// One such run is enough, since it may be the only one that hangs.
+    pub(crate) fn count_cut_off(&self, world: &World<'_, Self>, counters: &mut Counters) {
+        let is_judged = match &self.driver {
+            Some(driver) => driver.has_judged(world.ghost()),
+            None => self.client.is_some() || !self.checks.properties.is_empty(),
+        };
+        if is_judged || world.time_in_recovery().is_none() || world.outcome().failure.is_some() {
+            return;
+        }
+        let servers =
+            nodes_of(&self.servers.groups).take(self.server_count(world.count()) as usize);
+        let servers =
+            Vec::from_iter(servers.filter_map(|(group, node)| Some((group, world.get(node.id)?))));
+        // Beside a program that may exit, the others are its servers.
+        let may_exit = |program: &Program<Q, A>| !program.rules().allowed_exits.is_empty();
+        let has_job = servers.iter().any(|(_, program)| may_exit(program));
+        let has_returned = |program: &Program<Q, A>| program.published::<Returned>().is_some();
+        for (group, program) in servers {
+            if program.is_alive() && !has_returned(program) && may_exit(program) == has_job {
+                let text = format!(
+                    "a run has ended before {} did, and no client or check would notice a hang",
+                    group.name
+                );
+                let remedy = match self.driver {
+                    Some(_) => {
+                        "if it is a test or a job, set its `must_end` to true; otherwise add clients or checks"
+                    }
+                    None => {
+                        "if it is a test or a job, call `must_end` for it; otherwise add clients or properties"
+                    }
+                };
+                counters.raise(GapKind::CutOff.of(&text, remedy));
+            }
+        }
+    }
+}
+
+/// The failure of a node that does not end, with the waits of its threads. The summary of the run adds their stacks.
+fn hang<Q: 'static, A: 'static>(
+    group: &Group,
+    program: &Program<Q, A>,
+    problem: &str,
+    remedy: &str,
+) -> Violation {
+    let mut waits = program.running.as_ref().map(|it| it.waits()).unwrap_or_default();
+    if let Some(more @ 1..) = waits.len().checked_sub(MOST_THREADS) {
+        waits.truncate(MOST_THREADS);
+        waits.push(format!("and {more} more"));
+    }
+    let waits = if waits.is_empty() { "it has not started".to_owned() } else { waits.join("; ") };
+    let message = format!("{} {problem}: {waits}", program.host_name());
+    let detail = with_output(&message, &masked(program.output.latest()), LAST_LINES);
+    Violation::new(detail + remedy).because(group.name)
+}
