@@ -153,6 +153,9 @@ where
             Event::Effect { effect: Effect::Respond { response, .. }, .. } => {
                 self.unrefused.take_if(|workload| workload.is_declined(response));
             }
+            Event::Effect { node, effect: Effect::Send { to, message } } => {
+                self.dates.note_packet([node, *to], message);
+            }
             Event::Stepped { node, .. } => {
                 self.dates.collect(cluster.machine(node));
                 let Some(all) = cluster.machine(node).inspection.deadlines.take() else { return };

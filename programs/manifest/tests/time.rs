@@ -101,16 +101,40 @@ fn dates_vary_by_default_only_for_a_zone() {
     }
 }
 
+/// The notes of its fault-free run.
+fn hints(project: &Project) -> Vec<String> {
+    project.open().unwrap().scenario().unwrap().hooks().baseline().unwrap().hints.clone()
+}
+
+#[test]
+fn only_certificates_that_a_connection_may_use_get_a_note() {
+    let notes = |read: &str, then: &str| {
+        let project = weekly(
+            "faults.only = []
+            nodes.db = { run = './weekly echo', ready.port = 80 }
+            nodes.web = { run = 'bash web', depends_on = 'db' }",
+        );
+        let roots = "mkdir roots; for n in {1..9}; do cp certificate.pem roots/$n; done";
+        let project = project
+            .edited("run = 'bash web'", "run = 'bash web', prepare = [['bash', 'roots.sh']]")
+            .with("roots.sh", roots)
+            .with("web", format!("cat {read} >/dev/null; {then}; sleep 99"))
+            .with("certificate.pem", include_str!("certificate.pem"));
+        hints(&project).len()
+    };
+    let (plain, handshake) =
+        ("echo hello >/dev/tcp/db/80", r"printf '\x16\x03\x01' >/dev/tcp/db/80");
+    assert_eq!(notes("certificate.pem roots/*", plain), 0);
+    assert_eq!(notes("certificate.pem roots/*", handshake), 1);
+    assert_eq!(notes("roots/*", "sleep 3; exit 1"), 0);
+}
+
 #[test]
 #[ignore = "slow"]
 fn certificates_are_explained_and_expire_only_on_request() {
     let hint =
         "the certificate in /project/certificate.pem is not valid before 2026-12-31T15:50:33Z";
-    let early = clock("", "UTC0", "certificate.pem", NEVER);
-    assert!(
-        early.open().unwrap().scenario().unwrap().hooks().baseline().unwrap().hints[0]
-            .contains(hint)
-    );
+    assert!(hints(&clock("", "UTC0", "certificate.pem", START + 3))[0].contains(hint));
     let unready =
         weekly("nodes.web = { run = './weekly clock certificate.pem 0', ready.port = 80 }");
     let unready = unready.with("certificate.pem", include_str!("certificate.pem"));

@@ -11,11 +11,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::ops::Range;
+use std::path::Path;
 use std::time::{Duration, UNIX_EPOCH};
 
 use stormglass_kernel::faults::{CALENDAR, CERTIFICATE_EXPIRY};
 use stormglass_kernel::internal::{Dated, DatedFile, Family};
-use stormglass_machine::{Kind, Time};
+use stormglass_kernel::{Packet, Segment};
+use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::strategy::{Baseline, Occasion, Profile};
 use stormglass_simulator::{Checker, LONGEST_SPAN, LoggedRequest, Scenario};
 
@@ -25,26 +27,41 @@ use crate::{Program, Programs};
 
 /// A node that opens more zones than this only lists them.
 const MOST_ZONES: usize = 8;
+/// A node that opens more certificates of one folder than this only loads a store of trusted roots.
+const MOST_CERTIFICATES: usize = 8;
+/// The first bytes of a handshake record of TLS.
+const HANDSHAKE: [u8; 2] = [22, 3];
 /// The beginning of 2200, after which no run starts.
 const LATEST: i64 = 7_258_118_400;
 
-/// The zones and certificates that programs have opened, by their host names.
+/// The zones and certificates that programs have opened.
 #[derive(Default)]
-pub(crate) struct Dates(BTreeMap<String, BTreeSet<DatedFile>>);
+pub(crate) struct Dates {
+    files: BTreeMap<NodeId, BTreeSet<DatedFile>>,
+    /// The nodes that have taken part in a handshake of TLS.
+    with_handshakes: BTreeSet<NodeId>,
+}
 
 impl Dates {
     /// Takes the files that a program has noted.
     pub(crate) fn collect<Q: 'static, A: 'static>(&mut self, program: &Program<Q, A>) {
         let files = program.inspection.dated_files.take().unwrap_or_default();
         if !files.is_empty() {
-            self.0.entry(program.host_name().to_owned()).or_default().extend(files);
+            self.files.entry(program.node()).or_default().extend(files);
+        }
+    }
+
+    /// Notes both nodes of a packet that begins with a handshake.
+    pub(crate) fn note_packet(&mut self, nodes: [NodeId; 2], packet: &Packet) {
+        if matches!(&packet.segment, Segment::Data { bytes, .. } if bytes.starts_with(&HANDSHAKE)) {
+            self.with_handshakes.extend(nodes);
         }
     }
 
     /// The zones in use other than UTC, by their names.
     fn zones(&self, from: i64) -> BTreeMap<&str, Zone> {
         let mut zones = BTreeMap::new();
-        for files in self.0.values() {
+        for files in self.files.values() {
             let own = Vec::from_iter(files.iter().filter_map(|DatedFile { path, content }| {
                 let Dated::Zone(bytes) = content else { return None };
                 let name = path.rsplit_once("zoneinfo/").map_or(&**path, |(_, name)| name);
@@ -57,17 +74,25 @@ impl Dates {
         zones
     }
 
-    /// Each file of certificates with the validities of those.
-    fn certificates(&self) -> BTreeMap<&str, Vec<Range<i64>>> {
-        let files = self.0.values().flatten().filter_map(|DatedFile { path, content }| {
-            let Dated::Certificates(text) = content else { return None };
-            Some((&**path, certificates::validities(text).collect()))
-        });
-        files.collect()
+    /// Each file of certificates that one of these nodes has chosen, with the validities of those.
+    fn certificates(&self, counts: impl Fn(&NodeId) -> bool) -> BTreeMap<&str, Vec<Range<i64>>> {
+        let mut folders = BTreeMap::<_, Vec<_>>::new();
+        for (node, files) in self.files.iter().filter(|(node, _)| counts(node)) {
+            for DatedFile { path, content } in files {
+                let Dated::Certificates(text) = content else { continue };
+                folders.entry((node, Path::new(path).parent())).or_default().push((&**path, text));
+            }
+        }
+        let chosen = folders.into_values().filter(|files| files.len() <= MOST_CERTIFICATES);
+        chosen
+            .flatten()
+            .map(|(path, text)| (path, certificates::validities(text).collect()))
+            .collect()
     }
 
-    /// A sentence for each file that has a certificate of the future, or only expired ones.
-    fn invalid_certificates(&self, now: i64) -> Vec<String> {
+    /// A sentence for each file that has a certificate of the future, or only expired ones. Unless they may explain a
+    /// failure, only the certificates of nodes that use TLS count.
+    fn invalid_certificates(&self, now: i64, has_failed: bool) -> Vec<String> {
         let hint = |(path, all): (&str, Vec<Range<i64>>)| {
             let (begin, end) =
                 (all.iter().map(|it| it.start).max()?, all.iter().map(|it| it.end).max()?);
@@ -83,7 +108,8 @@ impl Dates {
                 "the certificate in {path} {problem} {time}, but the date of the run is {now} (set `start_date` to {date})"
             ))
         };
-        self.certificates().into_iter().filter_map(hint).collect()
+        let may_use = |node: &NodeId| has_failed || self.with_handshakes.contains(node);
+        self.certificates(may_use).into_iter().filter_map(hint).collect()
     }
 }
 
@@ -101,7 +127,7 @@ pub(crate) fn invalid_certificates<Q: 'static, A: 'static>(program: &mut Program
     let Some(running) = &mut program.running else { return String::new() };
     let ([_, wall], mut dates) = (running.kernel().clocks(), Dates::default());
     dates.collect(program);
-    let hints = dates.invalid_certificates(wall.as_secs() as i64);
+    let hints = dates.invalid_certificates(wall.as_secs() as i64, true);
     hints.iter().flat_map(|hint| ["\nNote that ", hint, "."]).collect()
 }
 
@@ -170,7 +196,7 @@ where
         let has_calendar = self.switch_of(CALENDAR).unwrap_or(is_usual && !zones.is_empty());
         let mut all = if has_calendar { special_dates(&zones, after) } else { Vec::new() };
         let expiries = dates
-            .certificates()
+            .certificates(|_| true)
             .into_iter()
             .flat_map(|(path, validities)| validities.into_iter().map(move |it| (it.end, path)));
         let expiry = expiries.filter(|(end, _)| *end > unix_time(start)).min();
@@ -186,7 +212,9 @@ where
 
     /// Adds the certificates that are invalid in the fault-free run to its result, and the faults that cannot occur.
     pub(crate) fn note_times(&self, baseline: &mut Baseline, profile: &Profile, dates: &Dates) {
-        baseline.hints = dates.invalid_certificates(unix_time(Scenario::start_date(self)));
+        let has_failed = baseline.outcome.failure.is_some() || baseline.unanswered > 0;
+        baseline.hints =
+            dates.invalid_certificates(unix_time(Scenario::start_date(self)), has_failed);
         let idle = [Family::IDLE_RESET, Family::IDLE_DROP];
         let is_reached = |it: &Family| profile.calls.get(*it as usize).is_some_and(|it| *it > 0);
         let is_on = |it: &Family| it.row().switched_by(&self.setup.switches) == Some(true);
@@ -201,7 +229,9 @@ where
             _ => None,
         };
         baseline.warnings.extend(gap);
-        if self.switch_of(CERTIFICATE_EXPIRY) == Some(true) && dates.certificates().is_empty() {
+        if self.switch_of(CERTIFICATE_EXPIRY) == Some(true)
+            && dates.certificates(|_| true).is_empty()
+        {
             baseline.warnings.push("no program opens a certificate in the format PEM".to_owned());
         }
     }
