@@ -15,6 +15,8 @@ pub struct Account {
     pub acts: Vec<Act>,
     /// The faults, in their order.
     pub faults: Vec<Fault>,
+    /// The groups of each node and of its server, if the node has asked that server after a fault to cancel a statement.
+    pub cancellations: BTreeSet<(String, String)>,
     /// The difference that the checker of data has found.
     pub residue: Option<Residue>,
 }

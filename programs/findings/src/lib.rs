@@ -21,7 +21,7 @@ pub mod output;
 
 #[doc(hidden)]
 pub use self::{
-    analysis::Analysis,
+    analysis::{Analysis, ONLY_WARNS},
     finding::{Break, Finding, Label, Lanes, Recipe, by_cause},
     harm::{Flaw, Harm},
 };

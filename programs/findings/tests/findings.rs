@@ -203,7 +203,7 @@ fn double_click() -> Account {
     ];
     let requests =
         vec![request(1, [0, 9], 500), Request { is_double_click: true, ..request(1, [3, 6], 201) }];
-    Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 1)], residue: None }
+    Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 1)], ..Account::default() }
 }
 
 fn race() -> Finding {
@@ -275,7 +275,7 @@ fn a_lost_job_has_the_poll_that_took_it_and_its_call() {
     let control = Account { acts, ..Account::default() };
     let residue = Some(Residue { tables: ["mail".into()].into(), ..Residue::default() });
     let faults = vec![Fault { request: None, ..fault(2, FaultKind::Kill, 1) }];
-    let run = Account { acts: control.acts[..2].to_vec(), faults, residue, requests: Vec::new() };
+    let run = Account { acts: control.acts[..2].to_vec(), faults, residue, ..Account::default() };
     let finding = explain(&Harm::WrongAmount, [&run, &control]);
     assert_eq!(lines(&finding), [("jobs.py", 3), ("jobs.py", 9)]);
     assert_eq!(facts(&finding, "skipped"), ["INSERT logs", "2 times: MAIL ann"]);
@@ -290,8 +290,12 @@ fn a_race_without_a_write_of_the_loser_has_its_last_read_and_no_invented_hang() 
     ];
     let requests =
         vec![request(1, [0, 9], 500), Request { answer: None, ..request(1, [3, 6], 201) }];
-    let run =
-        Account { requests, acts, faults: vec![fault(2, FaultKind::Delay, 0)], residue: None };
+    let run = Account {
+        requests,
+        acts,
+        faults: vec![fault(2, FaultKind::Delay, 0)],
+        ..Account::default()
+    };
     let text = output::text(&explain(&Harm::Race(500), [&run, &Account::default()]), &[], 80);
     assert!(text.contains("│ INSERT orders\n             SELECT orders"), "{text}");
     assert!(
@@ -342,6 +346,24 @@ fn a_repeated_call_is_another_cause_than_a_lost_one() {
     let repeated =
         Finding { harm: Harm::RepeatedCall("POST pay.example.com".into()), ..lost.clone() };
     assert_eq!(by_cause(vec![lost, repeated]).len(), 2);
+}
+
+#[test]
+fn a_missing_timeout_names_its_key_and_advises_no_timeout_that_has_ended() {
+    let harm = Harm::MissingTimeout("web".into(), "db".into());
+    let explained = |cancelled: &str, is_warning| {
+        let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
+        run.cancellations.insert(("web".into(), cancelled.into()));
+        let plain = Finding { is_warning, ..Finding::plain(harm.clone(), "hang", "") };
+        let finding = Analysis::new(&harm, "hang", [&run, &control]).explain(plain);
+        format!("{}. {}", finding.title, finding.cure.unwrap())
+    };
+    let missing = explained("another database", false);
+    assert!(missing.starts_with("web waits for db without a timeout"), "{missing}");
+    assert!(missing.contains("give it one") && missing.contains("`checks.fail_on`"), "{missing}");
+    let ended = explained("db", true);
+    assert!(ended.starts_with("web still waits for db after its timeout"), "{ended}");
+    assert!(!ended.contains("give it one") && !ended.contains("fail_on"), "{ended}");
 }
 
 #[test]

@@ -18,6 +18,10 @@ use self::source::Source;
 use crate::account::{Account, Act, ActId, Exception, Fault, FaultKind, Request};
 use crate::{Finding, Harm};
 
+/// Names the key by which a missing timeout fails no test.
+pub const ONLY_WARNS: &str =
+    "With `checks.fail_on` set to \"stuck\", a missing timeout is only a warning.";
+
 /// The statements of one background job follow each other within this time.
 const BURST: Duration = Duration::from_millis(500);
 
@@ -248,15 +252,10 @@ impl<'a> Analysis<'a> {
         }
         let Source { labels, caller, .. } = source;
         let (title, cure, recipe) = (self.title(&course), self.cure(&course), self.recipe(&course));
-        Finding {
-            title,
-            labels,
-            caller,
-            facts,
-            lanes,
-            cure: Some(cure.to_owned()),
-            recipe,
-            ..plain
-        }
+        let cure = match self.harm {
+            Harm::MissingTimeout(..) if !plain.is_warning => format!("{cure} {ONLY_WARNS}"),
+            _ => cure.to_owned(),
+        };
+        Finding { title, labels, caller, facts, lanes, cure: Some(cure), recipe, ..plain }
     }
 }

@@ -59,6 +59,9 @@ impl<'a> Analysis<'a> {
             (Harm::FalseSuccess, _) => {
                 format!("{request} reports a success without its usual content")
             }
+            (Harm::MissingTimeout(node, server), _) if self.has_timed_out() => {
+                format!("{node} still waits for {server} after its timeout")
+            }
             (Harm::MissingTimeout(node, server), _) => {
                 format!("{node} waits for {server} without a timeout")
             }
@@ -207,6 +210,12 @@ impl<'a> Analysis<'a> {
             && self.request().is_some_and(has_succeeded)
     }
 
+    /// True if the node that waits for a lost answer has shown that it has a timeout.
+    fn has_timed_out(&self) -> bool {
+        let Harm::MissingTimeout(node, server) = self.harm else { return false };
+        self.run.cancellations.contains(&(node.clone(), server.clone()))
+    }
+
     pub(super) fn cure(&self, course: &Course<'a>) -> &'static str {
         let work = match (self.harm, course) {
             _ if self.is_of_two_nodes() => {
@@ -215,8 +224,13 @@ impl<'a> Analysis<'a> {
             (Harm::Flaw(Flaw::Lost), _) if self.has_undone_commit() => return SYNC_SQLITE,
             (Harm::Flaw(flaw), _) if let Some(cure) = flaw.cure() => return cure,
             (Harm::Lag(_), _) => return "Read a user's own recent writes from the primary.",
+            (Harm::MissingTimeout(..), _) if self.has_timed_out() => {
+                return "The timeout only asks the server to cancel the statement, and the driver then awaits the \
+                        lost connection again. Close that connection, or let TCP keepalive probe it within seconds.";
+            }
             (Harm::MissingTimeout(..), _) => {
-                return "Give this connection a timeout for reading, or TCP keepalive.";
+                return "If this connection has no timeout for reading, give it one, or let TCP keepalive probe it \
+                        within seconds. If its timeout is longer than the test waits, raise `checks.within`.";
             }
             (Harm::RepeatedCall(it), _) if it == MAIL => {
                 return "Let one worker claim a mail before it sends it, with a lock or a lease.";

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::time::Duration;
 
+use stormglass_findings::ONLY_WARNS;
 use stormglass_machine::{Effect, NodeId, Time};
 use stormglass_process::internal::CHANGES;
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned};
@@ -282,6 +283,10 @@ impl Watch {
                         host(dialer)
                     );
                     let lost = self.lost_connection(manifest, service);
+                    let automatic = &manifest.checks.automatic;
+                    let fails =
+                        !lost.is_empty() && automatic.fails() && automatic.fail_on.is_none();
+                    let detail = if fails { format!("{detail}\n{ONLY_WARNS}") } else { detail };
                     add(ANSWERED, Subject::Hang(call.name), &lost, call.sent, detail);
                 }
                 State::InTransaction if self.is_of_server(it) && it.is_disturbed => {

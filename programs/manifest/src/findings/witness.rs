@@ -76,6 +76,11 @@ fn is_of_kernel(effect: &Effect<Node>) -> bool {
     matches!(effect, Effect::Send { .. } | Effect::Write(_) | Effect::Checkpoint(_) | Effect::Flush)
 }
 
+/// True for PostgreSQL's `CancelRequest`, which a driver sends when its timeout for statements has ended.
+fn is_cancellation(packet: &Packet) -> bool {
+    matches!(&packet.segment, Segment::Data { bytes, .. } if matches!(bytes[..], [0, 0, 0, _, 4, 210, 22, 46, ..]))
+}
+
 fn one_line(text: &str) -> String {
     excerpt(&Vec::from_iter(masked(text).split_whitespace()).join(" "), LONGEST_TEXT)
 }
@@ -170,12 +175,15 @@ impl<'m> Witness<'m> {
         let asked = self.asked.range((number, 0)..(number + 1, 0)).map(|it| it.1);
         cluster.machine(node).note_steps(asked.collect());
         let mut latest = Latest::default();
-        if let Input::Message { message, .. } = input {
+        if let Input::Message { from, message } = input {
             if let Segment::Data { connection, .. } = message.segment {
                 latest.cause = Some((connection, message.is_reply()));
             }
             if self.manifest.node(node).0 == Role::Client {
                 self.read_answer(message);
+            }
+            if is_cancellation(message) && !self.account.faults.is_empty() {
+                self.account.cancellations.insert((self.group(*from), self.group(node)));
             }
         }
         self.nodes.insert(node, latest);
