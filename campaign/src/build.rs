@@ -27,6 +27,21 @@ pub fn extend_build(content: &[u8]) {
     *EXTENDED.lock().unwrap_or_else(PoisonError::into_inner) = Some(digest.leak());
 }
 
+/// The advice for results of another digest, if only their manifests differ from those of this process.
+pub(crate) fn other_manifests(digest: &str) -> Option<&'static str> {
+    let theirs = digest.strip_prefix(program_digest())?;
+    let has_own = build_digest() != program_digest();
+    Some(match (theirs.starts_with('-'), has_own) {
+        (true, false) => "was run with a manifest; name it with --manifest FILE",
+        (true, true) => {
+            "was run with other manifests, or before a change of one or of a file that it names; give the \
+             same --manifest, or run the part again"
+        }
+        (false, true) if theirs.is_empty() => "was run without a manifest; leave out --manifest",
+        (false, _) => return None,
+    })
+}
+
 fn program_digest() -> &'static str {
     static DIGEST: OnceLock<String> = OnceLock::new();
     DIGEST.get_or_init(|| digest().unwrap_or_else(|_| "unknown".to_owned()))

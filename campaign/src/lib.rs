@@ -133,5 +133,6 @@ pub mod internal {
     pub use crate::progress::phase;
     pub use crate::report::{OPEN_SEEDS, junit};
     pub use crate::search::{Extras, Searchers, SweepSize, damage_of};
+    pub use crate::words::{LogCommands, path_argument};
     pub use crate::worker::debug_log;
 }

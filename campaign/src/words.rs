@@ -1,5 +1,6 @@
-//! Counts, spans and paths as people read them.
+//! Counts, spans and paths as people read them, and the commands that they paste.
 
+use std::collections::BTreeMap;
 use std::path::Path;
 
 use stormglass_replay::shown;
@@ -22,7 +23,42 @@ pub fn title(scenario: &str, planted: Option<&str>) -> String {
 pub fn quoted(path: &Path) -> String {
     let path = path.display().to_string();
     let plain = |letter: char| letter.is_alphanumeric() || "/._-+=:@%,".contains(letter);
-    if path.chars().all(plain) { path } else { format!("'{}'", path.replace('\'', r"'\''")) }
+    let is_plain = !path.is_empty() && path.chars().all(plain);
+    if is_plain { path } else { format!("'{}'", path.replace('\'', r"'\''")) }
+}
+
+/// A path as the argument of a command: [`quoted`], and never with the leading dash of an option.
+pub fn path_argument(path: &Path) -> String {
+    match path.as_os_str().as_encoded_bytes().starts_with(b"-") {
+        true => quoted(&Path::new(".").join(path)),
+        false => quoted(path),
+    }
+}
+
+/// Writes the commands that take a replay log.
+#[derive(Clone, Debug, Default)]
+pub struct LogCommands {
+    program: String,
+    /// The further arguments that the logs of a scenario need, such as its manifest.
+    options: BTreeMap<String, String>,
+}
+
+impl LogCommands {
+    /// The commands of a program, whose name is already quoted.
+    pub fn of(program: &str) -> LogCommands {
+        LogCommands { program: program.to_owned(), options: BTreeMap::new() }
+    }
+
+    /// Adds the quoted arguments for the logs of a scenario. Each begins with a space.
+    pub fn add_options(&mut self, scenario: &str, options: String) {
+        self.options.insert(scenario.to_owned(), options);
+    }
+
+    /// The line that runs a subcommand, such as `replay`, on a log of this scenario.
+    pub fn line(&self, subcommand: &str, scenario: &str, log: &Path) -> String {
+        let options = self.options.get(scenario).map_or("", String::as_str);
+        format!("{} {subcommand} {}{options}", self.program, path_argument(log))
+    }
 }
 
 /// A span of seconds with up to three digits, in a fitting unit.

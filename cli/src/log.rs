@@ -36,9 +36,10 @@ impl Opened {
             #[cfg(feature = "scenarios")]
             if stormglass_scenarios::fabric::is_of_strategy(&raw.head().scenario) {
                 let program = &session.program;
+                let log = stormglass_campaign::internal::path_argument(raw.path());
                 return Problem::new(format!(
                     "{path}: the log of a strategy; replay it with {program} prove STRATEGY.yaml \
-                     --replay LOG"
+                     --replay {log}"
                 ));
             }
             if unknown.what != "scenario" {
@@ -55,6 +56,11 @@ impl Opened {
             ))
         })?;
         Ok(Opened { _start: scenario.keep_start(&raw), raw, scenario })
+    }
+
+    /// The line that runs a subcommand on this log, or on another one of its scenario.
+    pub(crate) fn command(&self, session: &Session, subcommand: &str, log: &Path) -> String {
+        session.log_commands().line(subcommand, &self.raw.head().scenario, log)
     }
 
     /// Name of the scenario, with its planted bug.

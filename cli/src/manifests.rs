@@ -5,10 +5,12 @@ use std::path::Path;
 
 use serde::Serialize;
 use stormglass_campaign::Registry;
+use stormglass_campaign::internal::path_argument;
 use stormglass_replay::internal::shown_line;
 
 use crate::arguments::{Command, LogManifest};
 use crate::problem::Problem;
+use crate::session::folder;
 
 #[cfg_attr(
     not(all(
@@ -40,6 +42,21 @@ pub(crate) struct Manifests {
     pub(crate) registry: Registry,
     /// Each with the argument that has named it.
     pub(crate) all: Vec<(String, Manifest)>,
+    /// The options by which the command has chosen the manifest of its log, if it has one.
+    chosen_by: Option<String>,
+}
+
+/// The option that names a manifest, after a space.
+pub(crate) fn manifest_option(file: &Path) -> String {
+    format!(" --manifest {}", path_argument(file))
+}
+
+/// Repeats the options that have chosen the manifest of a log, each after a space.
+pub(crate) fn options_of(LogManifest { manifest, trust_log, images }: &LogManifest) -> String {
+    let mut options = manifest.as_deref().map(manifest_option).unwrap_or_default();
+    options.extend(trust_log.then_some(" --trust-log"));
+    options.extend(images.iter().flat_map(|which| [" --images ", which]));
+    options
 }
 
 /// An image as reports name it.
@@ -87,6 +104,11 @@ pub(crate) fn is_manifest(argument: &str) -> bool {
 impl Manifests {
     /// Reads the manifests of a command, and prepares their scenarios. `None` if it has none.
     pub(crate) fn of(command: &Command) -> Result<Option<Manifests>, Problem> {
+        let mut chosen_by = None;
+        let mut of_log = |log: &Path, choice: &LogManifest| {
+            chosen_by = Some(options_of(choice));
+            of_log(log, choice)
+        };
         let all = match command {
             Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
@@ -109,7 +131,17 @@ impl Manifests {
         };
         all.and_then(|all| match all.is_empty() {
             true => Ok(None),
-            false => Ok(Some(Manifests { registry: supported::registry(&all)?, all })),
+            false => Ok(Some(Manifests { registry: supported::registry(&all)?, all, chosen_by })),
+        })
+    }
+
+    /// The name of each scenario, with the options by which a further command finds the manifest for its logs.
+    pub(crate) fn log_options(&self) -> impl Iterator<Item = (&str, String)> {
+        self.all.iter().map(|(_, manifest)| {
+            // A log names its manifest, but only as a file of the current folder.
+            let is_here = folder(manifest.file()) == Path::new(".");
+            let usual = || if is_here { String::new() } else { manifest_option(manifest.file()) };
+            (manifest.name(), self.chosen_by.clone().unwrap_or_else(usual))
         })
     }
 

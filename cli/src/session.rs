@@ -2,10 +2,10 @@ use std::ffi::OsString;
 use std::path::Path;
 
 use serde::Serialize;
-use stormglass_campaign::internal::Limit;
-use stormglass_campaign::{Entry, Registry, Runnable, UnknownName};
+use stormglass_campaign::internal::{Limit, LogCommands, path_argument};
+use stormglass_campaign::{Entry, Registry, Runnable, UnknownName, quoted};
 
-use crate::arguments::ALL;
+use crate::arguments::{ALL, DEFAULT_OUT};
 use crate::exit::Exit;
 use crate::interrupt::Interrupt;
 use crate::manifests::Manifests;
@@ -45,6 +45,14 @@ pub(crate) fn folder(file: &Path) -> &Path {
     }
 }
 
+/// The option that names this folder of logs, after a space. Empty for the usual folder.
+pub(crate) fn out_option(out: &Path) -> String {
+    match out == Path::new(DEFAULT_OUT) {
+        true => String::new(),
+        false => format!(" --out {}", path_argument(out)),
+    }
+}
+
 impl<'t> Session<'t> {
     /// Prints a result: the object with `--json`, otherwise the text.
     pub(crate) fn print(&mut self, object: &impl Serialize, text: impl FnOnce() -> String) {
@@ -54,14 +62,24 @@ impl<'t> Session<'t> {
         }
     }
 
+    /// Writes the commands that take a log, with the options that find its manifest.
+    pub(crate) fn log_commands(&self) -> LogCommands {
+        let mut commands = LogCommands::of(&self.program);
+        for (scenario, options) in self.manifests.iter().flat_map(|it| it.log_options()) {
+            commands.add_options(scenario, options);
+        }
+        commands
+    }
+
     /// The error for an unknown name. If it is the name of a bug, names the scenario of that bug.
     pub(crate) fn unknown(&self, mut unknown: UnknownName) -> Problem {
         let name = &*unknown.name.clone();
         let has_bug = |entry: &&Entry| entry.bugs.iter().any(|bug| bug.name == name);
         if let Some(Entry { name: scenario, .. }) = self.registry.entries().iter().find(has_bug) {
-            let program = &self.program;
+            let (program, [owner, bug]) =
+                (&self.program, [*scenario, name].map(|it| quoted(it.as_ref())));
             return Problem::new(format!(
-                "{name} is a bug of {scenario}; try {program} campaign {scenario} --planted {name}"
+                "{name} is a bug of {scenario}; try {program} campaign {owner} --planted {bug}"
             ));
         }
         if unknown.what == "planted bug" && unknown.close.is_empty() {

@@ -7,7 +7,7 @@ use stormglass_replay::{LogError, read_text, write_new};
 
 use super::merged::{MergeError, Merged};
 use super::reporter::JobResult;
-use crate::build::build_digest;
+use crate::build::{build_digest, other_manifests};
 use crate::results::{Job, Part, SeedSet};
 
 const FORMAT: u32 = 1;
@@ -99,9 +99,12 @@ impl PartFile {
         let failed = |problem: String| PartError(format!("{}: {problem}", path.display()));
         let invalid = |error| failed(format!("{error}; {ADVICE}"));
         let Head { format, build } = serde_json::from_str(&text).map_err(invalid)?;
+        if let Some(problem) = other_manifests(&build).filter(|_| build != build_digest()) {
+            return Err(failed(problem.to_owned()));
+        }
         if format != FORMAT || build != build_digest() {
             return Err(failed(format!(
-                "is of the build {build:.64}, and this program is {}; run all parts and the merge with copies of one program, and with the same --manifest if they have one",
+                "is of the build {build:.64}, and this program is {}; run all parts and the merge with copies of one program",
                 build_digest()
             )));
         }

@@ -16,7 +16,7 @@ use super::novelty::Novelty;
 use super::recovery::Recovery;
 use crate::needs::Need;
 use crate::shrink::ShrunkSize;
-use crate::words::{counted, quoted, rounded, title};
+use crate::words::{LogCommands, counted, rounded, title};
 
 /// The report for people, as the command `stormglass` prints it.
 impl fmt::Display for Report {
@@ -95,7 +95,18 @@ impl Report {
         program: &'r str,
         form: Form,
     ) -> impl fmt::Display + 'r {
-        fmt::from_fn(move |out| self.write_failure(out, found, program, form))
+        fmt::from_fn(move |out| self.write_failure(out, found, &LogCommands::of(program), form))
+    }
+
+    /// The same, with commands that may name a manifest.
+    #[doc(hidden)]
+    pub fn failure_with<'r>(
+        &'r self,
+        found: &'r Found,
+        commands: &'r LogCommands,
+        form: Form,
+    ) -> impl fmt::Display + 'r {
+        fmt::from_fn(move |out| self.write_failure(out, found, commands, form))
     }
 
     /// The signature of a failure in the words of its users.
@@ -135,7 +146,7 @@ impl Report {
         self.write_verdict(out)?;
         self.write_size(out)?;
         for found in &self.failures {
-            self.write_failure(out, found, program, Form::default())?;
+            self.write_failure(out, found, &LogCommands::of(program), Form::default())?;
         }
         self.write_reached(out)
     }
@@ -293,7 +304,7 @@ impl Report {
         &self,
         out: &mut Formatter<'_>,
         found: &Found,
-        program: &str,
+        commands: &LogCommands,
         form: Form,
     ) -> fmt::Result {
         let Found { signature, seed, .. } = found;
@@ -343,9 +354,10 @@ impl Report {
         }
         if let Some(log) = &found.log {
             if found.is_shrinkable() {
-                write_line!(out, "    to shrink it further: {program} shrink {}", quoted(log))?;
+                let shrink = commands.line("shrink", &self.scenario, log);
+                write_line!(out, "    to shrink it further: {shrink}")?;
             }
-            write_line!(out, "    {program} replay {}", quoted(log))?;
+            write_line!(out, "    {}", commands.line("replay", &self.scenario, log))?;
         }
         Ok(())
     }

@@ -36,8 +36,8 @@ pub enum ResumeError {
     },
     /// The checkpoint was written by another build of the program.
     #[error(
-        "{path}: was written by another build of this program, in which the same seeds may be other \
-         runs; resume it with that build, or start a new campaign without --resume",
+        "{path}: was written by another build of this program, or for another version of its manifest, in \
+         which the same seeds may be other runs; resume it with that build, or start a new campaign without --resume",
         path = path.display()
     )]
     OtherBuild {

@@ -63,7 +63,7 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
     })?;
     let results = match (arguments.part, exchange.as_deref()) {
         (Some(share), _) => {
-            return parts::write(session, &prepared, (share, arguments.sweep_size()), options);
+            return parts::write(session, &prepared, (share, arguments), options);
         }
         (None, None) => search::here(session, &output, &prepared, arguments),
         (None, Some(exchange)) => {

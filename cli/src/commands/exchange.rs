@@ -53,7 +53,10 @@ pub(crate) fn worker(
     let worker = Worker { exchange, registry: session.registry, options };
     let seeds = worker.run(&|idle| !arguments.stay && idle >= arguments.idle)?;
     session.print(&json!({ "build": build, "seeds_run": seeds }), || match seeds {
-        0 => format!("there was no work for the build {build}; a campaign's name in `status` begins with its build"),
+        0 => format!(
+            "there was no work for the build {build}; a campaign's name in `status` begins with its build, and a \
+             campaign of manifests needs the same files after --manifest"
+        ),
         seeds => format!("ran {}", counted(seeds, "seed")),
     });
     Ok(session.exit(true, false))

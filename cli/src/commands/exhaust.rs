@@ -1,7 +1,7 @@
 use std::fmt::Write as _;
 
 use serde::Serialize;
-use stormglass_campaign::{Certificate, Gap, SmallWorld, counted, quoted, title};
+use stormglass_campaign::{Certificate, Gap, SmallWorld, counted, title};
 use stormglass_shrinker::Budget;
 
 use crate::arguments::Exhaust;
@@ -40,12 +40,13 @@ pub(crate) fn exhaust(session: &mut Session, arguments: &Exhaust) -> Result<Exit
         .map_err(|error| Problem::new(format!("{scenario}: {error}")))?;
     let (passed, until_s) = (certificate.none_below > faults, until.as_secs_f64());
     let output = Output { scenario, planted, seed, faults, until_s, passed, certificate };
-    let text = text(session, &output);
+    let text = text(session, entry.name, &output);
     session.print(&output, || text);
     Ok(session.exit(passed, certificate.counterexample.is_some()))
 }
 
-fn text(session: &Session, output: &Output) -> String {
+/// `name` is that of the scenario, also if the command has named its manifest.
+fn text(session: &Session, name: &str, output: &Output) -> String {
     let Output { seed, until_s, certificate, .. } = *output;
     let faults = |count: usize| counted(count as u64, "fault");
     let verdict = match (&certificate.counterexample, certificate.none_below) {
@@ -77,7 +78,8 @@ fn text(session: &Session, output: &Output) -> String {
     }
     if let Some(found) = &certificate.counterexample {
         let summary = found.summary.lines(session.form(false)).join("\n");
-        let _ = writeln!(text, "{summary}\n  {} shrink {}", session.program, quoted(&found.log));
+        let shrink = session.log_commands().line("shrink", name, &found.log);
+        let _ = writeln!(text, "{summary}\n  {shrink}");
     } else if !output.passed {
         let _ = writeln!(
             text,

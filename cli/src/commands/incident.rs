@@ -207,7 +207,7 @@ fn text(output: &Output, program: &str) -> String {
         size.after.deviations,
     );
     text += &lines(&search.reasons);
-    let _ = writeln!(text, "  {program} explain {}", campaign::quoted(out));
+    let _ = writeln!(text, "  {program} explain {}", campaign::internal::path_argument(out));
     text
 }
 

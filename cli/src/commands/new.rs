@@ -92,10 +92,13 @@ fn new_executables(session: &mut Session, name: &str) -> Result<Exit, Problem> {
     let files = manifests::example(name)?;
     check_free(name)?;
     let (created, program) = (create(name, &files)?, session.program.clone());
+    // A relative path of this program begins above the new folder.
+    let is_relative = program.contains('/') && !program.trim_start_matches('\'').starts_with('/');
+    let up = if is_relative { "../" } else { "" };
     session.print(&created, || {
         format!(
             "{name}: created; it needs python3 and redis-server; next:\n  cd {name}\n  \
-             {program} campaign stormglass.toml --seeds 20 --fail-fast\n\
+             {up}{program} campaign stormglass.toml --seeds 20 --fail-fast\n\
              service.py has a bug, and its repair in a comment\n"
         )
     });

@@ -8,7 +8,8 @@ use std::path::Path;
 use serde::{Deserialize as _, Serialize};
 use serde_path_to_error::Track;
 use serde_saphyr::UserMessageFormatter;
-use stormglass_campaign::{Options, counted, quoted};
+use stormglass_campaign::internal::path_argument;
+use stormglass_campaign::{Options, counted};
 use stormglass_fabric::strategy::FabricStrategy;
 use stormglass_replay::{RawLog, YAML, check_kind, read_text, shown};
 use stormglass_scenarios::fabric::{
@@ -35,7 +36,7 @@ pub(crate) fn prove(session: &mut Session, arguments: &Prove) -> Result<Exit, Pr
     if let Some(log) = &arguments.replay {
         let raw = RawLog::open(log)?;
         if !is_of_strategy(&raw.head().scenario) {
-            let (path, program, again) = (log.display(), &session.program, quoted(log));
+            let (path, program, again) = (log.display(), &session.program, path_argument(log));
             return Err(Problem::new(format!(
                 "{path}: not the log of a strategy; replay it with {program} replay {again}"
             )));
@@ -58,7 +59,7 @@ pub(crate) fn prove(session: &mut Session, arguments: &Prove) -> Result<Exit, Pr
         let path = arguments.strategy.display();
         Problem::new(format!("{path}: {error}; try it with fewer"))
     })?;
-    let again = format!("{} prove {}", session.program, quoted(&arguments.strategy));
+    let again = format!("{} prove {}", session.program, path_argument(&arguments.strategy));
     session.print(&Verdict { verdict: proof.verdict(), proof: &proof }, || text(&proof, &again));
     let failed = proof.unrunnable.is_some() || !proof.failures.is_empty();
     Ok(session.exit(proof.kept, failed))
@@ -148,7 +149,7 @@ fn text(proof: &Proof, again: &str) -> String {
         if let (Some(log), Some(deviations)) = (&found.log, found.deviations) {
             let deviations = counted(deviations as u64, "deviation");
             let _ = writeln!(text, "    shrunk to {deviations}: {}", log.display());
-            let _ = writeln!(text, "    {again} --replay {} --story", quoted(log));
+            let _ = writeln!(text, "    {again} --replay {} --story", path_argument(log));
         }
         for line in found.story.iter().take(STORY) {
             let _ = writeln!(text, "      {}", shown(line));

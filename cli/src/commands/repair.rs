@@ -67,8 +67,8 @@ pub(crate) fn repair(session: &mut Session, arguments: &Replay) -> Result<Exit, 
         story: arguments.story.then_some(&repair.story),
         interrupted: session.interrupt.is_raised(),
     };
-    let program = session.program.clone();
-    session.print(&repaired, || text(&repaired, &program));
+    let replay = log.command(session, "replay", &out);
+    session.print(&repaired, || text(&repaired, &replay));
     match repair.repaired || repair.verdict == EXACT {
         true => Ok(Exit::Fine),
         // After Ctrl-C, an untried log may still fail.
@@ -76,7 +76,7 @@ pub(crate) fn repair(session: &mut Session, arguments: &Replay) -> Result<Exit, 
     }
 }
 
-fn text(repaired: &Repaired, program: &str) -> String {
+fn text(repaired: &Repaired, replay: &str) -> String {
     let mut text = lines(repaired.story.unwrap_or_default());
     let campaign::Repair { verdict, tried, exhausted, deviations, .. } = repaired.repair;
     let tried = counted(*tried, "run");
@@ -84,12 +84,11 @@ fn text(repaired: &Repaired, program: &str) -> String {
     let place = seeds.failing_seed.map_or(tried.clone(), |seed| format!("seed {seed}"));
     let _ = match (repaired.out, seeds.failing_seed) {
         _ if *verdict == EXACT => writeln!(text, "exact: nothing to repair"),
-        (Some(out), _) => writeln!(
+        (Some(_), _) => writeln!(
             text,
             "repaired: it was {verdict}; found in {place}: a log of {} that fails today in \
-             the same way\n  {program} replay {}",
+             the same way\n  {replay}",
             counted(deviations.unwrap_or_default() as u64, "deviation"),
-            campaign::quoted(out)
         ),
         (None, Some(seed)) => writeln!(
             text,

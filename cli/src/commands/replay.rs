@@ -72,8 +72,8 @@ pub(crate) fn replay_opened(
     };
     // --repair plants the bug of the log, and does not know the scenarios of strategies.
     let repairable = !arguments.healthy && session.registry.of(&log.raw, false).is_ok();
-    let log_again = campaign::quoted(&arguments.log);
-    let repair = repairable.then(|| format!("{} replay {log_again} --repair", session.program));
+    let again = log.command(session, "replay", &arguments.log);
+    let repair = repairable.then(|| format!("{again} --repair"));
     session.print(&replayed, || verdict(log, &replayed, arguments));
     if !session.json {
         // The summary costs many runs, so the verdict does not wait for it.
@@ -85,7 +85,7 @@ pub(crate) fn replay_opened(
             .filter(|_| has_summary && !arguments.story);
         let finding =
             manifest.and_then(|it| crate::manifests::explain(&it.1, &*log.scenario, &log.raw));
-        let story = [("story", format!("{} replay {log_again} --story", session.program))];
+        let story = [("story", format!("{again} --story"))];
         let finding =
             finding.map(|it| output::text(&it, &story, session.width.unwrap_or(output::WIDTH)));
         let summary = summary_if(!arguments.story && finding.is_none())?;

@@ -2,7 +2,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use serde::Serialize;
-use stormglass_campaign::internal::SeedPlan;
+use stormglass_campaign::internal::{SeedPlan, path_argument};
 use stormglass_campaign::{self as campaign, Scope, counted};
 use stormglass_replay::internal::span_in_words;
 use stormglass_replay::{Step, Timeline, write_line};
@@ -75,12 +75,12 @@ fn text(Output { run, scope, images, .. }: &Output, arguments: &Run, program: &s
     text += &TestedImage::lines(images);
     if run.signature.is_some() && *seed < u64::MAX {
         let scenario = match is_manifest(&arguments.scenario) {
-            true => campaign::quoted(arguments.scenario.as_ref()),
-            false => scenario.clone(),
+            true => path_argument(arguments.scenario.as_ref()),
+            false => campaign::quoted(scenario.as_ref()),
         };
         let mut more = String::new();
         if let Some(bug) = &arguments.planted {
-            let _ = write!(more, " --planted {bug}");
+            let _ = write!(more, " --planted {}", campaign::quoted(bug.as_ref()));
         }
         if run.known {
             more.push_str(" --strict");

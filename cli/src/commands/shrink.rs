@@ -57,9 +57,9 @@ pub(crate) fn shrink(session: &mut Session, arguments: &Shrink) -> Result<Exit, 
         return Ok(Exit::Failed);
     };
     shrink.story = session.fitted_story(&*log.scenario, &out, &shrink.story);
-    let program = session.program.clone();
+    let replay = log.command(session, "replay", &out);
     let shrunk = Shrunk { shrink: &shrink, out: &out };
-    session.print(&shrunk, || text(&shrink, &continues, &out, &program));
+    session.print(&shrunk, || text(&shrink, &continues, &replay));
     Ok(session.exit(true, false))
 }
 
@@ -73,13 +73,13 @@ fn shrunk_before(session: &Session, log: &Opened, out: &Path) -> Option<Opened> 
     (same && fails(&earlier)).then_some(earlier)
 }
 
-fn text(shrink: &campaign::Shrink, continues: &str, out: &Path, program: &str) -> String {
+fn text(shrink: &campaign::Shrink, continues: &str, replay: &str) -> String {
     let campaign::ShrunkSize { before, after, attempts, elapsed_s, minimal } = shrink.size;
     let minimal = if minimal { "minimal" } else { "not yet minimal" };
     let proof = shrink.proof.as_ref().map(|proof| proven(proof, after.deviations));
     format!(
         "{}{continues}{} and {} shrunk to {} and {} in {}, {elapsed_s:.2} s: \
-         {minimal}\n{}  {program} replay {}\n",
+         {minimal}\n{}  {replay}\n",
         lines(&shrink.story),
         counted(before.deviations as u64, "deviation"),
         counted(before.events, "event"),
@@ -87,7 +87,6 @@ fn text(shrink: &campaign::Shrink, continues: &str, out: &Path, program: &str) -
         after.events,
         counted(attempts, "run"),
         proof.unwrap_or_default(),
-        campaign::quoted(out),
     )
 }
 

@@ -3,7 +3,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
-use stormglass_campaign::{Runnable, quoted, title};
+use stormglass_campaign::{Runnable, title};
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{Form, LogError, RawLog, Step, StoredStory, Verdict, write_whole};
 
@@ -113,10 +113,9 @@ fn not_in_full(session: &Session, log: &RawLog, source: &Source) -> Problem {
     Problem::new(match source {
         Source::Scenario(_) => format!(
             "{path}: --full repeats the run of the replay log, but the {} has changed; for the story of \
-             today's run, try {} replay {} --story --full",
+             today's run, try {} --story --full",
             if log.other_processor().is_some() { "processor" } else { "code" },
-            session.program,
-            quoted(log.path())
+            session.log_commands().line("replay", &log.head().scenario, log.path())
         ),
         Source::Log(_) => {
             let [reason, advice] = obstacle(session, log);

@@ -5,12 +5,14 @@ use std::io::BufRead;
 use std::time::Duration;
 
 use stormglass_campaign::Replay;
+use stormglass_campaign::internal::path_argument;
 use stormglass_replay::internal::span_in_words;
 use stormglass_replay::{NodeState, Step, Timeline, shown, write_line};
 
 use crate::arguments::Walk;
 use crate::exit::Exit;
 use crate::log::Opened;
+use crate::manifests::options_of;
 use crate::problem::Problem;
 use crate::screen::cut;
 use crate::session::Session;
@@ -54,10 +56,11 @@ pub(crate) fn walk(
     input: &mut dyn BufRead,
 ) -> Result<Exit, Problem> {
     if session.json {
-        let path = arguments.log.display();
+        let (path, log) = (arguments.log.display(), path_argument(&arguments.log));
         return Err(Problem::new(format!(
-            "{path}: walk reads commands, and prints no object; try {} replay LOG --story --json",
-            session.program
+            "{path}: walk reads commands, and prints no object; try {} replay {log}{} --story --json",
+            session.program,
+            options_of(&arguments.manifest)
         )));
     }
     let log = Opened::open(session, &arguments.log, false)?;

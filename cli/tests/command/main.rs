@@ -27,6 +27,7 @@ mod manifests;
 mod names;
 mod new;
 mod outside;
+mod pasted;
 mod platforms;
 mod process;
 mod prove;

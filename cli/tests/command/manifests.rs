@@ -166,6 +166,7 @@ fn parts_and_workers_need_the_manifest_of_their_campaign() {
     fs::write(here.join("other.toml"), MANIFEST.replace("exit 3", "exit 4"))
         .expect("it is writable");
     stormglass(here, "merge parts --manifest other.toml").assert_refused(&["the same --manifest"]);
+    stormglass(here, "merge parts").assert_refused(&["was run with a manifest; name it with"]);
 
     let line = "campaign stormglass.toml --seeds 2 --exchange shared --coordinate-only";
     std::thread::scope(|scope| {

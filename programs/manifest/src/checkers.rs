@@ -284,7 +284,10 @@ impl Checkers {
         let mut count = |notes @ Notes { extent, doubts, accepted, unread, .. }: &Notes| {
             notes.count(self.watch.is_calm(), self.watch.has_only_stalled(), counters);
             extent.count(manifest, counters);
-            doubts.iter().for_each(|it| crate::gaps::warn(counters, GapKind::Workload, it));
+            for doubt in doubts {
+                let gap = format!("{doubt} (see `{}`)", manifest.flow_command());
+                crate::gaps::warn(counters, GapKind::Workload, &gap);
+            }
             findings.extend(accepted.clone());
             if let Some(problem) = unread {
                 counters.add(

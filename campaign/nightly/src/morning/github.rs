@@ -1,5 +1,6 @@
 //! The morning report for GitHub Actions.
 
+use stormglass_campaign::internal::LogCommands;
 use stormglass_replay::internal::github;
 use stormglass_replay::shown;
 
@@ -11,8 +12,14 @@ const MOST_ERRORS: usize = 10;
 impl Morning {
     /// Workflow commands that annotate a job with the reasons for which the night fails, one on each line.
     pub fn annotations(&self, program: &str) -> Vec<String> {
+        self.annotations_with(&LogCommands::of(program))
+    }
+
+    /// The same, with commands that may name a manifest.
+    #[doc(hidden)]
+    pub fn annotations_with(&self, commands: &LogCommands) -> Vec<String> {
         let mut errors = Vec::from_iter(self.invalidity().map(|line| error("Not valid", &line)));
-        for section in self.sections(program) {
+        for section in self.sections(commands) {
             for entry in section.entries.iter().filter(|entry| entry.is_worse) {
                 let lines = [vec![shown(&entry.title)], entry.details()].concat();
                 errors.push(error(section.heading, &lines.join("\n")));
@@ -27,7 +34,13 @@ impl Morning {
 
     /// The report in Markdown, for the summary of a job.
     pub fn job_summary(&self, program: &str) -> String {
-        github::job_summary(&self.sentence(), &self.text(program))
+        self.job_summary_with(&LogCommands::of(program))
+    }
+
+    /// The same, with commands that may name a manifest.
+    #[doc(hidden)]
+    pub fn job_summary_with(&self, commands: &LogCommands) -> String {
+        github::job_summary(&self.sentence(), &self.text_with(commands))
     }
 }
 

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
+use stormglass_campaign::internal::LogCommands;
 use stormglass_replay::escaped;
 
 use super::outline::{Entry, Section};
@@ -11,15 +12,17 @@ use super::{Morning, Overview};
 impl Morning {
     /// The report as a page for the folder of its logs. Command lines in it begin with this program.
     pub fn html(&self, program: &str) -> String {
-        self.page(program, None)
+        self.page(&LogCommands::of(program), None)
     }
 
     /// The same page with the duration, a table of the scenarios, and the trend of the last nights.
     pub fn html_with(&self, program: &str, overview: &Overview) -> String {
-        self.page(program, Some(overview))
+        self.page(&LogCommands::of(program), Some(overview))
     }
 
-    fn page(&self, program: &str, overview: Option<&Overview>) -> String {
+    /// Either page, with commands that may name a manifest.
+    #[doc(hidden)]
+    pub fn page(&self, commands: &LogCommands, overview: Option<&Overview>) -> String {
         let (sentence, style) = (escaped(&self.sentence()), include_str!("page.css"));
         let commit = self.commit.as_ref().map(|commit| format!(", commit {commit:.12}"));
         let duration = overview.map(|overview| format!(", {} of search", overview.duration()));
@@ -36,7 +39,7 @@ impl Morning {
         let _ = writeln!(page, "<p class=\"about\">{about}</p>\n<h1>{sentence}</h1>");
         page.extend(self.costs().map(|line| format!("<p>{}</p>\n", escaped(&line))));
         page.extend(overview.map(Overview::scenarios));
-        for Section { heading, entries } in self.sections(program) {
+        for Section { heading, entries } in self.sections(commands) {
             let entries: String = entries.iter().map(article).collect();
             let _ = writeln!(page, "<section>\n<h2>{heading}</h2>\n{entries}</section>");
         }

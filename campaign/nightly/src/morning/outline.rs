@@ -3,7 +3,8 @@
 use std::fmt::Write as _;
 use std::path::Path;
 
-use stormglass_campaign::{counted, quoted};
+use stormglass_campaign::counted;
+use stormglass_campaign::internal::LogCommands;
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::write_line;
 
@@ -84,9 +85,15 @@ impl Morning {
 
     /// The report as plain text. Command lines in it begin with this program.
     pub fn text(&self, program: &str) -> String {
+        self.text_with(&LogCommands::of(program))
+    }
+
+    /// The same, with commands that may name a manifest.
+    #[doc(hidden)]
+    pub fn text_with(&self, commands: &LogCommands) -> String {
         let top = self.invalidity().into_iter().chain([self.sentence()]).chain(self.costs());
         let mut text: String = top.map(|line| shown_line(&line) + "\n").collect();
-        for Section { heading, entries } in self.sections(program) {
+        for Section { heading, entries } in self.sections(commands) {
             let _ = writeln!(text, "\n{heading}");
             for entry in entries {
                 let _ = write_line!(text, "  {}", entry.title);
@@ -120,10 +127,10 @@ impl Morning {
     }
 
     /// The sections that have entries.
-    pub(super) fn sections(&self, program: &str) -> Vec<Section<'_>> {
+    pub(super) fn sections(&self, commands: &LogCommands) -> Vec<Section<'_>> {
         let of_status = |(status, heading)| Section {
             heading,
-            entries: self.with(status).map(|failure| failure.entry(program)).collect(),
+            entries: self.with(status).map(|failure| failure.entry(commands)).collect(),
         };
         let mut sections = Vec::from(HEADINGS.map(of_status));
         let regressions = self
@@ -170,7 +177,7 @@ impl Searched {
 }
 
 impl Failure {
-    pub(super) fn entry(&self, program: &str) -> Entry<'_> {
+    pub(super) fn entry(&self, commands: &LogCommands) -> Entry<'_> {
         let is_worse = self.status.is_worse();
         let issue = self.issue.as_ref().map(|issue| format!("issue: {issue}"));
         let origin = self.origin.as_ref().map(ToString::to_string);
@@ -187,7 +194,7 @@ impl Failure {
             summary: if is_worse { &self.summary } else { &[] },
             command: log
                 .filter(|_| self.status != Status::AsBefore)
-                .map(|log| format!("{program} replay {}", quoted(log))),
+                .map(|log| commands.line("replay", &self.subject.scenario, log)),
             log,
             page: self.page.as_deref(),
         }

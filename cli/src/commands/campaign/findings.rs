@@ -4,8 +4,10 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
-use stormglass_campaign::internal::{Excuse, Tried, damage_of, strip_need};
-use stormglass_campaign::{Found, Report, quoted, say};
+use stormglass_campaign::internal::{
+    Excuse, LogCommands, Tried, damage_of, path_argument, strip_need,
+};
+use stormglass_campaign::{Found, Report, say};
 use stormglass_findings::output::{self, Located};
 use stormglass_findings::{Finding, Harm, by_cause};
 use stormglass_replay::Form;
@@ -14,7 +16,7 @@ use stormglass_replay::internal::shown_line;
 
 use super::search::Prepared;
 use crate::manifests::explain_all;
-use crate::session::{Session, folder};
+use crate::session::{Session, folder, out_option};
 
 /// The findings of one campaign, the worst first.
 #[derive(Default)]
@@ -25,7 +27,8 @@ pub(super) struct Findings {
     pub(super) page: Option<PathBuf>,
     /// The command that accepts them.
     pub(super) accept: String,
-    program: String,
+    scenario: String,
+    commands: LogCommands,
     width: usize,
 }
 
@@ -94,11 +97,11 @@ impl Findings {
             }),
         );
         let manifest = session.manifests.and_then(|it| it.called(&report.scenario));
-        let (program, width) = (session.program.clone(), session.width.unwrap_or(output::WIDTH));
         let mut findings = Findings {
             manifest: manifest.map(|it| it.file().to_owned()),
-            program,
-            width,
+            scenario: report.scenario.clone(),
+            commands: session.log_commands(),
+            width: session.width.unwrap_or(output::WIDTH),
             ..Findings::default()
         };
         if let Some(manifest) = manifest.filter(|it| it.has_flows()) {
@@ -114,10 +117,8 @@ impl Findings {
                 output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, &table);
             write(&[(&page, &html)]);
             findings.page = Some(page);
-            findings.accept = format!("{} accept {}", session.program, quoted(manifest.file()));
-            if options.out != Path::new(crate::arguments::DEFAULT_OUT) {
-                findings.accept += &format!(" --out {}", quoted(&options.out));
-            }
+            let (file, out) = (path_argument(manifest.file()), out_option(&options.out));
+            findings.accept = format!("{} accept {file}{out}", session.program);
         }
         Findings { all, ..findings }
     }
@@ -126,12 +127,16 @@ impl Findings {
         if self.page.is_some() { verdict_of_flows(report) } else { report.verdict().to_string() }
     }
 
+    fn replay_command(&self, log: &Path) -> String {
+        self.commands.line("replay", &self.scenario, log)
+    }
+
     fn write_files(&self, finding: &Finding) {
         let Some(log) = &finding.log else { return };
         let page = log.with_extension("html");
         // The campaign has written the page of any other failure.
         if is_explained(finding) || !page.exists() {
-            let story = [("story", format!("{} replay {} --story", self.program, quoted(log)))];
+            let story = [("story", self.replay_command(log) + " --story")];
             let (html, markdown) = (output::page(finding, &story), output::markdown(finding));
             write(&[(&page, &html), (&log.with_extension("md"), &markdown)]);
         }
@@ -148,10 +153,10 @@ impl Findings {
         let found = failure_of(finding, report);
         if let Some(found) = found.filter(|_| !is_explained(finding)) {
             return report
-                .failure_in(&Found { log, ..found.clone() }, &self.program, form)
+                .failure_with(&Found { log, ..found.clone() }, &self.commands, form)
                 .to_string();
         }
-        let replay = log.map(|it| ("replay", format!("{} replay {}", self.program, quoted(&it))));
+        let replay = log.map(|it| ("replay", self.replay_command(&it)));
         let trouble = found.and_then(|it| Some(("note", it.trouble.clone()?)));
         output::text(finding, &Vec::from_iter(trouble.into_iter().chain(replay)), self.width)
     }

@@ -1,5 +1,6 @@
 //! JUnit reports, which CI servers read: one test case per campaign.
 
+use stormglass_campaign::internal::LogCommands;
 use stormglass_campaign::internal::junit::{Case, Status, Suite, xml};
 use stormglass_campaign::{Gap, Report, title};
 
@@ -11,12 +12,15 @@ use crate::manifests::TestedImage;
 pub(super) fn report(
     Results { reports, findings, unbegun, .. }: &Results,
     images: &[TestedImage],
-    program: &str,
+    commands: &LogCommands,
 ) -> String {
     let skipped =
         |title: &String| Case { name: title.clone(), status: Status::Skipped, ..Case::default() };
-    let cases =
-        reports.iter().zip(findings).map(|it| case(it, program)).chain(unbegun.iter().map(skipped));
+    let cases = reports
+        .iter()
+        .zip(findings)
+        .map(|it| case(it, commands))
+        .chain(unbegun.iter().map(skipped));
     xml(
         &[Suite { name: "stormglass".to_owned(), cases: cases.collect() }],
         &[TestedImage::properties(images), gaps(reports)].concat(),
@@ -34,14 +38,18 @@ pub(super) fn gaps(reports: &[Report]) -> Vec<(String, String)> {
     reports.iter().flat_map(of_report).collect()
 }
 
-fn case((report, findings): (&Report, &Findings), program: &str) -> Case {
+fn case((report, findings): (&Report, &Findings), commands: &LogCommands) -> Case {
     let mut text = report.verdict().to_string();
     match findings.page {
         Some(_) => text.extend(
             findings.all.iter().map(|it| findings.text(it, (report, Default::default()), true)),
         ),
-        None => text
-            .extend(report.failures.iter().map(|found| report.failure(found, program).to_string())),
+        None => text.extend(
+            report
+                .failures
+                .iter()
+                .map(|found| report.failure_with(found, commands, Default::default()).to_string()),
+        ),
     }
     text.extend(report.missed().map(|name| format!("  NEVER SEEN: {name}\n")));
     Case {

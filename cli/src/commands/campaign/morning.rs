@@ -47,19 +47,22 @@ pub(super) fn report(
         gaps.extend(scope.gaps);
     }
     gaps.sort_by_key(|gap| gap.kind);
-    let program = &session.program.clone();
+    let commands = &session.log_commands();
     if !session.json {
-        session.screen.text(morning.text(program));
+        session.screen.text(morning.text_with(commands));
     }
     let page = arguments.out.join(format!("report-{}.html", morning.date));
     let overview = Overview::record(&morning, &results.reports, &mut ledger);
-    let page = &write_new(&page, morning.html_with(program, &overview).as_bytes())?;
+    let page = &write_new(&page, morning.page(commands, Some(&overview)).as_bytes())?;
     if let Some(path) = &arguments.junit {
         let images = TestedImage::properties(&TestedImage::all(session.manifests));
-        write_whole(path, morning.junit_with(program, &[images, scopes].concat()).as_bytes())?;
+        write_whole(path, morning.junit_with(commands, &[images, scopes].concat()).as_bytes())?;
     }
     if arguments.github {
-        super::github::annotate(&morning.annotations(program), &morning.job_summary(program))?;
+        super::github::annotate(
+            &morning.annotations_with(commands),
+            &morning.job_summary_with(commands),
+        )?;
     }
     // Last, since a failure is new only once.
     let (passed, valid) = (morning.has_passed(), morning.is_valid());

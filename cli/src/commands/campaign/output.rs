@@ -179,9 +179,9 @@ impl<'o> Output<'o> {
         passed: bool,
         images: &[TestedImage],
     ) -> Result<(), Problem> {
-        let (Results { reports, findings, .. }, program) = (results, &session.program);
+        let (Results { reports, findings, .. }, commands) = (results, &session.log_commands());
         if let Some(path) = &self.arguments.junit {
-            write_whole(path, junit::report(results, images, program).as_bytes())?;
+            write_whole(path, junit::report(results, images, commands).as_bytes())?;
         }
         if let Some(path) = &self.arguments.sarif {
             write_whole(path, sarif::report(results).as_bytes())?;
@@ -191,7 +191,7 @@ impl<'o> Output<'o> {
                 reports,
                 findings,
                 single: self.single,
-                program,
+                commands,
                 form: session.form(false),
             };
             let text = String::from_iter(reports.iter().map(text::figures)) + &ending.text();
@@ -216,13 +216,13 @@ impl<'o> Output<'o> {
         images: &[TestedImage],
         comparisons: Option<&[Changes]>,
     ) {
-        let (single, program, form) = (self.single, &session.program, session.form(false));
+        let (single, commands, form) = (self.single, &session.log_commands(), session.form(false));
         session.screen.text(TestedImage::lines(images));
         warnings.iter().for_each(|warning| session.screen.text(shown_line(warning)));
         if !single {
             session.screen.text(text::summary(reports, unbegun.len(), self.fail_fast));
         }
-        session.screen.text(text::Ending { reports, findings, single, program, form }.text());
+        session.screen.text(text::Ending { reports, findings, single, commands, form }.text());
         comparisons.into_iter().flatten().for_each(|changes| session.screen.text(changes));
     }
 
@@ -234,8 +234,8 @@ impl<'o> Output<'o> {
         images: &[TestedImage],
         comparisons: Option<&[Changes]>,
     ) {
-        let (single, program, form) = (self.single, &session.program, session.form(false));
-        let ending = text::Ending { reports, findings, single, program, form };
+        let (single, commands, form) = (self.single, &session.log_commands(), session.form(false));
+        let ending = text::Ending { reports, findings, single, commands, form };
         let text = session.manifests.map(|_| {
             let mut parts = ending.parts();
             let detailed = reports.iter().filter(|_| self.arguments.coverage);

@@ -3,13 +3,14 @@
 use std::path::{Path, PathBuf};
 
 use serde_json::json;
-use stormglass_campaign::internal::{Extras, SweepSize};
-use stormglass_campaign::{Options, Part, PartFile, Reporter, SeedSet, counted, quoted};
+use stormglass_campaign::internal::{Extras, path_argument};
+use stormglass_campaign::{Options, Part, PartFile, Reporter, SeedSet, counted};
 
 use super::output::Output;
 use super::search::{Prepared, Results};
-use crate::arguments::{Fraction, Merge};
+use crate::arguments::{Campaign, Fraction, Merge, Reporting};
 use crate::exit::Exit;
+use crate::manifests::manifest_option;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -17,10 +18,10 @@ use crate::session::Session;
 pub(super) fn write(
     session: &mut Session,
     jobs: &[Prepared],
-    (share, sweep): (Fraction, SweepSize),
+    (share, arguments): (Fraction, &Campaign),
     all: &Options,
 ) -> Result<Exit, Problem> {
-    let (extras, out) = (sweep.extras(all), &all.out);
+    let (extras, out) = (arguments.sweep_size().extras(all), &all.out);
     let (mut file, mut seeds, mut failures) = (PartFile::default(), 0, 0);
     for (Prepared { job, scenario, .. }, ref options) in Prepared::in_turn(session, jobs) {
         let swept_runs = if job.canary { 0 } else { extras.swept_runs };
@@ -46,7 +47,7 @@ pub(super) fn write(
     let path =
         file.write(&out.join(format!("{}-of-{}.{}", share.nth, share.of, PartFile::EXTENSION)))?;
     jobs.iter().for_each(Prepared::discard_checkpoint);
-    let merge = format!("{} merge {}", session.program, quoted(out));
+    let merge = merge_command(session, &arguments.reporting);
     session.print(
         &json!({ "part": path.to_string_lossy(), "seeds_run": seeds, "failures": failures }),
         || {
@@ -58,6 +59,15 @@ pub(super) fn write(
         },
     );
     Ok(Exit::Fine)
+}
+
+/// The line that merges the parts of this command. The merge needs their manifests and their ledger.
+fn merge_command(session: &Session, Reporting { out, ledger, .. }: &Reporting) -> String {
+    let mut line = format!("{} merge {}", session.program, path_argument(out));
+    let manifests = session.manifests.iter().flat_map(|it| &it.all);
+    line.extend(manifests.map(|(_, manifest)| manifest_option(manifest.file())));
+    line.extend(ledger.iter().map(|ledger| format!(" --ledger {}", path_argument(ledger))));
+    line
 }
 
 pub(crate) fn merge(session: &mut Session, arguments: &Merge) -> Result<Exit, Problem> {

@@ -5,6 +5,7 @@ use std::fmt::Write as _;
 use std::path::Path;
 
 use serde::Serialize;
+use stormglass_campaign::internal::LogCommands;
 use stormglass_campaign::{Found, Gap, Report, counted, title};
 use stormglass_replay::{Form, write_line};
 
@@ -84,7 +85,7 @@ pub(super) struct Ending<'r> {
     pub(super) findings: &'r [Findings],
     /// There is only one campaign, whose name need not be repeated.
     pub(super) single: bool,
-    pub(super) program: &'r str,
+    pub(super) commands: &'r LogCommands,
     /// Form of the summaries.
     pub(super) form: Form,
 }
@@ -245,7 +246,7 @@ impl Ending<'_> {
     }
 
     fn explain(&self, text: &mut String, (nth, found): Failure<'_>) {
-        let _ = write!(text, "{}", self.reports[nth].failure_in(found, self.program, self.form));
+        let _ = write!(text, "{}", self.reports[nth].failure_with(found, self.commands, self.form));
     }
 
     fn list(&self, text: &mut String, others: &[Failure<'_>]) {

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use stormglass_campaign::internal::{cancel, phase};
-use stormglass_campaign::{Runnable, counted, quoted, say};
+use stormglass_campaign::internal::{cancel, path_argument, phase};
+use stormglass_campaign::{Runnable, counted, say};
 use stormglass_findings::{Finding, by_cause};
 use stormglass_manifest::Manifest;
 use stormglass_manifest::internal::{Confirmation, Explained, RealSystem};
@@ -18,7 +18,7 @@ use crate::exit::Exit;
 use crate::log::Opened;
 use crate::problem::Problem;
 use crate::screen::lines;
-use crate::session::{Session, folder};
+use crate::session::{Session, folder, out_option};
 
 const RELEASE: &str = env!("CARGO_PKG_VERSION");
 
@@ -112,10 +112,11 @@ pub(crate) fn accept(
     let path = Kept::path(&manifest, out);
     let Some(Kept { latest, is_complete, .. }) = Kept::read(&path) else {
         return Err(Problem::new(format!(
-            "{}: no campaign of this release has left its findings there; run `{} campaign {}`, or name its folder with --out",
+            "{}: no campaign of this release has left its findings there; run `{} campaign {}{}`, or name its folder with --out",
             path.display(),
             session.program,
-            quoted(file)
+            path_argument(file),
+            out_option(out)
         )));
     };
     let errors = latest.into_iter().filter(|it| manifest.fails_for(it));

@@ -167,12 +167,9 @@ impl Student<'_, '_> {
         text += output;
         let suspicion = stuck.answer.as_ref().and_then(|it| read.suspicion(evidence, it.status));
         text.extend(suspicion.map(|(step, it)| format!("\n{}", advice(read.number(step), it))));
-        text += match read.recorded_host() {
-            Some(_) => {
-                "\n`stormglass flow` lists all steps. With --write, it turns the recording into a file that you can edit."
-            }
-            None => "\n`stormglass flow` lists all steps.",
-        };
+        if read.recorded_host().is_some() {
+            text += "\nWith --write, the command `flow` turns the recording into a file that you can edit.";
+        }
         masked(&text)
     }
 }

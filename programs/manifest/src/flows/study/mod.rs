@@ -137,7 +137,7 @@ impl Studied {
         let firsts = self.doubts.chunk_by(|one, other| one.0.flow == other.0.flow).map(|it| &it[0]);
         let warning = |(step, contrast): &(StepId, String)| {
             let step = masked(&flows.describe(*step));
-            format!("{step} may not replay as recorded: {contrast} (see `stormglass flow`)")
+            format!("{step} may not replay as recorded: {contrast}")
         };
         firsts.map(warning).collect()
     }
