@@ -65,13 +65,13 @@ impl Reader {
 
     /// Starts a connection that only asks for the [`Identity`] of a database.
     ///
-    /// Two servers of PostgreSQL may agree in all that a user can query. So the connection takes a lock with its `number`, and
+    /// Two servers of PostgreSQL or MySQL may agree in all that a user can query. So the connection takes a lock with its `number`, and
     /// names the server by the lowest such lock. Ask in the order of the numbers, and keep the connections open until all have answered.
     pub fn identifying(address: &Address, number: usize) -> Self {
         let mut reader = Self::new(address, &Counted::new());
         match &mut reader.protocol {
             Protocol::Postgres(it) => it.ask_identity(number),
-            Protocol::Mysql(it) => it.ask_identity(),
+            Protocol::Mysql(it) => it.ask_identity(number),
             Protocol::MongoDb(it) => it.asks_identity = true,
             Protocol::Redis(it) => it.ask_identity(&mut reader.output),
             Protocol::Ended(_) => {}

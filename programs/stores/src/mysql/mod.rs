@@ -20,7 +20,6 @@ const TABLES: &str = "SET NAMES utf8mb4, SESSION lock_wait_timeout = 2, time_zon
 const FOREIGN_KEYS: &str = " UNION ALL \
     SELECT table_schema, table_name, column_name FROM information_schema.key_column_usage \
     WHERE referenced_table_name IS NOT NULL AND table_schema ";
-const IDENTITY: &str = "SELECT CONCAT(@@hostname, ':', @@port), IFNULL(DATABASE(), '')";
 const OF_USERS: &str = "NOT IN ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
 /// A packet of this length continues in the next one.
@@ -92,8 +91,13 @@ impl Mysql {
         }
     }
 
-    pub fn ask_identity(&mut self) {
-        (self.statement, self.asks_identity) = (Some(IDENTITY.to_owned()), true);
+    pub fn ask_identity(&mut self, number: usize) {
+        let lock = |number| format!("'stormglass identity {number}'");
+        let case = |it| format!("WHEN IS_USED_LOCK({}) IS NOT NULL THEN '{it}' ", lock(it));
+        let (own, cases) = (lock(number), String::from_iter((0..=number).map(case)));
+        self.statement =
+            Some(format!("DO GET_LOCK({own}, 0); SELECT CASE {cases}END, IFNULL(DATABASE(), '')"));
+        self.asks_identity = true;
         self.awaited.push_back(Default::default());
     }
 
@@ -110,7 +114,9 @@ impl Mysql {
         if length < FULL {
             let packet = take(&mut self.parts);
             if self.handle(&packet, number.wrapping_add(1), output)? {
-                send(output, 0, &[COM_QUIT]);
+                if !self.asks_identity {
+                    send(output, 0, &[COM_QUIT]);
+                }
                 return Ok(Step::Done(match self.asks_identity {
                     true => Read::Identity(Identity::of_result(Kind::Mysql, &self.contents)?),
                     false => Read::Contents(take(&mut self.contents).sorted()),

@@ -23,11 +23,18 @@ fn mongodb_is_known_by_its_process_and_not_by_its_address() {
     assert!(!direct.overlaps(&identity("mongodb://db", &received)));
 }
 
-/// MariaDB 10.11 has sent these bytes on the host `db`.
+/// MariaDB 10.11 has sent these bytes to connection 1, while connection 0 was open.
 #[test]
-fn mysql_is_known_by_its_own_names() {
-    let received = include_bytes!("mariadb-identity.bin");
-    assert_eq!(identity("mysql://proxy:6033/alias", received), at("Mysql db:3306", "shop"));
+fn mysql_is_known_by_a_held_lock_and_not_by_its_host_name() {
+    let mut reader = Reader::identifying(&Address::parse("mysql://proxy:6033/alias").unwrap(), 1);
+    let read = reader.receive(include_bytes!("mariadb-identity.bin"));
+    assert_eq!(read, Ok(Some(Read::Identity(at("Mysql 0", "shop")))));
+    // A further command would end the connection, and release its lock.
+    let query = "DO GET_LOCK('stormglass identity 1', 0); SELECT CASE \
+        WHEN IS_USED_LOCK('stormglass identity 0') IS NOT NULL THEN '0' \
+        WHEN IS_USED_LOCK('stormglass identity 1') IS NOT NULL THEN '1' \
+        END, IFNULL(DATABASE(), ''); COMMIT";
+    assert!(reader.to_send().ends_with(query.as_bytes()));
 }
 
 #[test]

@@ -58,7 +58,7 @@ impl Survey {
         all: &mut [Found],
     ) -> Result<(), String> {
         let kinds = Vec::from_iter(all.iter().map(|it| it.address.kind));
-        // PostgreSQL knows a server by the locks of the earlier sessions, so all sessions stay open.
+        // A server of PostgreSQL or MySQL is known by the locks of the earlier sessions, so all sessions stay open.
         let mut sessions = Vec::new();
         for (number, found) in all.iter_mut().enumerate() {
             if kinds.iter().filter(|kind| **kind == found.address.kind).count() > 1
