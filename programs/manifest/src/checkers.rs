@@ -202,6 +202,7 @@ impl Checkers {
             else {
                 return;
             };
+            let copy = if self.watch.is_calm() { &notes.calm_copy } else { copy };
             if let Some(call) = copy
                 && manifest.checks.automatic.fails()
                 && (call.repetition == Repetition::Harmful || self.watch.is_calm())

@@ -128,7 +128,7 @@ def saga(order):
             noted = [f"update orders set closed = 'timeout' where id = {order}"]
             commit(*noted if FLAW == "error" else [move(order, "paid"), add("c")])
             return
-        if FLAW != "no-void":
+        if FLAW != "no-void" and (FLAW != "one-void" or order % 2):
             ask("POST /voids", order)
         commit(move(order, "cancelled"), *[RELEASE] * {"no-release": 0, "two-releases": 2}.get(FLAW, 1))
     else:

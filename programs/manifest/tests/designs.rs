@@ -1,5 +1,7 @@
 //! Correct designs pass without an `accept`, and each fails with a flaw in its data.
 
+use stormglass_simulator::GapKind;
+
 use crate::Project;
 use crate::written::{Event, request};
 
@@ -76,6 +78,21 @@ fn a_recorded_failure_passes_if_its_compensation_is_whole() {
             "step 1 of `buy`",
         );
     }
+}
+
+#[test]
+#[ignore = "slow"]
+fn each_failed_order_needs_its_own_cancellation() {
+    let name = "POST pay.test/charges: it takes effect, and the answer is lost";
+    let second = [
+        Event::Request { client: 1, name: "buy", at: 5_000 },
+        Event::Fault { node: "outside-0", name, nth: 1 },
+    ];
+    let events = [LOST_CHARGE, second].concat();
+    let gaps = service("saga none", ORDER).scope_of_run(&events).gaps(GapKind::Excused);
+    assert_eq!(gaps, [r#"wrong data may hide behind the rows of orders with state = "cancelled""#]);
+    let signature = "without undoing POST pay.test/charges]";
+    service("saga one-void", ORDER).assert_run_fails(&events, signature, "");
 }
 
 #[test]

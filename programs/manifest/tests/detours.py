@@ -17,7 +17,7 @@ sqlite3.connect("/tmp/notes.db").executescript("""
     create table if not exists deliveries (event);
     create table if not exists entries (id integer primary key, note, amount, balance);
 """)
-if MODE == "fails":
+if MODE in ("fails", "breaks"):
     sqlite3.connect("/tmp/notes.db").executescript("update notes set state = 'failed' where state = 'building'")
 turn, pool, cache, current = threading.Lock(), threading.Semaphore(10), {}, {}
 
@@ -38,7 +38,7 @@ def save(key, **fields):
 
 @contextlib.contextmanager
 def slowly(key):
-    with contextlib.nullcontext() if MODE in ("unlocked", "labels", "cools") else turn:
+    with contextlib.nullcontext() if MODE in ("unlocked", "labels", "counts", "alerts", "cools") else turn:
         row = load(key)
         time.sleep(0.1)
         yield row
@@ -91,7 +91,54 @@ def spend(key, _):
         if row["credit"] < 10:
             return 402, {}
         sql("update notes set credit = credit - 10 where id = ?", key)
-        sql("update notes set state = 'empty' where id = ? and credit <= 0 and ?", key, MODE == "labels")
+        sql("update notes set state = 'empty' where id = ? and credit <= 0 and ?", key, MODE in ("labels", "counts"))
+        sql("insert into entries (note) select id from notes where id = ? and credit <= 0 and ?", key, MODE == "alerts")
+    if MODE in ("counts", "alerts"):
+        threading.Timer(0.5, sql, ["update notes set stamp = stamp + 1 where id = ?", key]).start()
+    return 200, {}
+
+
+def debit(key, given):
+    """Declines a payment if another one has taken the credit meanwhile, at once or in a job. Its flaw keeps the money."""
+
+    def settle():
+        with turn, contextlib.closing(sqlite3.connect("/tmp/notes.db")) as db, db:
+            is_covered = load(key)["credit"] >= 10
+            db.execute("update notes set credit = credit - 10 where id = ? and ?", (key, is_covered or MODE == "keeps"))
+            db.execute("insert into deliveries values (?)", ["paid" if is_covered else "declined"])
+
+    time.sleep(0.1)
+    if load(key)["credit"] < 10:
+        return 402, {}
+    (job := threading.Timer(0.08, settle)).start()
+    if "later" not in given:
+        job.join()
+    return 200, {}
+
+
+def publish(key, given):
+    """A job sets the title."""
+    time.sleep(0.1)
+    save(key, state="building")
+    threading.Timer(0.5, save, [key], {"state": "built", **given}).start()
+    return 200, {}
+
+
+def view(key, _):
+    row = load(key)
+    return 500 if MODE == "breaks" and row["state"] == "failed" else 200, {"title": row["title"]}
+
+
+def refill(key, _):
+    """Replaces the row of a note, and marks the note meanwhile. Its flaws are to omit the mark, or to remove the file, too."""
+    save(key, stamp=int(MODE != "unmarked"))
+    sql("delete from deliveries where event = ?", key)
+    if MODE == "unlinks":
+        os.unlink(load(key)["file"])
+    time.sleep(0.1)
+    with open(load(key)["file"], "w"):
+        sql("insert into deliveries values (?)", key)
+    save(key, stamp=0)
     return 200, {}
 
 

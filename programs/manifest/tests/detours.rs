@@ -1,5 +1,7 @@
 //! Each check of values, limits and events finds its planted flaw, and spares the correct designs that it could accuse.
 
+use stormglass_simulator::GapKind;
+
 use crate::Project;
 use crate::written::{Event, request};
 
@@ -147,7 +149,54 @@ fn the_rest_of_a_balance_is_spent_once() {
 fn a_state_that_only_a_limit_brings_is_no_recorded_failure() {
     let events = at_edge(r#"{"approaches":[1,{"repeated":2}]}"#);
     let finding = ["[limit: POST /spend/{1.id}]", "succeeds 4 times"];
-    assert_only_first_fails(&["labels"], &["'POST /spend/{1.id}'"], &events, finding);
+    // The last two have a job, which does not fail.
+    for mode in ["labels", "counts", "alerts"] {
+        assert_only_first_fails(&[mode], &["'POST /spend/{1.id}'"], &events, finding);
+    }
+}
+
+/// Asserts that a run of a correct design passes with the gap of these rows.
+#[track_caller]
+fn assert_excused(mode: &str, steps: &[&str], events: &[Event], rows: &str) {
+    let scope = service(mode, "'crash'", &[&[CREATE], steps].concat()).scope_of_run(events);
+    let gap = format!("wrong data may hide behind the rows of {rows}");
+    assert_eq!(scope.gaps(GapKind::Excused), [gap]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_declined_payment_at_a_limit_is_a_gap_unless_it_keeps_the_money() {
+    let events = at_edge(r#"{"approaches":[1,{"repeated":2}]}"#);
+    let finding = ["[limit: POST /debit/{1.id}]", "succeeds 4 times"];
+    for step in ["'POST /debit/{1.id}'", "{ request = 'POST /debit/{1.id}', json.later = true }"] {
+        assert_excused("none", &[step], &events, r#"deliveries with event = "declined""#);
+        assert_only_first_fails(&["keeps"], &[step], &events, finding);
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_job_excuses_an_old_page_but_no_broken_one() {
+    let steps = [
+        "{ request = 'POST /publish/{1.id}', json.title = 'Final {fresh}' }",
+        "'GET /view/{1.id}'",
+    ];
+    let events = [USE, beside(r#"{"looks":1}"#), Event::Kill { node: "web-0", at: 400 }];
+    assert_excused("fails", &steps, &events, r#"notes with state = "failed""#);
+    let finding = ["[broken: POST /publish/{1.id}, ", "status 500"];
+    assert_only_first_fails(&["breaks"], &steps, &events, finding);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_mark_excuses_the_removed_row_of_its_step_but_no_file() {
+    let steps = ["'POST /attach/{1.id}'", "'POST /refill/{1.id}'"];
+    let leaves = Event::Detour { client: 1, detour: r#"{"gives_up":2}"#, at: 170 };
+    let events = [USE, leaves, Event::Kill { node: "web-0", at: 180 }];
+    assert_excused("none", &steps, &events, "notes with an unusual stamp");
+    let lost = ["[lost: POST /refill/{1.id}, namely deliveries]", ""];
+    assert_only_first_fails(&["unmarked"], &steps, &events, lost);
+    assert_only_first_fails(&["unlinks"], &steps, &events, ["[file: ", "does not exist"]);
 }
 
 #[test]

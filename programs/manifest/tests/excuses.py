@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import select
 import smtplib
 import socket
 import sqlite3
@@ -20,6 +21,7 @@ DB.executescript("""
     create table if not exists notes(text);
     create table if not exists items(name);
     create table if not exists log(entry);
+    create table if not exists errors(subject);
 """)
 
 
@@ -50,12 +52,20 @@ def note(_, given):
     sql("insert into notes values (?)", "Untitled 1" if is_flawed() else given["text"])
 
 
+def review(_, given):
+    """An order with a text, which a failed job withdraws. Its flaw is a lost text."""
+    sql("insert into orders (state, receipt) values ('new', ?)", "Untitled 1" if is_flawed() else given["text"])
+
+
 def ship(key):
     try:
         ask()
     except OSError:
+        sql("update orders set receipt = 'Withdrawn 1' where id = ? and receipt is not null", key)
         if DESIGN == "attempts":
             sql("insert into log values ('error')" + ", ('fine')" * bool(is_flawed()))
+        elif DESIGN == "letters":
+            sql("insert into errors values (?)", key)
         else:
             sql("update orders set state = 'cancelled' where id = ?", key)
         return
@@ -136,6 +146,16 @@ def pay(key, _):
         sql("update orders set state = 'paid' where id = ?", key)
 
 
+def hurry(*_):
+    """Repeats its charge if another user waits, although nothing has failed, and reports that."""
+    ask("POST /charges")
+    time.sleep(0.3)
+    if select.select([listener], [], [], 0)[0]:
+        ask("POST /charges")
+        ask("POST /reports")
+    order()
+
+
 def claim(name, _):
     """Refuses a name whose work has failed. Its flaw is a lock that stays without such a record."""
     if sql("select 1 from log where entry = ?", name):
@@ -169,11 +189,11 @@ def show(*_):
 def work():
     while True:
         time.sleep(1)
-        for (key,) in sql("select id from orders where state = 'new'"):
+        for (key,) in sql("select id from orders where state = 'new' except select subject from errors"):
             ship(key)
 
 
-if DESIGN in ("jobs", "attempts"):
+if DESIGN in ("jobs", "attempts", "letters"):
     threading.Thread(target=work).start()
 listener = socket.create_server(("", 80))
 while True:
@@ -189,6 +209,8 @@ while True:
         try:
             status, result = 200, globals()[route](key, json.loads(body or "{}"))
         except OSError as error:
+            if DESIGN == "errors":
+                sql("insert into errors values (?)", path)
             status, result = 423 if isinstance(error, BlockingIOError) else 500, None
         text, cookie = json.dumps({"id": result}), f"Set-Cookie: s={result}\r\n" * (route == "login")
         client.sendall(f"HTTP/1.0 {status} X\r\n{cookie}Content-Length: {len(text)}\r\n\r\n{text}".encode())

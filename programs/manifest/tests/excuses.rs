@@ -10,6 +10,7 @@ const BUY: Event = request("buy");
 const ORDER: &str = "'POST /order/0'";
 const ITEM: &str = "'POST /item/0'";
 const NOTE: &str = "{ request = 'POST /note/0', json.text = 'Text {fresh}' }";
+const REVIEW: &str = "{ request = 'POST /review/0', json.text = 'Review {fresh}' }";
 const LOST_TEXT: &str = "[lost: POST /note/0, namely notes.text]";
 const LOST_ITEM: &str = "[rows: items, namely too few";
 /// All three attempts of a step fail, so its user leaves.
@@ -152,11 +153,52 @@ fn a_noted_intent_excuses_no_further_row() {
 #[test]
 #[ignore = "slow"]
 fn a_cancellation_excuses_one_charge() {
-    assert_narrow(
+    let gaps = assert_narrow(
         &service("plain", &[ORDER, "'POST /pay/{1.id}'"]),
         (&GIVES_UP[..3], ["POST pay.test/charges", "cancelled"]),
         (flaw(1), "outside calls take effect once"),
     );
+    assert_eq!(gaps, ["a repeated POST pay.test/charges may not have been cancelled"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_further_call_excuses_no_charge_without_a_failure() {
+    let events = [BUY, Event::Request { client: 1, name: "buy", at: 100 }];
+    let project = service("plain", &["'POST /hurry/0'"]);
+    project.assert_run_fails(&events, "outside calls take effect once", "less often in turns");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failed_row_excuses_one_lost_text_and_not_two() {
+    let name = r#"orders with state = "cancelled""#;
+    let events = [BUY, error(0), Event::Request { client: 1, name: "buy", at: 3_000 }];
+    let gaps = assert_narrow(
+        &service("jobs", &[REVIEW]),
+        (&events, [name, "recorded a failure"]),
+        (flaw(1), "[lost: POST /review/0, namely orders.receipt]"),
+    );
+    assert_eq!(gaps, [format!("wrong data may hide behind the rows of {name}")]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_dead_letter_excuses_only_a_step_with_a_job() {
+    let (project, events) = (service("letters", &[REVIEW, NOTE]), [BUY, error(0)]);
+    let scope = project.scope_of_run(&events);
+    assert!(scope.of(ScopePart::Excused).iter().any(|it| it.0 == "errors"));
+    assert!(!scope.gaps(GapKind::Excused).is_empty());
+    project.assert_run_fails(&[&events[..], &[flaw(1)]].concat(), LOST_TEXT, "");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_log_of_errors_excuses_no_refusal() {
+    let flows = format!("flow.other = ['POST /transfer/0'], flow.third = [{NOTE}], flow.buy");
+    let project = service("errors", &["'POST /claim/{fresh}'"]).edited("flow.buy", &flows);
+    let later = Event::Request { client: 1, name: "third", at: 40_000 };
+    project.assert_run_fails(&[BUY, error(0), later, flaw(0)], "[blocked: ", "status 423");
 }
 
 #[test]

@@ -12,16 +12,18 @@ use super::census::Quantity;
 use super::excuses::{Design, Excuse};
 use super::model::Measure;
 use super::outcomes::Run;
+use super::verdict::Failures;
 
 /// A later copy of a mail may be a reminder, or may follow the end of a lease.
 const LATEST_COPY: Duration = Duration::from_secs(5);
 
 impl Run<'_> {
     /// The first call that repeats the content of an earlier one, while there are more than the requests make in turns.
-    /// Adds the excuses of the repetitions that the application has cancelled.
+    /// Adds the excuses of the repetitions that the application may have cancelled after one of some `failures`.
     pub(super) fn copy_among<'e>(
         &self,
         calls: &'e [Effect],
+        failures: Failures,
         excuses: &mut Vec<Excuse>,
     ) -> Option<&'e Effect> {
         let mut times = BTreeMap::new();
@@ -35,11 +37,17 @@ impl Run<'_> {
                 }
                 _ => false,
             };
-            matters && !call.is_retry && self.is_too_frequent(call, calls, excuses)
+            matters && !call.is_retry && self.is_too_frequent(call, calls, failures, excuses)
         })
     }
 
-    fn is_too_frequent(&self, call: &Effect, calls: &[Effect], excuses: &mut Vec<Excuse>) -> bool {
+    fn is_too_frequent(
+        &self,
+        call: &Effect,
+        calls: &[Effect],
+        failures: Failures,
+        excuses: &mut Vec<Excuse>,
+    ) -> bool {
         let quantity = Quantity::of_call(call);
         let Some(measure) = self.footprints.measures.iter().find(|it| it.quantity == quantity)
         else {
@@ -58,10 +66,15 @@ impl Run<'_> {
                 && self.surplus(it) > 0
         };
         let refunds = self.footprints.measures.iter().filter(is_refund).map(|it| self.surplus(it));
-        let cancelled = self.cancellations(&quantity) + refunds.sum::<i128>();
+        let has_failed = self.ledger.failed_steps().any(|step| measure.effect(step).first > 0);
+        let cancelled = match has_failed || failures == Failures::Any {
+            true => self.cancellations(&quantity) + refunds.sum::<i128>(),
+            false => 0,
+        };
         let copies = self.surplus(measure) - unrelated.count() as i128;
         if (1..=cancelled).contains(&copies) {
-            excuses.push(Design::Cancellation.of([call.pattern.clone()]));
+            let excuse = Design::Cancellation.of([call.pattern.clone()]).unverified_if(true);
+            excuses.push(excuse.after_failure(has_failed));
         }
         copies > cancelled
     }

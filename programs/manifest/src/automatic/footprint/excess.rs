@@ -67,7 +67,8 @@ impl Outcome<'_> {
             }
             _ => None,
         };
-        Some(found?.unless(self.open_work_at_limit(&[at.1])))
+        let lowered = if let Edge::LastUnit(column) = edge { Some(column) } else { None };
+        Some(found?.unless(self.open_work_at_limit(&[at.1], lowered)))
     }
 
     pub(super) fn of_pair(&self, trip: &Trip) -> Option<Finding> {
@@ -80,7 +81,7 @@ impl Outcome<'_> {
         );
         let harm = "succeeds once too often".to_owned();
         let finding = Finding::of(Flaw::OverLimit, (self.flows, step), "", harm, vec![fact])
-            .unless(self.open_work_at_limit(&[step]));
+            .unless(self.open_work_at_limit(&[step], None));
         let own = self.studied.footprints.measures.iter().filter(|it| it.effect(step).first != 0);
         Some(own.map(|it| it.quantity.owner()).fold(finding, Finding::in_table))
     }
@@ -94,7 +95,7 @@ impl Outcome<'_> {
         let harm = format!("succeeds together with {other}");
         let fact = "in turns, the later of the two is refused".to_owned();
         let finding = Finding::of(Flaw::OverLimit, (self.flows, second), &other, harm, vec![fact])
-            .unless(self.open_work_at_limit(&[first, second]));
+            .unless(self.open_work_at_limit(&[first, second], None));
         let own = self.studied.footprints.works.iter().filter(|it| [first, second].contains(&it.0));
         Some(own.flat_map(|it| &it.1.tables).fold(finding, |it, table| it.in_table(table)))
     }

@@ -9,8 +9,10 @@ use stormglass_decoders::secrets::masked;
 use stormglass_simulator::internal::ScopePart;
 use stormglass_simulator::{Counters, GapKind};
 
+use super::census::Column;
 use super::detours::Outcome;
 use super::model::{Footprints, Work};
+use super::outcomes::Run;
 use super::snapshot::Row;
 use super::states::Signs;
 use crate::flows::{Ledger, StepId};
@@ -76,8 +78,17 @@ impl Excuse {
         for name in self.names.iter().map(|it| masked(it)) {
             counters.raise(ScopePart::Excused.of(&name, self.design.reason()));
             if self.is_unverified {
-                let text = format!("wrong data may hide behind the rows of {name}");
-                counters.raise(GapKind::Excused.of(&text, "check these rows in `checks.finally`"));
+                let (text, remedy) = match self.design {
+                    Design::Cancellation => (
+                        format!("a repeated {name} may not have been cancelled"),
+                        "give the call an idempotency key",
+                    ),
+                    _ => (
+                        format!("wrong data may hide behind the rows of {name}"),
+                        "check these rows in `checks.finally`",
+                    ),
+                };
+                counters.raise(GapKind::Excused.of(&text, remedy));
             }
         }
     }
@@ -143,7 +154,7 @@ impl Outcome<'_> {
         let (footprints, ledger) = (&self.studied.footprints, &self.round.ledger);
         self.totals.signs.iter().filter_map(move |(table, signs)| {
             let mut own = footprints.works.iter().filter(|(step, work)| concerns(*step, work));
-            own.find(|(_, work)| work.tables.contains(table) || signs.strange > 0)?;
+            own.find(|(_, work)| work.tables.contains(table) || work.has_job_for(table, signs))?;
             let (count, excuse) = evidence.in_table(table, signs)?;
             let has_failure = footprints.has_failure(ledger, table, signs);
             Some((&**table, count, excuse.after_failure(has_failure)))
@@ -173,16 +184,23 @@ impl Outcome<'_> {
     }
 
     /// The excuse of steps that have raced for a limit. The study has not seen the rows at that limit, so their state is no
-    /// sign by itself: one of these steps must have failed, or must have a job that writes the rows.
-    pub(super) fn open_work_at_limit(&self, racing: &[StepId]) -> Option<Excuse> {
-        let has_failed = self.round.ledger.failed_steps().any(|step| racing.contains(&step));
-        let has_job = |table: &str| {
-            let mut works = racing.iter().filter_map(|step| self.studied.footprints.work(*step));
-            works.any(|work| work.has_job_for(table, &self.totals.signs[table]))
-        };
-        self.signs_of(Evidence::FailedOrUnfinished, |step, _| racing.contains(&step))
-            .filter(|(table, ..)| has_failed || has_job(table))
-            .map(|(.., excuse)| excuse)
-            .min()
+    /// sign by itself: one of these steps must have failed, or the sums must show that its work was given up.
+    /// The sum of a column that the run has `lowered` shows nothing.
+    pub(super) fn open_work_at_limit(
+        &self,
+        racing: &[StepId],
+        lowered: Option<&Column>,
+    ) -> Option<Excuse> {
+        let ledger = &self.round.ledger;
+        if ledger.failed_steps().any(|step| racing.contains(&step)) {
+            let all = self.signs_of(Evidence::FailedOrUnfinished, |step, _| racing.contains(&step));
+            return all.map(|(.., excuse)| excuse).min();
+        }
+        let mut footprints = self.studied.footprints.valid_for(ledger);
+        if lowered.is_some() {
+            footprints.to_mut().measures.retain(|it| it.quantity.column() != lowered);
+        }
+        let run = Run::new(&footprints, ledger, self.totals);
+        Some(run.needed_failure_of(racing)?.unverified_if(true))
     }
 }

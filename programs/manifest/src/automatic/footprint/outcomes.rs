@@ -308,23 +308,46 @@ impl<'r> Run<'r> {
                     !work.subjects.contains(table) && work.subjects.iter().any(has_failed);
                 let (owed, names) = match signs.strange {
                     0 if work.subjects.contains(table) => {
-                        (self.owed((step, work), table), signs.failed.names(table).collect())
+                        (self.owed(step, table), signs.failed.names(table).collect())
                     }
                     0 => (Vec::new(), signs.failed.names(table).collect()),
                     _ => (self.states_of_success(step, work), vec![table.clone()]),
                 };
-                let excuse = Design::RecordedFailure
-                    .of(names)
-                    .unverified_if(owed.is_empty())
-                    .after_failure(self.footprints.has_failure(self.ledger, table, signs));
-                all.push(GivenUp { step, table, times, owed, is_companion, excuse });
+                let has_failure = self.footprints.has_failure(self.ledger, table, signs);
+                let settled = self.settled(work, &owed).min(times);
+                let amounts = Vec::from_iter(owed.iter().copied().filter(|it| !it.is_call()));
+                for (times, owed, is_settled) in
+                    [(times - settled, owed, false), (settled, amounts, true)]
+                {
+                    // A whole compensation may be that of a request which has lost a race.
+                    let has_lost = !has_failure && !owed.is_empty() && self.has_raced(step);
+                    let excuse = Design::RecordedFailure
+                        .of(Vec::clone(&names))
+                        .unverified_if(owed.is_empty() || is_settled || has_lost)
+                        .after_failure(has_failure || has_lost);
+                    all.push(GivenUp { step, table, times, owed, is_companion, excuse });
+                }
             }
         }
+        all.retain(|it| it.times > 0);
         all
     }
 
-    /// The amounts that a step takes from a stock or a balance, and its outside calls that nothing has cancelled.
-    fn owed(&self, (step, work): (StepId, &'r Work), table: &str) -> Vec<&'r Quantity> {
+    /// True if one user has sent a step twice, or has made two items at once.
+    fn has_raced(&self, step: StepId) -> bool {
+        self.ledger.of(step).repeated > 0 || self.ledger.trip.iter().any(|it| it.has_one_user())
+    }
+
+    /// Number of the failures whose owed calls the application may have dealt with. Each needs a further attempt, or a
+    /// further call to their host.
+    fn settled(&self, work: &'r Work, owed: &[&Quantity]) -> u32 {
+        let retries: u32 = self.signs_of(work).map(|(_, signs)| signs.renumbered).sum();
+        let cancellations = owed.iter().filter(|it| it.is_call()).map(|it| self.cancellations(it));
+        cancellations.max().map_or(0, |count| retries + count as u32)
+    }
+
+    /// The amounts that a step takes from a stock or a balance, and its outside calls.
+    fn owed(&self, step: StepId, table: &str) -> Vec<&'r Quantity> {
         let calls = Vec::from_iter(self.calls_of(step));
         // Its only call is a notification.
         if !calls.is_empty() && !calls.iter().any(|it| it.is_atomic()) {
@@ -336,11 +359,7 @@ impl<'r> Run<'r> {
         // Beside a sum that falls, one that rises may only count the requests.
         let sign = if sums.clone().any(|it| it.effect(step).first < 0) { -1 } else { 1 };
         let taken = sums.filter(|it| it.effect(step).first.signum() == sign);
-        // An application that has tried again, or has cancelled at the provider, has dealt with a lost answer.
-        let has_retried = self.signs_of(work).any(|(_, signs)| signs.renumbered > 0);
-        let open = calls
-            .into_iter()
-            .filter(|it| it.is_atomic() && !has_retried && self.cancellations(&it.quantity) == 0);
+        let open = calls.into_iter().filter(|it| it.is_atomic());
         taken.chain(open).map(|it| &it.quantity).collect()
     }
 

@@ -94,6 +94,17 @@ impl Run<'_> {
         (Verdict::Accepted(accepted.into_iter().map(|it| it.difference).collect()), excuses)
     }
 
+    /// The excuse of the work that some steps have given up, if the data fit only with it.
+    pub(super) fn needed_failure_of(&self, steps: &[StepId]) -> Option<Excuse> {
+        let (rest, plain) = (&self.rest(), self.plain_choices(Measure::is_atomic));
+        let mut given_up = self.given_up();
+        given_up.retain(|it| steps.contains(&it.step) && !it.excuse.needs_fault);
+        let excused = Vec::from_iter(given_up.iter().flat_map(|it| self.choices_of(it)));
+        let is_needed = explains(&together(&plain, &[]), rest) != Some(true)
+            && self.may_explain(&together(&plain, &excused), rest);
+        given_up.into_iter().map(|it| it.excuse).min().filter(|_| is_needed)
+    }
+
     /// True if some choices explain the rest, or if there are too many to tell.
     fn may_explain(&self, choices: &[&Choice], rest: &[i128]) -> bool {
         let result = explains(choices, rest);

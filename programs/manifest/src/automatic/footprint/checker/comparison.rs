@@ -35,6 +35,8 @@ pub(super) struct Comparison {
     /// The sums differ as the manifest accepts, so the values of single rows are not compared.
     pub(super) has_accepted_sums: bool,
     pub(super) copy: Option<Effect>,
+    /// See [`Notes::calm_copy`](super::Notes::calm_copy).
+    pub(super) calm_copy: Option<Effect>,
     /// The step at which a user has left who may be blocked.
     pub(super) dead_end: Option<StepId>,
     /// The application may still take up work that it has given up.
@@ -109,9 +111,12 @@ impl Checker {
         };
         let (verdict, mut excuses) = best(Failures::Any);
         result.findings.extend(finding(&verdict));
-        if let Some(excuse) = excuses.iter().find(|it| it.needs_fault) {
-            let strict = finding(&best(Failures::OfRequestsAndJobs).0);
-            result.findings.extend(strict.map(|it| it.unless(Some(excuse.clone()))));
+        if let Some(excuse) = excuses.iter().find(|it| it.needs_fault).cloned() {
+            let (strict, needed) = best(Failures::OfRequestsAndJobs);
+            match finding(&strict) {
+                Some(it) => result.findings.push(it.unless(Some(excuse))),
+                None => excuses = needed,
+            }
         }
         result.has_given_up = matches!(verdict, Verdict::GivenUp);
         if result.has_given_up && !ledger.has_repetitions() && ledger.trip.is_none() {
@@ -121,8 +126,12 @@ impl Checker {
             result.has_accepted_sums = !differences.is_empty();
             result.accepted.extend(differences.iter().map(|it| it.name(flows)));
         }
-        let copies = runs.iter().map(|run| run.copy_among(&snapshot.calls, &mut excuses));
-        result.copy = copies.reduce(Option::and).flatten().cloned();
+        let copy = |failures, excuses: &mut Vec<Excuse>| {
+            let copies = runs.iter().map(|run| run.copy_among(&snapshot.calls, failures, excuses));
+            copies.reduce(Option::and).flatten().cloned()
+        };
+        result.copy = copy(Failures::Any, &mut excuses);
+        result.calm_copy = copy(Failures::OfRequestsAndJobs, &mut Vec::new());
         result.excuses.append(&mut excuses);
         result.gaps.extend(runs.iter().flat_map(|run| run.gaps.take()));
         matches!(verdict, Verdict::Fits | Verdict::GivenUp)

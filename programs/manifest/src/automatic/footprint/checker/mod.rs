@@ -63,6 +63,8 @@ pub(crate) struct Notes {
     gaps: BTreeSet<Gap>,
     /// A user who has left will come back, so the run must go on.
     pub(crate) awaits_comeback: bool,
+    /// The copy of a run in which no fault has failed a call, so that only a failed request needs a cancellation.
+    pub(crate) calm_copy: Option<Effect>,
     /// An outside call that has recurred although its caller has got the first answer.
     pub(crate) copy: Option<Effect>,
     /// The steps that make the outside calls of each pattern.
@@ -231,6 +233,7 @@ impl Checker {
         notes.finding = findings.into_iter().next();
         notes.unfounded = open.into_iter().find(needs_fault);
         (notes.excused, notes.excuses, notes.gaps, notes.copy) = (excused, excuses, gaps, copy);
+        notes.calm_copy = comparison.calm_copy;
         notes.accepted.extend(accepted);
         if notes.finding(true, true).is_some() {
             notes.snapshots[1] = snapshot;
