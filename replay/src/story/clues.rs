@@ -1,5 +1,6 @@
 //! The facts of a failing run that guide its shrinking, as far as that run alone shows them.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
@@ -55,11 +56,14 @@ impl Clues {
 
 fn roles(trace: &Trace, plan: &[Deviation]) -> Vec<Option<Role>> {
     let operations = &trace.operations;
-    let position_of = |operation: &Operation| {
-        plan.iter().position(|it| {
-                matches!(*it, Deviation::Request { client, nth, .. } if (client, nth) == (operation.client, operation.nth))
-            })
-    };
+    let mut positions = BTreeMap::new();
+    for (position, deviation) in plan.iter().enumerate() {
+        if let Deviation::Request { client, nth, .. } = *deviation {
+            positions.entry((client, nth)).or_insert(position);
+        }
+    }
+    let position_of =
+        |operation: &Operation| positions.get(&(operation.client, operation.nth)).copied();
     let mut roles = vec![None; plan.len()];
     for operation in operations {
         let Some((position, first)) = position_of(operation).zip(trace.get(operation.begins))
