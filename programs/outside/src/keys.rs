@@ -55,7 +55,8 @@ impl Documented {
                 ["client-token", "x-client-token", "x-amz-client-token", "x-amzn-client-token"]
                     .contains(&name)
             }
-            Self::Aws => OF_AWS.contains(&&*plain(name)),
+            // In a form, the field of a batch's entry has a name such as `Entries.1.MessageDeduplicationId`.
+            Self::Aws => OF_AWS.contains(&&*plain(name.rsplit('.').next().unwrap_or(name))),
         }
     }
 }

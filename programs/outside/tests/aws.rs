@@ -168,6 +168,17 @@ fn dates_follow_the_clock() {
 }
 
 #[test]
+fn buckets_are_listed_and_a_read_ignores_unknown_parameters() {
+    let mut world = with_object();
+    assert!(world.s3("GET /b/a?v=3", "", "").ends_with("abc"));
+    world.s3("PUT /c", "", "");
+    let both = "<Bucket><Name>b</Name></Bucket><Bucket><Name>c</Name></Bucket></Buckets>";
+    assert!(world.s3("GET /", "", "").contains(both));
+    world.s3("DELETE /c", "", "");
+    assert!(!world.s3("GET /", "", "").contains("<Name>c<"));
+}
+
+#[test]
 fn a_part_of_a_call_that_is_not_simulated_is_refused_by_name() {
     let sized = "<Delete><Object><Key>a</Key><Size>3</Size></Object></Delete>";
     for (line, headers, body, part) in [

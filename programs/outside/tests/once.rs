@@ -85,6 +85,7 @@ fn the_kind_of_a_call_decides_the_harm() {
 #[test]
 fn a_documented_provider_takes_only_its_own_key() {
     const OF_AWS: &str = "Authorization: a/sqs/aws4_request\r\n";
+    const FORM: &str = "Content-Type: application/x-www-form-urlencoded\r\n";
     for (host, headers, body, is_key) in [
         ("api.stripe.com", "Idempotency-Key: 1\r\n", "", true),
         ("api.stripe.com", "X-Idempotency-Key: 1\r\n", "", false),
@@ -96,6 +97,7 @@ fn a_documented_provider_takes_only_its_own_key() {
         ("events.pagerduty.com", "", r#"{"dedup_key":"1"}"#, true),
         ("events.pagerduty.com", "Idempotency-Key: 1\r\n", "", false),
         ("aws.test", OF_AWS, r#"{"MessageDeduplicationId":"1"}"#, true),
+        ("aws.test", &format!("{OF_AWS}{FORM}"), "Entry.1.MessageDeduplicationId=1", true),
         ("aws.test", &format!("{OF_AWS}X-Amzn-Client-Token: 1\r\n"), "", true),
         ("aws.test", &format!("{OF_AWS}Idempotency-Key: 1\r\n"), "", false),
         ("other.test", "X-Idempotency-Key: 1\r\n", "", true),

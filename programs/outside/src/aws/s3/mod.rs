@@ -28,6 +28,8 @@ struct Error(u16, &'static str);
 #[derive(Default)]
 pub(crate) struct Buckets {
     objects: BTreeMap<Place, Object>,
+    /// The buckets that have been created or written to.
+    known: BTreeSet<String>,
     /// By their ids.
     uploads: BTreeMap<String, Upload>,
     /// The settings that have been written. Their values are not kept.
@@ -53,6 +55,11 @@ impl Buckets {
         });
         if answer.status < 300 {
             self.note_settings(&order);
+            match order.operation {
+                Operation::DeleteBucket => _ = self.known.remove(&order.place.0),
+                _ if request.method == "PUT" => _ = self.known.insert(order.place.0.clone()),
+                _ => {}
+            }
         }
         answer.headers.insert(0, ("Date".to_owned(), httpdate::fmt_http_date(now)));
         Ok(answer)
@@ -102,6 +109,11 @@ impl Buckets {
         let place = &order.place;
         Ok(match order.operation {
             Operation::ReadSetting(_) => xml(200, "Configuration", ""),
+            Operation::ListBuckets => {
+                let bucket = |name: &String| element("Bucket", &texts(&[("Name", name)]));
+                let buckets = String::from_iter(self.known.iter().map(bucket));
+                xml(200, "ListAllMyBucketsResult", &element("Buckets", &buckets))
+            }
             Operation::Locate => xml(200, "LocationConstraint", ""),
             Operation::WriteSetting(_) | Operation::OpenBucket => empty(200),
             Operation::DeleteBucket if self.objects.keys().any(|other| other.0 == place.0) => {

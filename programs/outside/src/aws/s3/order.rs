@@ -24,6 +24,9 @@ const OF_ALL: &str = "AWSAccessKeyId Expires Signature x-amz-acl x-amz-algorithm
     x-amz-signedheaders x-amz-source-expected-bucket-owner x-amz-storage-class x-amz-tagging x-amz-tagging-directive \
     x-amz-te x-amz-trailer x-amz-user-agent x-amz-website-redirect-location";
 
+/// The parameters that turn the read of an object into another operation. S3 ignores unknown ones, such as `?v=3`.
+const OTHER_READS: [&str; 5] = ["attributes", "partNumber", "torrent", "uploadId", "versionId"];
+
 /// The storage classes whose objects cannot be read before they are restored.
 const ARCHIVES: [&str; 2] = ["GLACIER", "DEEP_ARCHIVE"];
 
@@ -34,6 +37,7 @@ pub(super) type Place = (String, String);
 pub(super) enum Operation {
     ReadSetting(&'static str),
     WriteSetting(&'static str),
+    ListBuckets,
     Locate,
     /// Creates a bucket, or asks if it exists.
     OpenBucket,
@@ -85,7 +89,7 @@ impl Operation {
         match self {
             Self::ReadSetting(name) | Self::WriteSetting(name) => name,
             Self::Locate => "location",
-            Self::OpenBucket | Self::DeleteBucket => "",
+            Self::ListBuckets | Self::OpenBucket | Self::DeleteBucket => "",
             Self::List => {
                 "continuation-token delimiter encoding-type fetch-owner list-type marker max-keys prefix start-after"
             }
@@ -102,6 +106,15 @@ impl Operation {
             Self::CompleteUpload => "if-match if-none-match uploadId x-amz-mp-object-size",
             Self::AbortUpload => "uploadId",
         }
+    }
+
+    /// False for a parameter that S3 ignores.
+    fn heeds(self, parameter: &str) -> bool {
+        parameter.starts_with("x-amz-")
+            || match self {
+                Self::Get => OTHER_READS.contains(&parameter),
+                _ => !parameter.starts_with("x-"),
+            }
     }
 
     fn simulates(self, name: &str, value: &str) -> bool {
@@ -123,14 +136,16 @@ impl Operation {
 impl Order<'_> {
     pub(super) fn of(request: &Request) -> Result<Order<'_>, Unsimulated> {
         let (place, query) = (place(request), parameters(request));
-        let operation = Operation::of(&request.method, &place.1, |name| query.contains_key(name));
-        let Some(operation) = operation.filter(|_| !place.0.is_empty()) else {
+        let operation = match (&*place.0, &*request.method) {
+            ("", "GET") => Some(Operation::ListBuckets),
+            ("", _) => None,
+            (_, method) => Operation::of(method, &place.1, |name| query.contains_key(name)),
+        };
+        let Some(operation) = operation else {
             let names = String::from_iter(query.keys().take(1).map(|name| format!("?{name}")));
             return Err(Unsimulated::of("the operation", &(request.method.clone() + &names)));
         };
-        // S3 leaves the other parameters with `x-` to its users.
-        let parameters =
-            query.iter().filter(|(name, _)| !name.starts_with("x-") || name.starts_with("x-amz-"));
+        let parameters = query.iter().filter(|(name, _)| operation.heeds(name));
         let headers = request.headers.iter().map(|(name, value)| (name, value));
         let headers =
             headers.filter(|(name, _)| name.starts_with("if-") || name.starts_with("x-amz-"));
