@@ -161,7 +161,7 @@ impl Open {
         response: &Response,
         mask: &Mask,
     ) -> Result<Answer, String> {
-        let (status, text) = (response.status, self.describe(&shown(response, mask)));
+        let (status, text) = (response.status, || self.describe(&shown(response, mask)));
         let is_usual = !endpoint.statuses.contains_key(&status);
         Ok(match (endpoint.meaning(status), &self.request) {
             (_, Request::Read { .. }) if status == 404 && is_usual => Answer::Value(None),
@@ -169,12 +169,12 @@ impl Open {
             (_, Request::CompareAndSet { .. }) if matches!(status, 404 | 409 | 412) && is_usual => {
                 Answer::Mismatch
             }
-            (Meaning::Declined, Request::Listed(_)) => Answer::Declined(text),
-            (Meaning::Failed | Meaning::Declined, _) => Answer::Failed(text),
-            (Meaning::Unknown, _) => Answer::Unknown(text),
-            (Meaning::Ok, _) => {
-                self.success(&endpoint.value, response).map_err(|it| format!("{}: {it}", text.0))?
-            }
+            (Meaning::Declined, Request::Listed(_)) => Answer::Declined(text()),
+            (Meaning::Failed | Meaning::Declined, _) => Answer::Failed(text()),
+            (Meaning::Unknown, _) => Answer::Unknown(text()),
+            (Meaning::Ok, _) => self
+                .success(&endpoint.value, response)
+                .map_err(|it| format!("{}: {it}", text().0))?,
         })
     }
 
