@@ -122,7 +122,7 @@ impl SmallWorld {
         budget: Budget<'_>,
         out: &Path,
     ) -> Result<Certificate, ExhaustError> {
-        let (watch, scenario) = (Stopwatch::start(), scenario.tested());
+        let (watch, runnable, scenario) = (Stopwatch::start(), scenario, scenario.tested());
         let mut lists = Lists {
             small: self,
             world: &*scenario.scenario().world(false),
@@ -142,7 +142,7 @@ impl SmallWorld {
         let found = found.map(|(faults, _)| faults);
         let nodes = *scenario.nodes().start();
         Ok(Certificate {
-            gaps: if found.is_none() { lists.gaps(nodes) } else { Vec::new() },
+            gaps: if found.is_none() { lists.gaps(runnable, nodes) } else { Vec::new() },
             none_below: found.as_ref().map_or(sizes, Vec::len),
             counterexample: found
                 .map(|faults| lists.write(scenario, &faults, budget, out))
@@ -205,9 +205,17 @@ impl<'w> Lists<'w> {
     }
 
     /// The gaps of a search in a cluster of this size that has found no failure.
-    fn gaps(&self, nodes: u32) -> Vec<Gap> {
+    fn gaps(&self, scenario: &dyn Runnable, nodes: u32) -> Vec<Gap> {
         let mut gaps = Vec::new();
-        if nodes > 1 && self.small.faults > 0 && !self.has_network_fault {
+        // Lists raise no counters, so the seed shows the gaps of programs. Its history is longer than those of the lists.
+        if self.world.scenario().hooks().strategy().is_some() {
+            gaps = scenario.run_with_scope(self.small.seed, false).1.gaps;
+            gaps.retain(|gap| gap.kind != GapKind::Undecided);
+        }
+        let wants_faults = self.small.faults > 0;
+        if wants_faults && !self.families.values().any(|name| self.small.has(name)) {
+            gaps.push(Gap::new(GapKind::Unfaulted, "no fault was tried", "choose a later time"));
+        } else if wants_faults && nodes > 1 && !self.has_network_fault {
             let remedy = match self.small.families.is_empty() {
                 true => "choose a seed, requests or a time with which the nodes send messages",
                 false => "add a family such as `message`",
@@ -218,6 +226,7 @@ impl<'w> Lists<'w> {
             let text = format!("{} ended early with a known defect", counted(self.known, "run"));
             gaps.push(Gap::new(GapKind::Unchecked, text, ""));
         }
+        gaps.sort_by_key(|gap| gap.kind);
         gaps
     }
 

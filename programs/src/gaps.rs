@@ -27,7 +27,7 @@ where
             };
             let (group, kernel) = (group.name, running.peek_kernel());
             if limits.is_some_and(|limits| *limits.of(node.id) == Faults::NONE) {
-                let text = format!("no fault may hit {group} or its connections");
+                let text = format!("no crash, pause or partition may hit {group}");
                 counters.raise(GapKind::Unfaulted.of(&text, ""));
             } else if kernel.has_inner_traffic() {
                 let text = format!("no fault can reach the TCP connections within {group}");

@@ -31,14 +31,16 @@ impl Report {
         self
     }
 
-    /// Adds a warning if requests of the fault-free run have had an unknown outcome. If no seed was run, the gaps of the
-    /// fault-free run stand for those of the seeds.
+    /// Adds a warning if requests of the fault-free run have had an unknown outcome. If no seed was run, the fault-free
+    /// run stands for the seeds: with its gaps, and with the checks that have seen nothing.
     pub(crate) fn with_gaps_of(mut self, baseline: &Baseline) -> Report {
         if self.seeds_run == 0 {
             baseline.warnings.iter().for_each(|text| self.add_gap(GapKind::Workload, text, ""));
-            for reason in baseline.unjudged.iter().filter(|it| !baseline.warnings.contains(it)) {
-                self.add_gap(GapKind::Workload, &format!("without any fault, {reason}"), "");
-            }
+        }
+        if self.seeds_run == 0 && self.passed {
+            let counter = |reason: &String| (CounterKind::Unjudged(reason).to_string(), ONCE);
+            self.facts.extend(baseline.unjudged.iter().map(counter));
+            self.passed = baseline.unjudged.is_empty();
         }
         // A known failure may be their cause.
         if baseline.unanswered > 0 && baseline.outcome.failure.is_none() {

@@ -203,6 +203,7 @@ impl Report {
         }
         report.facts.extend(of_sweep.into_iter().flatten());
         report.add_time_limit(end, options.seeds.end - options.seeds.start);
+        report.add_missing_sweep(scenario);
         let has_swept = report.swept_runs() > 0 && !report.interrupted;
         report.passed = (report.seeds_run > 0 || has_swept)
             && report.failures.is_empty()
@@ -252,7 +253,12 @@ impl Report {
     /// The expected states that no seed has reached, each with the number of seeds that must reach it.
     fn unseen(&self) -> impl Iterator<Item = (&str, u64)> {
         let whole = !self.interrupted && !self.ended_early && self.seeds_run > 1;
-        let judged = whole && !self.beyond && self.planted.is_none();
+        self.unreached_states().filter(move |_| whole)
+    }
+
+    /// Like [`unseen`](Report::unseen), also after a single seed or an early end.
+    pub(super) fn unreached_states(&self) -> impl Iterator<Item = (&str, u64)> {
+        let judged = self.seeds_run > 0 && !self.beyond && self.planted.is_none();
         let properties = self.never_seen().map(|name| (name, SEEDS_FOR_SOMETIMES));
         let counters = self.unreached.iter().map(|name| (name.as_str(), SEEDS_FOR_COUNTER));
         properties.chain(counters).filter(move |_| judged)

@@ -8,6 +8,7 @@ use stormglass_simulator::{GapKind, Tally};
 use super::data::Report;
 use super::scope::Scope;
 use crate::results::End;
+use crate::tested::Tested;
 use crate::words::counted;
 
 /// No campaign runs so many seeds. A range of this size only says where the seeds begin.
@@ -89,6 +90,16 @@ impl Report {
         self.add_gap(GapKind::Unfinished, &text, "raise the time limit");
     }
 
+    /// Adds the gap of flows without a sweep. Seeds alone find few of their bugs.
+    pub(super) fn add_missing_sweep(&mut self, scenario: Tested<'_>) {
+        let workload = scenario.hooks().strategy().and_then(|it| it.workload.as_ref());
+        let has_flows = workload.is_some_and(|workload| workload.is_self_contained);
+        if has_flows && self.seeds_run > 0 && self.swept_share().is_none() && !self.beyond {
+            let text = "only random faults have hit the flows";
+            self.add_gap(GapKind::Unfinished, text, "add `--sweep all`");
+        }
+    }
+
     /// The gaps that its fields show. The text of the report has a line for each.
     pub(super) fn gaps_of_search(&self) -> Vec<Gap> {
         let mut gaps = Vec::new();
@@ -118,7 +129,8 @@ impl Report {
             let text = "no seed has checked liveness, since each was unrecoverable by design";
             gaps.push(Gap::new(GapKind::Unchecked, text, "run more seeds"));
         }
-        for (state, enough) in self.inconclusive() {
+        // A failure ends its run before the later states.
+        for (state, enough) in self.unreached_states().filter(|_| self.passed) {
             let text = format!("no seed has reached this state, which may be chance: {state}");
             let remedy = format!("run {enough} seeds");
             gaps.push(Gap::new(GapKind::Unchecked, text, &remedy));

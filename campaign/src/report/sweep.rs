@@ -75,8 +75,7 @@ impl Report {
             if idle > 0 { format!("{runs}, with {}", counted(idle, "idle fault")) } else { runs };
         let time = rounded(millis as f64 / 1e3 / made.max(1) as f64 * left as f64);
         match (made, steps, left) {
-            (0, ..) if self.scope().compared.is_empty() => Ok(()),
-            (0, ..) => writeln!(out, "  sweep: none, so only random faults have hit the flows"),
+            (0, ..) => Ok(()),
             (.., 0) if unlisted > 0 => writeln!(
                 out,
                 "  sweep: {all} of {owner} had all their faults: {runs}; INCOMPLETE, since {} without \

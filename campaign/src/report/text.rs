@@ -265,7 +265,10 @@ impl Report {
         if self.seeds_run == 0 && self.failures.is_empty() && !self.passed {
             return match self.swept_runs() {
                 0 => "FAILED: no seed was run".to_owned(),
-                runs => format!("interrupted; {found} in {}", counted(runs, "swept run")),
+                runs if self.interrupted => {
+                    format!("interrupted; {found} in {}", counted(runs, "swept run"))
+                }
+                _ => format!("FAILED: {found}, but without faults {}", listed(self.unjudged())),
             };
         }
         if self.fails_without_faults() {

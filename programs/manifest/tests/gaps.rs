@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use stormglass_campaign::internal::Extras;
-use stormglass_campaign::{JobResult, Options, Part, Report, Reporter, Runnable as _, SeedSet};
+use stormglass_campaign::{JobResult, Options, Part, Report, Reporter, SeedSet};
 use stormglass_simulator::GapKind;
 
 use crate::Project;
@@ -36,7 +36,16 @@ fn gaps_of_relay(host: &str, message: &[u8], keys: &str) -> Vec<(GapKind, String
         checks.stores = []
         faults = {{ only = ['delay'], lasts = '1s' }}"
     ));
-    gaps(&project.with("relay.py", RELAY).report(1))
+    gaps_of_seed(&project.with("relay.py", RELAY))
+}
+
+/// The gaps of one seed of flows, apart from its missing sweep.
+#[track_caller]
+fn gaps_of_seed(project: &Project) -> Vec<(GapKind, String)> {
+    let (unswept, others): (Vec<_>, Vec<_>) =
+        gaps(&project.report(1)).into_iter().partition(|(kind, _)| *kind == GapKind::Unfinished);
+    assert_eq!(unswept, [gap(GapKind::Unfinished, "only random faults have hit the flows")]);
+    others
 }
 
 #[track_caller]
@@ -72,7 +81,7 @@ fn connections_without_faults_are_a_gap() {
     );
     assert_eq!(
         gaps_of_relay("store", PING_OF_REDIS, "faults.only = []"),
-        [gap(GapKind::Unfaulted, "no fault may hit store or its connections")]
+        [gap(GapKind::Unfaulted, "no crash, pause or partition may hit store")]
     );
 }
 
@@ -91,7 +100,7 @@ fn a_websocket_is_a_gap_unlike_an_event_stream() {
     let project = service_with("plain none", "clients.flows = ['buy.har']")
         .with("buy.har", json!({ "log": { "entries": entries } }).to_string());
     let text = "the messages of the WebSocket GET /chat are not replayed";
-    assert_eq!(gaps(&project.report(1)), [gap(GapKind::Unreplayed, text)]);
+    assert_eq!(gaps_of_seed(&project), [gap(GapKind::Unreplayed, text)]);
 }
 
 #[test]

@@ -114,7 +114,10 @@ pub(crate) struct Warnings {
 impl Warnings {
     pub(crate) fn count(&self, counters: &mut Counters) {
         for name in &self.open {
-            counters.add(&format!("WARNING: an automatic check finds `{name}`"), 1);
+            let text = format!("an automatic check finds `{name}`");
+            counters.add(&format!("WARNING: {text}"), 1);
+            counters
+                .raise(GapKind::Other.of(&text, "let it fail the test with `automatic = true`"));
         }
         for name in &self.later_mild {
             counters.raise(GapKind::Other.of(&format!("a run has a further warning: {name}"), ""));

@@ -257,10 +257,11 @@ pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
         .iter()
         .for_each(|it| add(format!("outside effects of `{}`", it.pattern)));
     for repeat in server.ledger().repeats() {
-        // A report shows a `Warning` only if each seed has it.
         if repeat.repetition == Repetition::Tolerated {
             let pattern = &repeat.effect.pattern;
-            add(format!("WARNING: `{pattern}` is repeated after a lost or late answer"));
+            let text = format!("`{pattern}` is repeated after a lost or late answer");
+            counters.raise(GapKind::Excused.of(&text, ""));
+            add(format!("WARNING: {text}"));
         }
     }
     counts.iter().for_each(|(name, count)| counters.add(name, *count));
