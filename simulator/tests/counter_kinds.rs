@@ -1,7 +1,7 @@
 //! The names under which reports and parts store the kinds of counters.
 
-use stormglass_simulator::Counters;
-use stormglass_simulator::internal::{AssertionResult, CounterKind};
+use stormglass_simulator::internal::{AssertionResult, CounterKind, ScopePart};
+use stormglass_simulator::{Counters, GapKind};
 
 #[test]
 fn stored_names_keep_their_kinds() {
@@ -20,6 +20,9 @@ fn stored_names_keep_their_kinds() {
         ),
         ("last words [db/log.rs:7]: [#]: no", CounterKind::LastWords { place, message: "[#]: no" }),
         ("warning: db is idle", CounterKind::Warning("db is idle")),
+        ("scope: doubt: db is idle []", GapKind::Other.of("db is idle", "")),
+        ("scope: excused: a [b] [c]", GapKind::Excused.of("a [b]", "c")),
+        ("scope: excuse: a [b]", ScopePart::Excused.of("a", "b")),
         ("not judged: no answer", CounterKind::Unjudged("no answer")),
         ("assertion \"a\": maybe", CounterKind::Plain("assertion \"a\": maybe")),
     ] {

@@ -3,12 +3,16 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use stormglass_flows::{Once, Step};
+use stormglass_flows::{Flow, Once, Step};
 use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
 
 use super::detour::{Conflict, Crossing, Detour, Detours, Edge, Order, Page, Pair};
 use super::study::Studied;
 use super::{Flows, StepId};
+use crate::automatic::footprint::gaps::{Gap, Trial};
+
+/// Most [gatherings](Studied::gatherings) of a flow that are tried.
+const MOST_GATHERINGS: usize = 4;
 
 /// The detours of one run, with their step and their occasion.
 type Planned = (usize, Occasion, Vec<Detour>);
@@ -18,17 +22,6 @@ fn stage(steps: &[Step], step: usize) -> Stage {
         writes: steps[..step].iter().filter(|it| !it.is_safe()).count(),
         is_write: !steps[step].is_safe(),
     }
-}
-
-/// The races of two users at the later writes of a flow. A stalled write to SQLite holds the only lock, so a second user
-/// must have made the earlier writes before.
-fn gatherings(steps: &[Step]) -> impl Iterator<Item = Planned> {
-    const MOST: usize = 4;
-    let writes = (0..steps.len()).filter(|it| !steps[*it].is_query());
-    writes.skip(1).take(MOST).map(|step| {
-        let detours = vec![Detour::Gathers(step), Detour::Resumes, Detour::Second];
-        (step, Occasion::Prepared(Duration::ZERO), detours)
-    })
 }
 
 /// The overlaps of writes with their pages.
@@ -116,6 +109,27 @@ impl Studied {
         (0..self.detours.len()).flat_map(|flow| self.variations_of(flows, flow)).collect()
     }
 
+    /// The races of two users at the later writes of a flow. A stalled write to SQLite holds the only lock, so a second user
+    /// must have made the earlier writes before.
+    fn gatherings(&self, steps: &[Step]) -> impl Iterator<Item = Planned> {
+        let has_sqlite = !self.stores.files.is_empty();
+        let writes = (0..steps.len()).filter(move |step| has_sqlite && !steps[*step].is_query());
+        writes.skip(1).map(|step| {
+            let detours = vec![Detour::Gathers(step), Detour::Resumes, Detour::Second];
+            (step, Occasion::Prepared(Duration::ZERO), detours)
+        })
+    }
+
+    /// The gaps of the flows that have too many gatherings.
+    pub(super) fn gaps_of_gatherings(&self, flows: &Flows) -> Vec<Gap> {
+        let of_flow = |flow: &Flow| {
+            let (tried, all) = (MOST_GATHERINGS, self.gatherings(flow.steps()).count());
+            let flow = flow.name().to_owned();
+            (all > tried).then_some(Gap::Capped { trials: Trial::Gatherings, flow, tried, all })
+        };
+        flows.listed.iter().filter_map(|flow| of_flow(flow)).collect()
+    }
+
     /// The detours that can show the harm of a step's failure, where the footprints cannot.
     fn after_failure(&self, id @ StepId { flow, step }: StepId) -> impl Iterator<Item = Detour> {
         let pages = Vec::from_iter(self.detours[flow].pages.iter().filter(|it| it.write == step));
@@ -150,7 +164,7 @@ impl Studied {
                 .map(|(it, _)| (it.step, Occasion::Wait(stage(it.step)), vec![Detour::Second])),
         );
         all.extend(known.prepared().chain(known.harmful()));
-        all.extend(gatherings(steps).filter(|_| !self.stores.files.is_empty()));
+        all.extend(self.gatherings(steps).take(MOST_GATHERINGS));
         let variation = |(step, occasion, detours): Planned| {
             let notes = detours.iter().map(|it| serde_json::json!(it).to_string()).collect();
             Variation {

@@ -65,6 +65,7 @@ pub(crate) enum Trial {
     Crossings,
     Conflicts,
     Bursts,
+    Gatherings,
 }
 
 impl Trial {
@@ -87,6 +88,7 @@ impl Trial {
             Trial::Crossings => "pairs of an earlier and a later write",
             Trial::Conflicts => "races between conflicting writes",
             Trial::Bursts => "bursts",
+            Trial::Gatherings => "races of two users at a later write",
         }
     }
 }

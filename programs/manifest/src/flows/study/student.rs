@@ -149,6 +149,7 @@ impl<'s, 'l> Student<'s, 'l> {
         let tried = self.try_detours(&mut studied);
         self.note_end(Trial::Detours, tried);
         let disturbed = self.in_turns.failure.map(|step| Gap::Disturbed(self.flows.describe(step)));
+        self.bench.gaps.extend(studied.gaps_of_gatherings(self.flows));
         studied.extent.add_gaps(take(&mut self.bench.gaps).into_iter().chain(disturbed));
         self.note_idle_writes(&studied);
         let Student { in_turns, doubts, answers, .. } = self;
