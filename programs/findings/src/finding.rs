@@ -164,7 +164,10 @@ impl Finding {
             .iter()
             .any(|it| matches!(it.harm, Harm::MissingTimeout(..) | Harm::Leak(_)))
         {
-            return self.harm == other.harm;
+            // The signatures of open transactions name their steps.
+            let is_same_leak = self.signatures.iter().any(|it| other.signatures.contains(it));
+            return self.harm == other.harm
+                && (is_same_leak || !matches!(self.harm, Harm::Leak(_)));
         }
         let explains = |one: &Finding, other: &Finding| {
             other.signatures.iter().any(|it| one.synonyms.contains(it))

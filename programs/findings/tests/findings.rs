@@ -341,6 +341,15 @@ fn a_double_click_that_has_missed_the_delayed_step_is_named_after_its_own_step()
 }
 
 #[test]
+fn leaks_at_two_steps_have_two_causes() {
+    let leak = |step: &str| {
+        let signature = format!("nothing leaks [leak: transaction, namely for {step}]");
+        Finding::plain(Harm::Leak("transaction".into()), &signature, "")
+    };
+    assert_eq!(by_cause(vec![leak("POST /a"), leak("POST /b"), leak("POST /a")]).len(), 2);
+}
+
+#[test]
 fn a_repeated_call_is_another_cause_than_a_lost_one() {
     let lost = half_done("views.py:buy:20", "views.py:buy:24");
     let repeated =

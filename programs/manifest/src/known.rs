@@ -15,7 +15,7 @@ use stormglass_simulator::{
 use crate::antithesis::SUCCEED;
 use crate::automatic::watch::{ANSWERED, NO_LEAK};
 use crate::checkers::{ASSERTIONS, CHECKS, CHECKS_END, Checkers, Node};
-use crate::findings::without_steps;
+use crate::findings::{names_steps, without_steps};
 use crate::manifest::{Manifest, Role};
 use crate::operators::FINISH;
 use crate::work;
@@ -42,12 +42,14 @@ pub(crate) struct Defect {
 }
 
 impl Defect {
-    /// True if it lists a part of this signature, or of its heading in reports.
+    /// True if it lists a part of this signature, or of its heading in reports. A part that is only the name of a
+    /// step does not list each failure that this step causes.
     pub(crate) fn lists(&self, signature: &Signature) -> bool {
         let whole = signature.to_string();
-        without_steps(&whole).into_iter().chain([whole]).any(|name| {
-            let heading = heading(&name, true);
-            self.failures.iter().any(|part| name.contains(part) || heading.contains(part))
+        let short = without_steps(&whole);
+        self.failures.iter().any(|part| {
+            let name = short.as_ref().filter(|_| !names_steps(part)).unwrap_or(&whole);
+            name.contains(part) || heading(name, true).contains(part)
         })
     }
 }

@@ -49,15 +49,19 @@ fn a_late_answer_shows_a_double_charge_and_a_refusal_does_not() {
 #[ignore = "slow"]
 fn a_line_of_a_baseline_hides_the_repeated_call_of_one_step() {
     let at = |step: &str| ONCE.replace(']', &format!(", namely for POST /{step}]"));
-    let swept = |line: &str| {
+    let swept_with = |table: &str| {
         let flows = "flow.buy = ['POST /orders', 'POST /tips']\noperations = 1";
-        shop("order_id", &format!("{}\n[checks]\naccept = ['{line}']", only("'lost answer'")))
+        shop("order_id", &format!("{}\n{table}", only("'lost answer'")))
             .edited("http.buy = \"POST /buy\"\n        operations = 6", flows)
             .swept()
     };
-    let report = swept(&at("tips"));
-    let failures = Vec::from_iter(report.failures.iter().map(|it| it.signature.clone()));
-    assert_eq!(failures, [at("orders")], "{report}");
+    let swept = |line: &str| swept_with(&format!("[checks]\naccept = ['{line}']"));
+    // A known defect of a step does not list the calls that this step repeats.
+    let known = "[[known]]\nname = 'a'\nfailure = ['POST /orders', 'namely for POST /tips']";
+    for report in [swept(&at("tips")), swept_with(known)] {
+        let failures = Vec::from_iter(report.failures.iter().map(|it| it.signature.clone()));
+        assert_eq!(failures, [at("orders")], "{report}");
+    }
     // The second line is that of release 0.1.5.
     for line in [&format!("{} and {}", at("orders"), at("tips")), ONCE] {
         let report = swept(line);
@@ -71,6 +75,8 @@ fn a_repeated_event_only_warns() {
     let report = shop("event", &only("'lost answer'")).report(10);
     let is_warning = |name: &String| name.starts_with("WARNING: `POST pay.test/v1/charges`");
     assert!(report.failures.is_empty() && report.facts.keys().any(is_warning), "{report}");
+    let gap = "`POST pay.test/v1/charges` is repeated after a lost or late answer".to_owned();
+    assert!(report.scope().reservations().contains(&gap), "{report}");
 }
 
 #[test]

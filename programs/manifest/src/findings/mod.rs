@@ -34,7 +34,7 @@ use stormglass_simulator::{Deviation, Failure, Signature};
 
 pub(crate) use self::severity::EXPLAINED;
 use self::severity::plain_signature;
-pub(crate) use self::steps::without_steps;
+pub(crate) use self::steps::{names_steps, without_steps};
 pub(crate) use self::witness::{Witness, answer_in_words};
 use crate::Manifest;
 

@@ -34,6 +34,11 @@ pub(crate) fn without_steps(signature: &str) -> Option<String> {
     Some(format!("{}]", signature.split_once(FOR)?.0))
 }
 
+/// True for a part of a signature that reaches into its steps.
+pub(crate) fn names_steps(part: &str) -> bool {
+    part.contains(FOR.trim_start_matches([',', ' ']))
+}
+
 /// A signature with each of its steps alone.
 pub(super) fn with_each_step(signature: &str) -> impl Iterator<Item = String> {
     let parts = signature.strip_suffix(']').and_then(|it| it.split_once(FOR));
