@@ -185,7 +185,7 @@ impl Reduction {
                 let text = format!(
                     "only the first use of `{name}` gets faults, since a second one fails or takes too long"
                 );
-                self.gaps.add(&text, "raise `faults.lasts`");
+                self.gaps.add(&text, "if it needs more time, raise `faults.lasts`");
             }
         }
         if lists.iter().all(|it| it.is_whole) {

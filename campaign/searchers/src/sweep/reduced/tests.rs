@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use stormglass_machine::internal::hash_of;
 use stormglass_machine::{FaultFamily, NodeId, Time};
-use stormglass_simulator::internal::execution::{Ask, End, Observed, Plan, RunSpec};
+use stormglass_simulator::internal::execution::{
+    Ask, End, Observed, Occasion, Plan, RunSpec, Variation,
+};
 use stormglass_simulator::internal::steps::{
     Action, Actor, Change, Meaning, Passage, Protocol, Status, Step, StepId, Way,
 };
@@ -201,6 +203,21 @@ fn each_commit_fails_loses_its_answer_and_meets_a_kill() {
         assert!(kills.contains(&format!("sends {next}")), "{kills:?}");
     }
     assert_eq!(broken(&runs, Way::PowerFailure, false), ["sends reply to INSERT order"]);
+}
+
+#[test]
+fn a_detour_without_a_second_client_is_a_gap() {
+    let gaps = |clients, variations| {
+        let mut system = System { depth: Depth::Reduced, ..shop(&["buy"]) };
+        (system.workload.clients, system.workload.variations) = (clients, variations);
+        let mut scheduler = whole_sweep_of(&system);
+        search(&mut scheduler, &[]);
+        Vec::from_iter(scheduler.progress().coverage.gaps).concat()
+    };
+    let (name, notes) = ("a race".to_owned(), Vec::new());
+    let race = Variation { kind: 0, name, occasion: Occasion::Locks, notes };
+    assert_eq!(gaps(1, Vec::new()), "");
+    assert!(gaps(1, vec![race]).contains("the detours that need a second client are left out"));
 }
 
 #[test]
