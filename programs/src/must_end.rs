@@ -19,6 +19,7 @@ use stormglass_simulator::{
 
 use crate::groups::{Group, nodes_of};
 use crate::output::with_output;
+use crate::running::Running;
 use crate::{Node, Program, Programs};
 
 /// The property that each node which must end has the status 0.
@@ -192,13 +193,26 @@ where
         Ok(next.map(|pause| world.now() + pause))
     }
 
+    /// Raises a gap for each node that must end, and has done so before the first fault could occur.
+    pub(crate) fn count_early_ends(&self, world: &World<'_, Self>, counters: &mut Counters) {
+        for (group, node) in self.ending_nodes() {
+            if world.get(node.id).is_some_and(|program| program.has_ended_in_warm_up) {
+                let text = format!("{} has ended before the faults began", group.name);
+                counters.raise(GapKind::Unfaulted.of(&text, "remove its condition of readiness"));
+            }
+        }
+    }
+
     /// Raises a gap for each program that the run has cut off, if only the end of a program could have failed the test.
     ///
     /// One such run is enough, since it may be the only one that hangs.
     pub(crate) fn count_cut_off(&self, world: &World<'_, Self>, counters: &mut Counters) {
         let is_judged = match &self.driver {
             Some(driver) => driver.has_judged(world.ghost()),
-            None => self.client.is_some() || !self.checks.properties.is_empty(),
+            None => {
+                let mut names = self.checks.properties.iter().map(|property| property.name());
+                self.client.is_some() || names.any(|name| ![SUCCEED, IN_TIME].contains(&name))
+            }
         };
         if is_judged || world.time_in_recovery().is_none() || world.outcome().failure.is_some() {
             return;
@@ -207,12 +221,12 @@ where
             nodes_of(&self.servers.groups).take(self.server_count(world.count()) as usize);
         let servers =
             Vec::from_iter(servers.filter_map(|(group, node)| Some((group, world.get(node.id)?))));
-        // Beside a program that may exit, the others are its servers.
-        let may_exit = |program: &Program<Q, A>| !program.rules().allowed_exits.is_empty();
-        let has_job = servers.iter().any(|(_, program)| may_exit(program));
+        let has_job = servers.iter().any(|(_, program)| program.is_job());
         let has_returned = |program: &Program<Q, A>| program.published::<Returned>().is_some();
         for (group, program) in servers {
-            if program.is_alive() && !has_returned(program) && may_exit(program) == has_job {
+            // A job would notice the hang of its server.
+            let serves_job = has_job && !program.is_job() && program.is_server();
+            if program.is_alive() && !has_returned(program) && !serves_job {
                 let text = format!(
                     "a run has ended before {} did, and no client or check would notice a hang",
                     group.name
@@ -228,6 +242,21 @@ where
                 counters.raise(GapKind::CutOff.of(&text, remedy));
             }
         }
+    }
+}
+
+impl<Q: 'static, A: 'static> Program<Q, A> {
+    /// True if it may or must exit.
+    fn is_job(&self) -> bool {
+        self.rules().must_end || !self.rules().allowed_exits.is_empty()
+    }
+
+    /// True if it listens at a port, or if the test restarts it or waits for its readiness.
+    fn is_server(&self) -> bool {
+        let mut kernels = self.running.iter().map(Running::peek_kernel);
+        self.rules().restarts
+            || self.startup().has_readiness
+            || kernels.any(|kernel| kernel.listened().next().is_some())
     }
 }
 

@@ -295,6 +295,7 @@ where
             driver.count(world.ghost(), world, counters);
         }
         self.count_cut_off(world, counters);
+        self.count_early_ends(world, counters);
         for damaged @ (node, folder) in &self.servers.common.damaged {
             let has_target = damage::has_target(&mut self.files_of(world, *node), folder);
             counters.add(&damage::counter(damaged), has_target.into());

@@ -314,10 +314,10 @@ impl Manifest {
         self.nodes().nth(node.index()).expect("the cluster has only these nodes")
     }
 
-    /// True if the user has added a workload, a checker, or a node that must end.
+    /// True if the user has added a workload or a checker.
     pub(crate) fn is_judged(&self) -> bool {
         let judges = |role| !matches!(role, Role::Server | Role::Operator | Role::Outside);
-        self.nodes().any(|(role, node)| judges(role) || node.time_to_end.is_some())
+        self.nodes().any(|(role, _)| judges(role))
             || !self.operators.compared.is_empty()
             || self.set_up.is_some()
             || !self.checks.sometimes.is_empty()

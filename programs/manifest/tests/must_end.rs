@@ -23,6 +23,8 @@ fn the_run_waits_for_the_status_of_the_node() {
     late("exit 0", KEY).assert_passes(1);
     late("exit 5", "must_end = true\nallow_exit = [5]").assert_passes(1);
     late("sh -c 'kill -SEGV $$'; exit 0", KEY).assert_passes(1);
+    late("sh -c 'kill -SEGV $$'; exit 0", "must_end = true\nfail_on_error_exit = true")
+        .assert_fails(1, "", "SIGSEGV");
     for (end, cause) in
         [("exit 5", "status 5"), ("kill -TERM $$", "SIGTERM"), ("kill -SEGV $$", "SIGSEGV")]
     {
@@ -114,6 +116,19 @@ fn one_run_that_cuts_off_an_unjudged_program_is_a_gap() {
     assert_eq!(gaps("sleep 1", job, TICKER), "");
     assert_eq!(gaps("sleep 100", KEY, TICKER), "");
     assert_eq!(gaps("sleep 1d", job, "checks.finally = 'true'"), "");
+    for key in [job, KEY] {
+        let beside_job = gaps("sleep 1d", "", &format!("nodes.seed = {{ run = 'true', {key} }}"));
+        assert!(beside_job.contains("before test did"), "{beside_job}");
+    }
+}
+
+#[test]
+fn an_end_before_the_faults_is_a_gap() {
+    let report = project("echo up", "must_end = true\nready.output = 'up'", NO_FAULTS).report(1);
+    assert_eq!(
+        report.verdict().to_string(),
+        "test: passed, but test has ended before the faults began\n"
+    );
 }
 
 #[test]

@@ -235,7 +235,9 @@ impl Ends {
                 return Ok(ALLOWED);
             }
             // A test suite may let its children crash.
-            (Some(_), Some(reason)) if self.rules.must_end => return Ok(reason),
+            (Some(_), Some(reason)) if self.rules.must_end && !self.rules.fails_on_error_exit => {
+                return Ok(reason);
+            }
             (Some(signal), _) => {
                 let signal = signal_name(signal);
                 let switch = self.rules.switch(

@@ -89,6 +89,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.volumes.get().inspect(|_| kernel.sync());
         kernel.kill();
         self.boot.startup.end();
+        self.has_ended_in_warm_up = self.elapsed.get() < self.boot.warm_up;
         self.end = Some(end);
         true
     }

@@ -78,6 +78,8 @@ pub struct Program<Q, A> {
     pub(crate) end: Option<End>,
     /// The failure of a node that must end, and has ended with an error.
     pub(crate) failed_end: Option<Violation>,
+    /// It must end, and has done so before the faults.
+    pub(crate) has_ended_in_warm_up: bool,
     /// The status with which it has ended for good, before a crash.
     earlier_exit: Cell<Option<i32>>,
     pub(crate) duty: Option<OnDuty<Q, A>>,
@@ -142,6 +144,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             stop: Stop::None(Time::ZERO),
             end: None,
             failed_end: None,
+            has_ended_in_warm_up: false,
             earlier_exit: Cell::default(),
             duty: None,
             output: Output::default(),

@@ -54,6 +54,8 @@ pub(crate) struct Startup {
     pub(crate) is_cached: bool,
     /// It waits for the end of the warm-up.
     is_late: bool,
+    /// The test says when it is ready, as for a server.
+    pub(crate) has_readiness: bool,
     /// The time at which the node must make a step for it.
     pub(crate) deadline: Option<Time>,
 }
@@ -102,6 +104,7 @@ impl Startup {
             runs_once: program.runs_once,
             is_cached: program.startup.is_cached,
             is_late,
+            has_readiness: program.has_conditions(),
             deadline: None,
         })
     }

@@ -39,7 +39,8 @@ impl Manifest {
     #[doc(hidden)]
     pub fn notes(&self) -> Vec<String> {
         let Some(compose) = &self.compose else { return Vec::new() };
-        let scope = (!self.is_judged()).then(|| {
+        let has_test = self.nodes().any(|(_, node)| node.time_to_end.is_some());
+        let scope = (!self.is_judged() && !has_test).then(|| {
             format!(
                 "{}: this test covers little. It has no clients, so it cannot see lost or wrong data. Only crashes, exits, \
                  assertions and the health checks of {} of {} nodes check it. Add `clients` or `checks`; `stormglass new` drafts them.",
