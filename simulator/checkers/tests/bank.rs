@@ -1,7 +1,7 @@
 //! Accounts on one node.
 
 use serde::{Deserialize, Serialize};
-use stormglass_checkers::internal::{Definition as _, OfBank, Request};
+use stormglass_checkers::internal::{self, Definition as _, OfBank};
 use stormglass_checkers::{AccountStore, Bank};
 use stormglass_history::{ClientId, History};
 use stormglass_machine::{Env, Input, Kind, Machine};
@@ -108,7 +108,9 @@ fn too_many_transfers_of_unknown_outcome_are_a_gap() {
     let mut history = History::new();
     for client in (0..25).map(ClientId) {
         assert_eq!(OfBank.gap(&history), None);
-        history.invoke(client, 0, Request::Transfer { from: 0, to: 1, amount: 1 }).unwrap();
+        history
+            .invoke(client, 0, internal::Request::Transfer { from: 0, to: 1, amount: 1 })
+            .unwrap();
         history.unknown(client, 0).unwrap();
     }
     assert!(OfBank.gap(&history).is_some());
