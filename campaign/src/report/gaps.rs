@@ -6,7 +6,6 @@ use serde::Serialize;
 use stormglass_simulator::{GapKind, Tally};
 
 use super::data::Report;
-use super::scope::Scope;
 use crate::results::End;
 use crate::tested::Tested;
 use crate::words::counted;
@@ -52,26 +51,7 @@ impl fmt::Display for Gap {
     }
 }
 
-impl Scope {
-    /// The verdict of a test with this scope that has found no failure: `passed`, or `passed, but` with its largest gap.
-    pub fn pass(&self) -> String {
-        Gap::first_of(&self.gaps).map_or("passed".to_owned(), |gap| format!("passed, but {gap}"))
-    }
-
-    /// The texts of its [gaps](Scope::gaps).
-    pub fn reservations(&self) -> Vec<String> {
-        self.gaps.iter().map(|gap| gap.text.clone()).collect()
-    }
-}
-
 impl Report {
-    /// True if its search has made all planned runs, and its checkers have judged them. A failure that an incomplete
-    /// report lacks may still be there.
-    pub fn is_complete(&self) -> bool {
-        let has_verdict = self.passed || !self.failures.is_empty();
-        has_verdict && self.scope().gaps.iter().all(|gap| gap.kind != GapKind::Unfinished)
-    }
-
     /// Stores a gap that the fields of the report do not show.
     pub(super) fn add_gap(&mut self, kind: GapKind, text: &str, remedy: &str) {
         self.facts.insert(kind.of(text, remedy).to_string(), Tally { runs: 1, total: 1, most: 1 });

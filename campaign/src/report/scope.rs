@@ -75,6 +75,13 @@ pub struct SweptShare {
 }
 
 impl Report {
+    /// True if its search has made all planned runs, and its checkers have judged them. A failure that an incomplete
+    /// report lacks may still be there.
+    pub fn is_complete(&self) -> bool {
+        let has_verdict = self.passed || !self.failures.is_empty();
+        has_verdict && self.scope().gaps.iter().all(|gap| gap.kind != GapKind::Unfinished)
+    }
+
     /// The scope of its verdict. That of state machines has only gaps.
     pub fn scope(&self) -> Scope {
         let mut scope = Scope::of(self.kinds().map(|(kind, _)| kind));
@@ -130,6 +137,16 @@ impl Scope {
             self.warnings.push(gap.text.clone());
             self.gaps.push(gap);
         }
+    }
+
+    /// The verdict of a test with this scope that has found no failure: `passed`, or `passed, but` with its largest gap.
+    pub fn pass(&self) -> String {
+        Gap::first_of(&self.gaps).map_or("passed".to_owned(), |gap| format!("passed, but {gap}"))
+    }
+
+    /// The texts of its [gaps](Scope::gaps).
+    pub fn reservations(&self) -> Vec<String> {
+        self.gaps.iter().map(|gap| gap.text.clone()).collect()
     }
 
     /// True if it says nothing.
