@@ -55,7 +55,7 @@ fn a_campaign_that_compares_nothing_fails_unless_it_has_no_data() {
     assert!(scope.warnings[0].starts_with("no data are compared"), "{scope}");
     let report =
         service_with("plain none", "clients.flow.buy = ['POST /nothing']\nchecks.stores = []")
-            .report(1);
+            .swept();
     assert_eq!(report.verdict().to_string(), "shop: passed\n");
 }
 
@@ -159,18 +159,18 @@ fn an_attachment_lies_beside_its_recording_or_in_its_archive() {
 #[test]
 #[ignore = "slow"]
 fn one_key_for_all_calls_is_a_gap_whose_name_lacks_the_token() {
-    let verdict = |flaw| {
+    let gaps = |flaw| {
         let project = service_with(
             flaw,
             "env_file = 'env'\nclients.flow.buy = ['POST /hook', 'POST /orders']",
         );
-        project.with("env", "TOKEN=OnlyLettersInIt").report(1).verdict().to_string()
+        let report = project.with("env", "TOKEN=OnlyLettersInIt").report(1);
+        assert!(report.passed, "{report}");
+        report.scope().reservations()
     };
-    assert_eq!(
-        verdict("plain one-key"),
-        "shop: passed, but the comparison lacks POST pay.test/hooks/*\n"
-    );
-    assert_eq!(verdict("plain none"), "shop: passed\n");
+    let unswept = "only random faults have hit the flows";
+    assert_eq!(gaps("plain one-key"), [unswept, "the comparison lacks POST pay.test/hooks/*"]);
+    assert_eq!(gaps("plain none"), [unswept]);
 }
 
 #[test]

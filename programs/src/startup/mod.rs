@@ -153,7 +153,7 @@ impl Startup {
 
     /// Makes the node ready.
     pub(crate) fn finish(&mut self) {
-        *self = Startup::default();
+        *self = Startup { has_readiness: self.has_readiness, ..Startup::default() };
     }
 
     /// Notes that the program has ended for good, and so opens no port.
