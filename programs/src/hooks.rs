@@ -151,7 +151,7 @@ where
     fn await_programs(
         &self,
         world: &World<'_, Self>,
-    ) -> Result<Option<Time>, (&'static str, Violation)> {
-        self.await_ending_nodes(world).map_err(|violation| (must_end::IN_TIME, violation))
+    ) -> Result<Option<Time>, (&'static str, Box<Violation>)> {
+        self.await_ending_nodes(world).map_err(|violation| (must_end::IN_TIME, violation.into()))
     }
 }

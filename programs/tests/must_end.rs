@@ -42,7 +42,13 @@ fn no_fault_kills_it_or_keeps_it_down() {
         work();
         0
     });
-    let server = |_| Executable::from_fn(|| (0..).for_each(|_: u64| sleep(1_000)));
+    let server = |_| {
+        Executable::from_fn(|| {
+            loop {
+                sleep(1_000);
+            }
+        })
+    };
     let programs = programs.beside("server", 2, server).core(2).end_early();
     let runs = each_seed(&programs, 120, |world, seed| {
         let outcome = world.search(seed);

@@ -146,7 +146,7 @@ impl<S: Scenario> Run<'_, '_, S> {
             }
             Err((property, violation)) => {
                 if !world.cluster.beyond && world.scenario.recoverable(world) {
-                    world.fail(property, violation);
+                    world.fail(property, *violation);
                 }
                 world.failure.is_some()
             }

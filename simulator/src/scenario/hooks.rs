@@ -174,7 +174,7 @@ pub trait Hooks<S: Scenario>: AnyHooks {
     fn await_programs(
         &self,
         _world: &World<'_, S>,
-    ) -> Result<Option<Time>, (&'static str, Violation)> {
+    ) -> Result<Option<Time>, (&'static str, Box<Violation>)> {
         Ok(None)
     }
 }
