@@ -25,6 +25,7 @@ pub(crate) struct Common {
     pub(crate) crash_model: CrashModel,
     pub(crate) limits: NodeLimits,
     pub(crate) idle_timeout: Option<Duration>,
+    pub(crate) longest_stall: Option<Duration>,
     /// The folders whose files may be damaged, each with its node.
     pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,

@@ -66,6 +66,7 @@ mod programs;
 mod published;
 mod running;
 mod scenario;
+mod stalls;
 mod startup;
 mod stop;
 mod strategy;

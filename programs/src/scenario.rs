@@ -207,6 +207,7 @@ where
         ];
         Limits {
             holds,
+            longest_hold: self.servers.common.longest_stall.unwrap_or(Duration::MAX),
             helpers: program.is_none().into(),
             until: self.setup.settings.storm + Scenario::warm_up(self),
         }

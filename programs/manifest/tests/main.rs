@@ -60,6 +60,7 @@ mod spellings;
 mod starts;
 mod steps;
 mod summaries;
+mod threads;
 mod time;
 mod uptime;
 mod users;

@@ -275,7 +275,9 @@ where
             reorderings: REORDERINGS.map(position_of).into(),
             delays: [Family::LATE_WAKE, Family::SLOW_SYNC].map(position_of).into(),
             stops: vec![position_of(Family::GRACEFUL_STOP)],
-            longest_stall: stalls.then_some(LONGEST_STALL),
+            longest_stall: stalls.then(|| {
+                LONGEST_STALL.min(self.servers.common.longest_stall.unwrap_or(Duration::MAX))
+            }),
             is_self_contained: self.last.iter().any(|it| it.workload.is_self_contained()),
             redundant_clients: needed.map_or(0..0, |it| it..clients),
             procedures: self.driver.iter().flat_map(|it| it.procedures()).map(name).collect(),

@@ -78,9 +78,10 @@ impl Places {
     ) -> Option<[u64; 4]> {
         match self.at_arrival {
             Some((family, parameter)) if family.row().point.shares_family(point) => {
-                self.fire(self.cause, &parameter.map_or(*point, |it| point.aimed_with(it)), env)
+                let point = self.bounded(point, env)?;
+                self.fire(self.cause, &parameter.map_or(point, |it| point.aimed_with(it)), env)
             }
-            _ => env.fires(point),
+            _ => self.fires(point, env),
         }
     }
 }

@@ -41,6 +41,7 @@ pub(crate) use self::steps::{calls_on_files, tracker};
 use self::syncs::{Call, Syncs, is_constant};
 use crate::output::{without_colours, without_flood};
 use crate::running::Running;
+use crate::stalls::bounded;
 use crate::wiretap::Tap;
 
 /// An executable that has made no more system calls than this starts quickly.
@@ -82,6 +83,8 @@ pub(crate) struct Places {
     /// If a witness leaves a list here, it gets the steps of the next input.
     pub(crate) noted: std::cell::Cell<Option<Vec<NotedStep>>>,
     pub(crate) tap: Tap,
+    /// The bound of the stalls that a search chooses.
+    pub(crate) longest_stall: Option<Duration>,
 }
 
 /// A fault at one of the actions of an input.
@@ -161,6 +164,25 @@ impl Places {
         self.families.has(family) && sites.allows_on(node, family.row().point)
     }
 
+    /// The point whose stalls keep their bound. `None` if it has no such stall.
+    fn bounded<M: Machine>(&self, point: &Point, env: &mut Env<'_, M>) -> Option<Point> {
+        self.longest_stall.map_or(Some(*point), |longest| bounded(point, longest, env.sites()?))
+    }
+
+    /// Asks for a fault at which the search does not aim.
+    #[inline]
+    pub(crate) fn fires<M: Machine>(
+        &self,
+        point: &Point,
+        env: &mut Env<'_, M>,
+    ) -> Option<[u64; 4]> {
+        if self.longest_stall.is_none() {
+            return env.fires(point);
+        }
+        let point = self.bounded(point, env)?;
+        env.fires(&point)
+    }
+
     /// Decides the faults of the call that waits for that. Returns false if there is none.
     #[inline]
     pub(crate) fn decide_call<M: Machine>(
@@ -169,7 +191,7 @@ impl Places {
         env: &mut Env<'_, M>,
     ) -> bool {
         if !self.is_active() {
-            return kernel.decide_call(&mut |point| env.fires(point));
+            return kernel.decide_call(&mut |point| self.fires(point, env));
         }
         let file = kernel.undecided_file();
         kernel.decide_call(&mut |point| self.decide(point, file.as_deref(), env))
@@ -183,8 +205,9 @@ impl Places {
         env: &mut Env<'_, M>,
     ) -> Option<[u64; 4]> {
         if !self.is_active() {
-            return env.fires(point);
+            return self.fires(point, env);
         }
+        let point = &self.bounded(point, env)?;
         let chosen = self.choose_call((env.node(), point), file, env.sites()?);
         let place = chosen.map(|(place, _)| place);
         // These seeds crash a cheap node again and again instead.

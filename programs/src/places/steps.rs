@@ -24,8 +24,8 @@ use crate::wiretap::Heard;
 
 /// The steps within this time after a restart have keys of their own, since the node then recovers.
 const RECOVERY: Duration = Duration::from_secs(1);
-/// The milliseconds for which a sync holds its thread: the most that its fault allows.
-const SYNC_HOLD: u64 = 100;
+/// The time for which a sync holds its thread: the most that its fault allows.
+const SYNC_HOLD: Duration = Duration::from_millis(100);
 /// The seconds for which a provider holds its answer: the most that its fault allows.
 const LATEST_ANSWER: u64 = 120;
 
@@ -230,7 +230,9 @@ impl Places {
             (Family::LATE_ANSWER, _) => (Way::Error, point.aimed_with(LATEST_ANSWER)),
             (_, Class::Error) => (Way::Error, *point),
             (Family::SLOW_SYNC, _) => {
-                (Way::Hold(Duration::from_millis(SYNC_HOLD)), point.aimed_with(SYNC_HOLD))
+                let lasts =
+                    SYNC_HOLD.min(self.longest_stall.unwrap_or(SYNC_HOLD)).as_millis() as u64;
+                (Way::Hold(Duration::from_millis(lasts)), point.aimed_with(lasts))
             }
             _ => return None,
         };

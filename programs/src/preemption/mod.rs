@@ -45,10 +45,19 @@ pub(crate) fn place_of(name: &str) -> Option<u64> {
 pub(crate) struct Limits {
     /// Seeds may hold its threads at calls, and at instructions.
     pub(crate) holds: [bool; 2],
+    /// The longest hold that a search may choose. [`Duration::MAX`] if the scenario has no bound.
+    pub(crate) longest_hold: Duration,
     /// The true time at which the fault phase ends.
     pub(crate) until: Duration,
     /// Number of its threads that belong to the simulation.
     pub(crate) helpers: usize,
+}
+
+impl Limits {
+    /// True if a search may hold threads at calls (0) or at instructions (1).
+    fn may_hold(&self, kind: usize) -> bool {
+        self.holds[kind] && self.longest_hold.as_millis() > 0
+    }
 }
 
 /// A place with the number of its earlier passes, and the milliseconds of a hold there.
@@ -101,7 +110,8 @@ impl Preemptor {
                 (None, Some(seed)) => self.drawn(seed, sites),
                 (None, None) => Plan { rules: self.scheduled(sites), ..self.listed(sites, named) },
             };
-            let mut plan = Plan { helpers: self.limits.helpers, ..plan };
+            let longest_hold = Some(self.limits.longest_hold).filter(|it| *it < Duration::MAX);
+            let mut plan = Plan { helpers: self.limits.helpers, longest_hold, ..plan };
             plan.listed.extend(named);
             let is_random = plan.at_calls.or(plan.in_code).is_some() || !plan.rules.is_empty();
             let is_empty = plan.listed.is_empty() && !is_random && !plan.notes_callers;
@@ -125,7 +135,7 @@ impl Preemptor {
         }
         let passed = kernel.end_preemptions(sites.passes(self.node));
         for (kind, passes) in passed.into_iter().enumerate().filter(|(_, passes)| *passes > 0) {
-            let families = FAMILIES[kind].iter().take(1 + usize::from(self.limits.holds[kind]));
+            let families = FAMILIES[kind].iter().take(1 + usize::from(self.limits.may_hold(kind)));
             families.for_each(|family| _ = sites.count(family, passes));
         }
     }
@@ -163,13 +173,13 @@ impl Preemptor {
             Some(Way::HoldBefore { call, nth }) => (0, (PreemptionPoint::before(call.into()), nth)),
             _ => (0, (PreemptionPoint::before(0), u32::MAX)),
         };
-        let lasts = fault.map_or(0, |it| it.lasts.as_millis() as u64);
-        self.limits.holds[kind].then_some((pass, Some(lasts)))
+        let lasts = fault.map_or(0, |it| it.lasts.min(self.limits.longest_hold).as_millis() as u64);
+        self.limits.may_hold(kind).then_some((pass, Some(lasts)))
     }
 
     fn listed(&self, sites: &mut Sites, named: Option<Hold>) -> Plan {
         let notes_callers = tracker(sites).is_some_and(|it| it.lists_code())
-            && self.limits.holds[1]
+            && self.limits.may_hold(1)
             && sites.allows_on(self.node, HOLD_IN_CODE.point());
         let parsed = sites
             .listed(self.node)
@@ -197,7 +207,8 @@ impl Preemptor {
 
     /// The holds that the schedule of the run has for this node.
     fn scheduled(&self, sites: &mut Sites) -> Vec<Rule> {
-        let is_allowed = self.limits.holds[0] && sites.allows_on(self.node, HOLD_AT_CALL.point());
+        let is_allowed =
+            self.limits.may_hold(0) && sites.allows_on(self.node, HOLD_AT_CALL.point());
         let may_stall = sites.allows_on(self.node, SLOW_SYNC.point());
         let Some(aims) = sites.aims().filter(|_| is_allowed) else { return Vec::new() };
         let rng = &mut Rng::new(aims.seed, "holds", self.node.0.into());
@@ -216,7 +227,7 @@ impl Preemptor {
     /// Some seeds that try places hold threads at some of their callers.
     fn aimed(&self, seed: u64, places: PlacePlan, sites: &Sites) -> Plan {
         let is_active =
-            places.holds_threads && self.limits.holds[0] && sites.allows(HOLD_AT_CALL.point());
+            places.holds_threads && self.limits.may_hold(0) && sites.allows(HOLD_AT_CALL.point());
         let rng = &mut Rng::new(seed, "callers", self.node.0.into());
         let odds = Odds {
             seed: rng.next_u64(),
@@ -235,7 +246,7 @@ impl Preemptor {
             let insists = kind == 0 && sites.focuses_on(HOLD_AT_CALL.point());
             let is_active = rng.below(4) < [2, 3][kind] || insists;
             let prefers_holds = rng.below(2) == 0 || insists;
-            let holds = match (gives_way, holds && self.limits.holds[kind]) {
+            let holds = match (gives_way, holds && self.limits.may_hold(kind)) {
                 (false, false) => return None,
                 (false, true) => 10,
                 (true, holds) => 7 * u32::from(holds && prefers_holds),

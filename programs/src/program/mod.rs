@@ -220,6 +220,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     /// If it `is_tapped`, its connections are followed in each run.
     pub(crate) fn with_places(self, mut places: Places, is_tapped: bool) -> Self {
         places.tap.is_always_on = is_tapped;
+        places.longest_stall = self.boot.common.longest_stall;
         Program { places, ..self }
     }
 

@@ -116,7 +116,7 @@ where
             }
             Input::Timer(Wake) => {
                 self.armed = None;
-                kernel.decide_wake("timer", &mut |point| env.fires(point));
+                kernel.decide_wake("timer", &mut |point| self.places.fires(point, env));
                 Ok(())
             }
             Input::Message { from, message } if message.is_letter() => {

@@ -51,6 +51,9 @@ pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
         set(it.one_of(&models)?, Simulated::crash_model)
     }),
     ("grace_period", |it, _| set(it.duration(TIMES)?, Simulated::grace_period)),
+    ("longest_stall", |it, _| {
+        set(it.duration(Duration::ZERO..=*TIMES.end())?, Simulated::longest_stall)
+    }),
     ("idle_timeout", |it, _| set(it.duration(LONG_TIMES)?, Simulated::idle_timeout)),
     ("ports", |it, _| set(ports(it)?, |programs: Simulated, ports| programs.ports(&ports))),
     ("places", |it, _| set(it.boolean()?, Simulated::places)),

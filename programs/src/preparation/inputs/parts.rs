@@ -37,6 +37,7 @@ pub(super) fn surroundings(stage: &Stage<'_>) -> Key {
         limits,
         // These concern faults, texts for people, or functions.
         idle_timeout: _,
+        longest_stall: _,
         damaged: _,
         classifiers: _,
         shows_calls: _,

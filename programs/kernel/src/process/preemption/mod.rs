@@ -4,6 +4,7 @@
 //! its passes of each place from the creation of its second thread, so a place and a number identify a preemption.
 //! Until then, the calls of its only thread are places of their own.
 
+mod budget;
 mod draws;
 
 use std::collections::BTreeMap;
@@ -16,6 +17,7 @@ use std::time::Duration;
 use stormglass_machine::Time;
 use stormglass_machine::internal::mix;
 
+use self::budget::Budgets;
 use self::draws::Pass;
 pub use self::draws::{Odds, Rule};
 use crate::internal::Reason;
@@ -116,6 +118,8 @@ pub struct Plan {
     pub in_code: Option<Odds>,
     /// Further holds of a search. The first rule that draws a hold applies.
     pub rules: Vec<Rule>,
+    /// The longest hold that a search may draw, if the scenario has a bound. Successive holds of a thread share it.
+    pub longest_hold: Option<Duration>,
     /// Number of threads that belong to the simulation, and not to the program.
     pub helpers: usize,
     /// `None` if no thread is preempted at an instruction.
@@ -168,6 +172,7 @@ pub(crate) struct Preemptions {
     until: Time,
     count: u32,
     held: Duration,
+    budgets: Budgets,
     yields: u32,
     /// The earliest time of the next hold [by its caller](Rule::ByCaller).
     rests_until: Time,
@@ -299,10 +304,26 @@ impl Kernel {
         }
         let hold = match if is_code { plan.in_code } else { plan.at_calls } {
             Some(odds) => self.draw(odds, place, nth)?,
-            None if plan.rules.is_empty() => *plan.listed.get(&(place, nth))?,
+            None if plan.rules.is_empty() => {
+                return Some(Preemption {
+                    thread,
+                    place,
+                    nth,
+                    hold: *plan.listed.get(&(place, nth))?,
+                });
+            }
             None => Some(self.draw_by_rules(Pass { thread, place, nth, caller })?),
         };
-        Some(Preemption { thread, place, nth, hold })
+        self.within_budget(Preemption { thread, place, nth, hold })
+    }
+
+    /// Fits a drawn hold into the [longest hold](Plan::longest_hold). `None` if its thread has been held enough.
+    fn within_budget(&mut self, drawn: Preemption) -> Option<Preemption> {
+        let longest = self.preemptions.plan.as_ref()?.longest_hold;
+        let Some((milliseconds, longest)) = drawn.hold.zip(longest) else { return Some(drawn) };
+        let now = self.time();
+        let hold = self.preemptions.budgets.take((drawn.thread, now), milliseconds, longest)?;
+        Some(Preemption { hold: Some(hold), ..drawn })
     }
 
     /// True if no further pass of an instruction is preempted. The caller must then remove its breakpoint.
