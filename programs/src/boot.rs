@@ -26,6 +26,7 @@ pub(crate) struct Common {
     pub(crate) limits: NodeLimits,
     pub(crate) idle_timeout: Option<Duration>,
     pub(crate) longest_stall: Option<Duration>,
+    pub(crate) has_loopback_faults: bool,
     /// The folders whose files may be damaged, each with its node.
     pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,
@@ -109,6 +110,7 @@ impl Boot {
             .with_classifiers(self.common.classifiers.clone())
             .with_faults(self.families)
             .with_idle_timeout(self.common.idle_timeout)
+            .with_loopback_faults(self.common.has_loopback_faults)
             .with_crash_model(self.common.crash_model)
             .with_names(self.names.hosts.clone())
             .with_zone(self.names.zone.clone())

@@ -29,9 +29,10 @@ where
             if limits.is_some_and(|limits| *limits.of(node.id) == Faults::NONE) {
                 let text = format!("no crash, pause or partition may hit {group}");
                 counters.raise(GapKind::Unfaulted.of(&text, ""));
-            } else if kernel.has_inner_traffic() {
+            } else if kernel.has_unfaulted_loopback() {
                 let text = format!("no fault can reach the TCP connections within {group}");
-                counters.raise(GapKind::Unfaulted.of(&text, "run their ends on different nodes"));
+                let remedy = "set `faults.loopback = true`, or run their ends on different nodes";
+                counters.raise(GapKind::Unfaulted.of(&text, remedy));
             }
             for call in kernel.unsimulated_calls() {
                 let text = format!("{group} has got an error for {call}, which is not simulated");

@@ -444,6 +444,14 @@ where
         self
     }
 
+    /// If true, faults also split and delay the data of connections within a node, as far as Linux can on one computer.
+    /// The first 4 KiB of a write stay together, and a fault delays data by at most 5 ms. The default is false.
+    #[must_use]
+    pub fn loopback(mut self, on: bool) -> Self {
+        self.servers.common.has_loopback_faults = on;
+        self.changed()
+    }
+
     /// Sets the guarantees of the file system in a power failure. The default is [`CrashModel::Ext4`].
     #[must_use]
     pub fn crash_model(mut self, model: CrashModel) -> Self {

@@ -30,7 +30,7 @@ async fn drain(stream: io::Result<TcpStream>) -> io::Result<()> {
 
 /// The story of the first failure with only this family, shrunk to one deviation.
 #[track_caller]
-fn story<const N: usize>(family: FaultFamily<N>, programs: Programs) -> String {
+pub(crate) fn story<const N: usize>(family: FaultFamily<N>, programs: Programs) -> String {
     let out = Path::new(env!("CARGO_TARGET_TMPDIR")).join(test_name().replace(':', "-"));
     let options = Options { out, fail_fast: true, ..Options::new(0..200) };
     let programs = programs.settings(settings(Faults::NONE)).switch(family.on());

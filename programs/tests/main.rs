@@ -20,6 +20,7 @@ mod last;
 mod learning;
 mod limits;
 mod lockstep;
+mod loopback;
 mod must_end;
 mod needs;
 mod panics;

@@ -100,6 +100,11 @@ impl Call<'_> {
                 self.kernel.threads.is_held = true;
                 return Outcome::Waits;
             }
+            Err(Stop::Pauses(time)) => {
+                self.suspend(name);
+                self.kernel.wait_for(self.thread, Reason::Sleep, Some(self.kernel.time() + time));
+                return Outcome::Waits;
+            }
             Err(Stop::Wait(_)) => self.done_or_interrupted(),
         };
         if value == negated(Errno::EPIPE) && self.signals_broken_pipe(name) {

@@ -8,16 +8,19 @@ use std::time::Duration;
 use stormglass_machine::FaultFamily;
 use stormglass_machine::internal::{Numbers, without_numbers};
 
+use super::io::{Buffers, CHUNK};
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::{Object, ObjectId};
 use crate::disk::syncs::Target;
 use crate::disk::write_back::Fires;
 use crate::faults::FAILING_SYNC;
+use crate::faults::loopback::UNDIVIDED;
 use crate::faults::row::Effect;
 use crate::faults::subjects::Subject;
 use crate::files::{FileId, Handle, S_IFREG};
 use crate::internal::{Family, Reason};
 use crate::network::kinds::names_of;
+use crate::network::loopback::LoopbackWrite;
 use crate::process::threads::{Answer, Thread};
 use crate::processor::EPOLL_WAIT;
 use crate::{DiskCall, Errno, Kernel, ThreadId};
@@ -28,6 +31,15 @@ pub(super) const HOSTS: &[u8] = b"/etc/hosts";
 /// [`FAILING_SYNC`] for a write with `O_DSYNC`, which is counted apart.
 const FAILING_SYNCHRONOUS_WRITE: FaultFamily =
     FAILING_SYNC.described_as("in a write, a sync fails");
+
+/// The families that a write within a node may meet.
+const OF_LOOPBACK: &[Family] = &[
+    Family::SPLIT_SEGMENT,
+    Family::SHORT_READ,
+    Family::SLOW_SEGMENT,
+    Family::SMALL_BUFFERS,
+    Family::SHORT_WRITE,
+];
 
 /// The families that a call may meet. If several would fail it, the first one does.
 #[derive(Clone, Copy)]
@@ -45,6 +57,7 @@ pub(super) enum About {
     Port(u16),
     Sync(Target),
     SynchronousWrite,
+    Loopback(LoopbackWrite),
 }
 
 impl Call<'_> {
@@ -97,9 +110,47 @@ impl Call<'_> {
         let Answer::Short(percent) = self.ask(&[Family::SHORT_WRITE], About::Socket(id))? else {
             return Ok(length);
         };
+        Ok(least.max(self.shorten_write(id, length, percent)))
+    }
+
+    /// The number of bytes that remain of a write that is short by so many percent.
+    fn shorten_write(&mut self, id: ObjectId, length: usize, percent: u8) -> usize {
         // The buffer was full and has room again, which is an edge for epoll.
         self.kernel.changed(id);
-        Ok(least.max(length * usize::from(100 - percent) / 100))
+        length * usize::from(100 - percent) / 100
+    }
+
+    /// Carries out the faults of a write within the node. Returns the number of bytes that the call is to write.
+    #[cold]
+    pub(super) fn meet_loopback_faults(
+        &mut self,
+        descriptor: i32,
+        buffers: Buffers,
+        waits: bool,
+    ) -> Done<usize> {
+        let (id, length) = (self.kernel.descriptors.find(descriptor)?, buffers.length);
+        let write = LoopbackWrite { id, length, waits };
+        if self.progress.done > 0 || !self.kernel.may_fault_loopback(write) {
+            return Ok(length);
+        }
+        match self.ask(OF_LOOPBACK, About::Loopback(write))? {
+            Answer::Short(percent) => Ok(UNDIVIDED.max(self.shorten_write(id, length, percent))),
+            Answer::Pauses { after, microseconds } => {
+                if after > 0 {
+                    let send = |kernel: &mut Kernel, bytes: &[u8]| kernel.write(descriptor, bytes);
+                    let first_part = (0, CHUNK.min(after as usize));
+                    // The ordinary write meets an error again, and handles it.
+                    let Ok(count) = self.gather(buffers, first_part, send) else {
+                        return Ok(length);
+                    };
+                    self.progress.done = count;
+                }
+                self.hold(descriptor)?;
+                self.progress.answer = Some(Answer::Proceeds);
+                Err(Stop::Pauses(Duration::from_micros(microseconds.into())))
+            }
+            _ => Ok(length),
+        }
     }
 
     /// Fails an accept, if such a fault occurs.
@@ -130,6 +181,11 @@ impl Kernel {
     #[inline]
     pub fn decide_call(&mut self, fires: &mut Fires<'_>) -> bool {
         match self.asking.take() {
+            Some((thread, Question { about: About::Loopback(write), .. })) => {
+                let answer = self.decide_loopback(write, fires);
+                self.give_answer(thread, answer);
+                self.threads.continue_first(thread);
+            }
             Some((thread, question)) => self.answer(thread, question, fires),
             None if self.answer_query(fires) => {}
             None => return self.decide_queued_call(|point| fires(point).is_some()),
@@ -168,10 +224,7 @@ impl Kernel {
         if let Some(Answer::Fails(Errno::EIO)) = answer {
             self.note_disk_error(Errno::EIO);
         }
-        if let Some(progress) = &mut self.threads[thread].progress {
-            progress.answer = Some(answer.unwrap_or(Answer::Proceeds));
-        }
-        self.threads.is_held = false;
+        self.give_answer(thread, answer.unwrap_or(Answer::Proceeds));
         let is_sync = matches!(about, About::Sync(_) | About::SynchronousWrite);
         // A sync fails at once, or that of another thread would get its error.
         let Some(delay) = delay.filter(|_| !(is_sync && sync_fails)) else {
@@ -182,6 +235,14 @@ impl Kernel {
         }
         let reason = if is_sync { Reason::Disk(DiskCall::Sync) } else { Reason::Sleep };
         self.wait_for(thread, reason, Some(self.time() + delay));
+    }
+
+    /// Keeps an answer for the next attempt of a thread's call, and lets threads run again.
+    fn give_answer(&mut self, thread: ThreadId, answer: Answer) {
+        if let Some(progress) = &mut self.threads[thread].progress {
+            progress.answer = Some(answer);
+        }
+        self.threads.is_held = false;
     }
 
     /// The subject under whose name the faults of a question are counted.
@@ -195,7 +256,7 @@ impl Kernel {
             }
             About::Socket(id) => Some(self.subject(self.service_of(id))),
             About::Port(port) => Some(self.subject(names_of(port).plane)),
-            About::Nothing | About::Sync(_) | About::SynchronousWrite => None,
+            About::Nothing | About::Sync(_) | About::SynchronousWrite | About::Loopback(_) => None,
         }
     }
 

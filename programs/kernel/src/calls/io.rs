@@ -281,6 +281,9 @@ pub(super) fn write_from(
     let waits = waits && !call.has_timed_out() && !open.is_nonblocking;
     // A counter takes one value of a longer buffer.
     let is_counter = matches!(open.object, Object::Counter(_));
+    if call.kernel.network.has_loopback_faults && call.is_first() {
+        buffers.length = call.meet_loopback_faults(descriptor, buffers, waits)?;
+    }
     if !waits && call.is_first() {
         buffers.length = call.meet_short_write(descriptor, buffers.length)?;
     }

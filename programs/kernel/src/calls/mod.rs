@@ -81,6 +81,8 @@ pub(crate) enum Stop {
     Wait(Reason),
     /// Waits for a decision on its faults.
     Asks(faults::Question),
+    /// Stands still for a time, as if it had lost the processor. That is no wait: no signal or timeout ends the call.
+    Pauses(Duration),
     Other(Outcome),
 }
 

@@ -145,7 +145,7 @@ impl Kernel {
         if let Some((id, bytes)) = late
             && let Some(Object::Stream(stream)) = self.descriptors.object_mut(id)
         {
-            stream.input.late = Some((due, bytes));
+            stream.input.late = Some((due, vec![bytes]));
             self.arm(id);
         }
     }

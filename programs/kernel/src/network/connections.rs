@@ -142,27 +142,20 @@ impl Kernel {
         Ok(count)
     }
 
-    /// True if a program has written to a TCP connection within the node since the warm-up. No fault reaches such data.
-    #[doc(hidden)]
-    pub fn has_inner_traffic(&self) -> bool {
-        self.network.has_inner_traffic
-    }
-
     /// Sends bytes, in the segment of this step if there is one.
     pub(super) fn send_data(&mut self, id: ObjectId, bytes: &[u8]) {
-        let (step, place, now) = (self.step, self.actions.len(), self.network.now);
+        let (step, now) = (self.step, self.network.now);
         let stream = self.stream(id);
         let (names, unsent, connection) = (stream.names, stream.output.unsent, stream.connection);
-        let is_internal = stream.is_internal();
-        if is_internal && stream.is_of_program && !self.write_back.time.is_warming_up {
-            self.network.has_inner_traffic = true;
+        if stream.is_internal() {
+            return self.send_within_node(id, bytes);
         }
-        let kind = if is_internal { names.to.data } else { self.name_data(id, bytes) };
+        let kind = self.name_data(id, bytes);
         if let Some((written, unsent)) = unsent
             && written == step
             && let Some(Action::Send { packet, .. }) = self.actions.get_mut(unsent)
             && let Segment::Data { connection: owner, bytes: segment, .. } = &mut packet.segment
-            // A packet to this node is no action, and its place is that of the next one.
+            // A packet that was never sent is no action, and its place is that of the next one.
             && *owner == connection
         {
             segment.extend_from_slice(bytes);
@@ -171,13 +164,20 @@ impl Kernel {
             }
             return self.stream(id).note_write(now, false);
         }
+        let (nth, bytes) = self.begin_segment(id, bytes);
+        self.send_on(id, Content::Segment(Segment::Data { connection, nth, bytes }), kind);
+    }
+
+    /// Returns the number of a socket's next segment, and a copy of its bytes.
+    #[inline(always)]
+    pub(super) fn begin_segment(&mut self, id: ObjectId, bytes: &[u8]) -> (u32, Vec<u8>) {
+        let (step, place, now) = (self.step, self.actions.len(), self.network.now);
         let stream = self.stream(id);
         let nth = stream.output.next;
         stream.output.next += 1;
         stream.note_write(now, stream.output.unsent.is_none_or(|(written, _)| written != step));
         stream.output.unsent = Some((step, place));
-        let bytes = stream.input.buffer.recycle_for(bytes);
-        self.send_on(id, Content::Segment(Segment::Data { connection, nth, bytes }), kind);
+        (nth, stream.input.buffer.recycle_for(bytes))
     }
 
     pub(super) fn shut_down_stream(
@@ -261,6 +261,10 @@ impl Kernel {
     pub(super) fn break_stream(&mut self, id: ObjectId, error: Option<Errno>) {
         let stream = self.stream(id);
         let (route, is_unknown) = (stream.route(), stream.phase == Phase::Accepting);
+        if stream.is_internal() {
+            // No packet of loopback overtakes another.
+            stream.receive_all_late();
+        }
         stream.error = error.or(stream.error_of_reset());
         stream.phase = Phase::Broken;
         self.network.connections.remove(&route.key());

@@ -12,6 +12,7 @@ pub(crate) mod kinds;
 pub(crate) mod listeners;
 pub(crate) mod listing;
 pub(crate) mod local;
+pub(crate) mod loopback;
 mod moves;
 pub(crate) mod options;
 mod outside;
@@ -66,8 +67,10 @@ pub(crate) struct Network {
     answered: Option<u32>,
     /// The time without packets after which the network may drop a connection.
     idle_timeout: Option<Duration>,
-    /// See [`Kernel::has_inner_traffic`](crate::Kernel::has_inner_traffic).
+    /// A TCP connection of a program within the node has carried data since the warm-up.
     has_inner_traffic: bool,
+    /// Faults may split and delay the data of connections within the node.
+    pub(crate) has_loopback_faults: bool,
 }
 
 impl Network {
@@ -89,6 +92,7 @@ impl Network {
             answered: None,
             idle_timeout: None,
             has_inner_traffic: false,
+            has_loopback_faults: false,
         }
     }
 
@@ -101,6 +105,7 @@ impl Network {
             time_wait: self.time_wait.clone(),
             idle_timeout: self.idle_timeout,
             has_inner_traffic: self.has_inner_traffic,
+            has_loopback_faults: self.has_loopback_faults,
             ..Network::new()
         }
     }

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
+use std::time::Duration;
 
 use stormglass_decoders::protocols::Dialogue;
 use stormglass_machine::Time;
 
 use super::address::Route;
 use super::kinds::{Names, names_of};
+use super::loopback::Division;
 use super::options::TCP_BUFFER;
 use super::timers::Timers;
 use super::urgent::Urgent;
@@ -19,6 +21,8 @@ use crate::{Errno, Result};
 const GROWN_AFTER: u64 = 256 * 1024;
 /// Number of unacknowledged bytes that the smallest send buffer of Linux takes.
 const ALWAYS_TAKEN: u64 = 2048;
+/// The time between two late parts of a segment. Each part needs a step of its own.
+pub(super) const PART_INTERVAL: Duration = Duration::from_micros(10);
 
 /// A TCP socket.
 pub(crate) struct Stream {
@@ -66,8 +70,9 @@ pub(super) struct Input {
     next: u32,
     /// Segments that came before earlier ones. `None` is the end.
     early: BTreeMap<u32, Option<Vec<u8>>>,
-    /// The end of the last segment, with the time at which it arrives. Later segments wait for it.
-    pub(super) late: Option<(Time, Vec<u8>)>,
+    /// The missing parts of the last segment, the last part first, with the time at which the next one arrives. Later
+    /// segments wait for them.
+    pub(super) late: Option<(Time, Vec<Vec<u8>>)>,
     pub(super) buffer: Buffer,
     /// The size to which a fault has shrunk the receive buffer.
     pub(super) small: Option<u32>,
@@ -107,6 +112,8 @@ pub(super) struct Output {
     pub(super) has_ended_first: bool,
     /// The last segment, as long as it can take more: step and place among the actions.
     pub(super) unsent: Option<(u64, usize)>,
+    /// The fault of the next segment to this node.
+    pub(super) division: Option<Division>,
 }
 
 impl Stream {
@@ -217,16 +224,30 @@ impl Stream {
         self.input.next
     }
 
-    /// Takes the late end of a segment, if its time has come. False otherwise.
+    /// Takes the next late part of a segment, if its time has come. False otherwise.
     pub(super) fn receive_late(&mut self, now: Time) -> bool {
-        let Some((_, bytes)) = self.input.late.take_if(|(due, _)| *due <= now) else {
+        let Some((_, mut parts)) = self.input.late.take_if(|(due, _)| *due <= now) else {
             return false;
         };
-        self.append(bytes);
-        if let Some(next) = self.input.early.remove(&self.input.next) {
+        self.append(parts.pop().expect("a late segment has a part"));
+        if !parts.is_empty() {
+            self.input.late = Some((now + PART_INTERVAL, parts));
+        } else if let Some(next) = self.input.early.remove(&self.input.next) {
             self.advance(next);
         }
         true
+    }
+
+    /// Takes all late parts at once, and the segments that have waited for them.
+    pub(super) fn receive_all_late(&mut self) {
+        while let Some((due, _)) = self.input.late {
+            self.receive_late(due);
+        }
+    }
+
+    /// True if no data has passed in either direction.
+    pub(super) fn is_unused(&self) -> bool {
+        self.output.written == 0 && self.input.read == 0 && self.unread() == 0
     }
 
     /// Takes the next segment, and those that have waited for it.

@@ -172,9 +172,9 @@ impl Stream {
         if self.phase == Phase::Connecting {
             return backoff;
         }
-        let runs = || self.is_connected() && !self.is_internal();
+        let probe = earlier(backoff, self.timers.next_keepalive()).filter(|_| !self.is_internal());
         let late = self.input.late.as_ref().map(|(due, _)| *due);
-        earlier(earlier(backoff, self.timers.next_keepalive()), late).filter(|_| runs())
+        earlier(probe, late).filter(|_| self.is_connected())
     }
 }
 

@@ -63,6 +63,11 @@ pub(crate) enum Answer {
     Short(u8),
     /// The value of a random choice.
     Chosen(u64),
+    /// A write stands still after so many of its bytes.
+    Pauses {
+        after: u32,
+        microseconds: u32,
+    },
 }
 
 #[derive(Default)]

@@ -55,6 +55,7 @@ pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
         set(it.duration(Duration::ZERO..=*TIMES.end())?, Simulated::longest_stall)
     }),
     ("idle_timeout", |it, _| set(it.duration(LONG_TIMES)?, Simulated::idle_timeout)),
+    ("loopback", |it, _| set(it.boolean()?, Simulated::loopback)),
     ("ports", |it, _| set(ports(it)?, |programs: Simulated, ports| programs.ports(&ports))),
     ("places", |it, _| set(it.boolean()?, Simulated::places)),
     ("domains", domains),

@@ -38,6 +38,7 @@ pub(super) fn surroundings(stage: &Stage<'_>) -> Key {
         // These concern faults, texts for people, or functions.
         idle_timeout: _,
         longest_stall: _,
+        has_loopback_faults: _,
         damaged: _,
         classifiers: _,
         shows_calls: _,
