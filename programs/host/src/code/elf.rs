@@ -69,6 +69,7 @@ pub(crate) struct Segment {
 /// A section header.
 pub(crate) struct Section {
     name: u32,
+    pub(crate) flags: u64,
     pub(crate) address: u64,
     pub(crate) offset: u64,
     pub(crate) size: u64,
@@ -153,9 +154,9 @@ impl Elf {
         let [size, count, names]: [u16; 3] = self.content.get(58)?;
         let table = Content::Bytes(self.content.read(table, u64::from(count) * u64::from(size))?);
         let header = |index: u16| {
-            let (name, _, [_, address, offset, size]): (u32, u32, [u64; 4]) =
+            let (name, _, [flags, address, offset, size]): (u32, u32, [u64; 4]) =
                 table.get(u64::from(index) * u64::from(size))?;
-            Some(Section { name, address, offset, size })
+            Some(Section { name, flags, address, offset, size })
         };
         let names = self.read(&header(names)?)?;
         let is_meant = |it: &Section| name_at(&names, it.name).is_some_and(fits);
@@ -261,6 +262,12 @@ impl Symbols {
         // Linkers leave long runs in order, which this sort uses.
         functions.sort_by_key(|(addresses, _)| addresses.start);
         functions
+    }
+
+    /// The symbols that the file does not import.
+    pub(crate) fn defined(&self) -> impl Iterator<Item = u32> {
+        let all = self.table.chunks_exact(24).map(<(u32, u16, u16, u64, u64)>::decode);
+        all.filter_map(|(name, _, section, ..)| (section != 0).then_some(name))
     }
 
     /// Position of the name of a symbol in the file.

@@ -1,19 +1,34 @@
-//! Finds the function and the line of an address in an executable.
+//! Finds the function and the line of an address in an executable or a library.
 
+use std::io::Read;
 use std::ops::Range;
 use std::path::Path;
 
 use addr2line::Context;
 use addr2line::gimli::{Dwarf, EndianSlice, LittleEndian, SectionId};
+use flate2::read::ZlibDecoder;
+use ruzstd::decoding::StreamingDecoder;
 
 use super::elf::{Content, Elf, Symbols};
+use super::go;
 use super::names::{Origin, name_of};
 
 type Lines = Context<EndianSlice<'static, LittleEndian>>;
 
+/// The flag of a compressed section, the size of its header, and the formats in that.
+const COMPRESSED: u64 = 0x800;
+const HEADER: usize = 24;
+const ZLIB: u32 = 1;
+const ZSTD: u32 = 2;
+/// The size of the header in a section `.zdebug_*`: `ZLIB`, and a length.
+const OLD_HEADER: usize = 12;
+/// Most bytes of an unpacked section.
+const LARGEST: u64 = 4 << 30;
+
 /// The symbols and the debug information of a file. The latter is never freed.
 pub struct Source {
-    symbols: Symbols,
+    elf: Elf,
+    symbols: Option<Symbols>,
     /// The addresses and symbols of the functions, in ascending order.
     functions: Vec<(Range<u64>, u32)>,
     lines: Option<Lines>,
@@ -26,24 +41,24 @@ pub struct Frame {
     pub function: String,
     /// Its address in the file.
     pub address: u64,
-    /// The file and the line, if there is uncompressed debug information.
+    /// The file and the line, if there is debug information or a table of Go.
     pub line: Option<(String, u32)>,
     origin: Origin,
 }
 
 impl Source {
-    /// Reads a file with a symbol table. `is_shared` is true if it also has the simulator.
+    /// Reads a file. `is_shared` is true if it also has the simulator.
     pub fn open(path: &Path, is_shared: bool) -> Option<Source> {
         let elf = Elf::parse(Content::open(path)?)?;
         let dwarf = Dwarf::load(|id| {
             let is_needed = !matches!(id, SectionId::DebugLoc | SectionId::DebugLocLists);
-            let section = elf.section(id.name().as_bytes()).filter(|_| is_needed);
-            let bytes = section.and_then(|section| elf.read(&section)).unwrap_or_default();
+            let bytes = is_needed.then(|| debug_section(&elf, id)).flatten().unwrap_or_default();
             Ok::<_, ()>(EndianSlice::new(&*bytes.leak(), LittleEndian))
         });
         let lines = dwarf.ok().and_then(|dwarf| Context::from_dwarf(dwarf).ok());
-        let symbols = elf.symbols()?;
-        Some(Source { functions: symbols.functions(), symbols, lines, is_shared })
+        let symbols = elf.symbols();
+        let functions = symbols.as_ref().map(Symbols::functions).unwrap_or_default();
+        Some(Source { elf, functions, symbols, lines, is_shared })
     }
 
     /// The innermost function of the program itself on a stack, or else that of a runtime.
@@ -79,12 +94,50 @@ impl Source {
             let symbol = next.function.as_ref().and_then(|name| name.raw_name().ok());
             frames.extend(symbol.map(|symbol| frame(&symbol, line)));
         }
-        if frames.is_empty() {
+        if frames.is_empty()
+            && let Some((function, file, line)) = go::line_at(&self.elf, address)
+        {
+            frames.push(frame(&function, Some((file, line))));
+        }
+        if let Some(symbols) = self.symbols.as_ref().filter(|_| frames.is_empty()) {
             let after = self.functions.partition_point(|(range, _)| range.start <= address);
             let function =
                 self.functions[..after].last().filter(|(range, _)| range.contains(&address));
-            frames.extend(function.map(|(_, symbol)| frame(&self.symbols.name(*symbol), None)));
+            frames.extend(function.map(|(_, symbol)| frame(&symbols.name(*symbol), None)));
         }
         frames
     }
+}
+
+/// The unpacked content of a section. Older linkers mark a compressed one by its name, newer ones by a flag.
+fn debug_section(elf: &Elf, id: SectionId) -> Option<Vec<u8>> {
+    let Some(section) = elf.section(id.name().as_bytes()) else {
+        let bytes = elf.read(&elf.section(id.name().replacen('.', ".z", 1).as_bytes())?)?;
+        return unpacked(ZlibDecoder::new(bytes.get(OLD_HEADER..)?));
+    };
+    let bytes = elf.read(&section)?;
+    if section.flags & COMPRESSED == 0 {
+        return Some(bytes);
+    }
+    let (header, packed) = bytes.split_at_checked(HEADER)?;
+    match u32::from_le_bytes(*header.first_chunk()?) {
+        ZLIB => unpacked(ZlibDecoder::new(packed)),
+        ZSTD => unpacked_frames(packed),
+        _ => None,
+    }
+}
+
+fn unpacked(decoder: impl Read) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    decoder.take(LARGEST).read_to_end(&mut bytes).ok().map(|_| bytes)
+}
+
+/// Linkers that compress with several threads write several frames of Zstandard.
+fn unpacked_frames(mut packed: &[u8]) -> Option<Vec<u8>> {
+    let mut bytes = Vec::new();
+    while !packed.is_empty() {
+        let room = LARGEST - bytes.len() as u64;
+        StreamingDecoder::new(&mut packed).ok()?.take(room).read_to_end(&mut bytes).ok()?;
+    }
+    Some(bytes)
 }
