@@ -50,6 +50,7 @@ pub use trace::signal_name;
 #[doc(hidden)]
 pub mod internal {
     pub use crate::code::{
+        library::Library,
         sites::{SiteName, Sites},
         source::{Frame, Source},
     };

@@ -79,7 +79,7 @@ impl Processes {
             } else if let Some(preemption) =
                 self.kernel.pass(thread.id, place, caller_of(thread, place))
             {
-                thread.space.borrow_mut().plant_pauses();
+                thread.space.borrow_mut().plant_pauses(address);
                 self.kernel.preempt(preemption, Vec::new());
                 return Ok(Stop::Preempted);
             }

@@ -1,9 +1,13 @@
 //! The source lines that lead to a system call, in each runtime.
 
+use std::path::Path;
 use std::process::Command;
 
+use stormglass_host::internal::Sites;
 use stormglass_host::{End, Processes};
 use stormglass_kernel::files::Layout;
+use stormglass_kernel::internal::preemption::Plan;
+use stormglass_machine::Time;
 
 use crate::node::{start, step};
 
@@ -49,6 +53,20 @@ fn assert_lines((file, source): (&str, &str), build: &str, command: &[&str]) {
 fn python_names_its_lines() {
     let source = "def save():\n    open('row', 'w')\nsave()";
     assert_lines(("a.py", source), "", &["/usr/bin/python3", "-SB", "/app/a.py"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn breakpoints_in_an_interpreter_do_not_hide_its_lines() {
+    let folder = tempfile::tempdir().unwrap();
+    let source = "import _thread; _thread.start_new_thread(int, ())\nopen('row', 'w')";
+    std::fs::write(folder.path().join("a.py"), source).unwrap();
+    let layout = Layout::system().mount("/app", folder.path());
+    let mut processes = start(&layout, 0, &["/usr/bin/python3", "-SB", "/app/a.py"]).unwrap();
+    let choose = |path: &Path| Sites::find(path, false).sample(0, [Some(2); 3]);
+    let plan = Plan { breakpoints: Some(Box::new(choose)), ..Plan::default() };
+    processes.kernel().begin_preemptions(plan.into(), &mut Default::default(), Time::MAX);
+    assert_eq!(run(processes, "a.py", true).0, [2]);
 }
 
 #[test]

@@ -6,6 +6,7 @@ mod callers;
 mod cpython;
 mod ends;
 mod interpreters;
+mod libraries;
 mod like_linux;
 mod loading;
 mod node;

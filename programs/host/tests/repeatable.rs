@@ -1,7 +1,6 @@
 //! Nothing that a program sees depends on the host.
 
 use std::cell::RefCell;
-use std::path::Path;
 use std::process::Command;
 use std::rc::Rc;
 
@@ -11,6 +10,7 @@ use stormglass_kernel::files::Layout;
 use stormglass_kernel::internal::preemption::Plan;
 use stormglass_machine::Time;
 
+use crate::libraries::all_sites;
 use crate::node::{Compiled, finish, output, shell, start};
 
 fn calls(mut processes: Processes) -> Vec<String> {
@@ -99,12 +99,7 @@ fn calls_are_shown_with_paths_data_and_errors() {
 
 /// Plants a breakpoint at each atomic site, and at each other site of the program's own functions.
 fn with_breakpoints(mut processes: Processes) -> Processes {
-    let all = |path: &Path| {
-        let sites = Sites::find(path, false);
-        // Each sample is one half of the sites.
-        [0, 1 << 63].map(|from| sites.sample(from, [Some(2), None, Some(2)])).concat()
-    };
-    let plan = Plan { breakpoints: Some(Box::new(all)), ..Plan::default() };
+    let plan = Plan { breakpoints: Some(Box::new(all_sites)), ..Plan::default() };
     processes.kernel().begin_preemptions(plan.into(), &mut Default::default(), Time::MAX);
     processes
 }

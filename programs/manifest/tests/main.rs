@@ -37,6 +37,7 @@ mod keys;
 mod known;
 mod last;
 mod leeway;
+mod libraries;
 mod limits;
 mod lines;
 mod linux;

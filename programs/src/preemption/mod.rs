@@ -195,12 +195,9 @@ impl Preemptor {
         plan.traps_clocks = places.remove(&PreemptionPoint::CLOCK) || notes_callers;
         let tables = self.tables.clone();
         if notes_callers {
-            plan.breakpoints = Some(Box::new(move |path: &Path| tables.of(path).locks().collect()));
+            plan.breakpoints = Some(Box::new(move |path: &Path| tables.locks(path)));
         } else if !places.is_empty() || plan.traps_clocks {
-            plan.breakpoints = Some(Box::new(move |path: &Path| {
-                let sites = tables.of(path);
-                places.iter().flat_map(|place| sites.at(*place)).chain(sites.pauses()).collect()
-            }));
+            plan.breakpoints = Some(Box::new(move |path: &Path| tables.at(path, &places)));
         }
         plan
     }
@@ -275,11 +272,6 @@ impl Preemptor {
             _ => [Some(one_in), None, Some(one_in)],
         };
         let (random, tables) = (rng.next_u64(), self.tables.clone());
-        Box::new(move |path| {
-            let sites = tables.of(path);
-            let mut sample = sites.sample(random, one_in);
-            sample.extend(sites.pauses());
-            sample
-        })
+        Box::new(move |path| tables.sample(path, random, one_in))
     }
 }

@@ -8,7 +8,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::path::PathBuf;
 
-use stormglass_host::internal::{SiteName, Source};
+use stormglass_host::internal::{Library, SiteName, Source};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::faults::HOLD_AT_CALL;
 use stormglass_kernel::internal::preemption::{Preempted, PreemptionPoint};
@@ -22,6 +22,7 @@ const IS_HELD: &str = "a thread is held for {} ms ";
 const ALONE_IS_HELD: &str = "the only thread is held for {} ms ";
 const SIDES: [&str; 2] = ["before ", "after "];
 const SITES: [&str; 2] = ["at instruction ", "at atomic operation "];
+const OF_LIBRARY: &str = " of the library ";
 const CLOCK: &str = "before it reads a clock";
 /// Most milliseconds of a hold between two instructions.
 const LONGEST_IN_CODE: u64 = 1_000;
@@ -50,9 +51,10 @@ pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
     Some((at_call.or_else(in_code)?, hold))
 }
 
-/// `at instruction 3 of 17 in bank::pay`.
-fn describe_site(SiteName { function, is_atomic, position, count }: SiteName) -> String {
-    format!("{}{position} of {count} in {function}", SITES[usize::from(is_atomic)])
+/// `at instruction 3 of 17 in bank::pay`, perhaps followed by `of the library libbank.so`.
+fn describe_site(SiteName { function, library, is_atomic, position, count }: SiteName) -> String {
+    let library = library.map(|name| format!("{OF_LIBRARY}{name}")).unwrap_or_default();
+    format!("{}{position} of {count} in {function}{library}", SITES[usize::from(is_atomic)])
 }
 
 fn parse_site(text: &str) -> Option<SiteName> {
@@ -61,7 +63,11 @@ fn parse_site(text: &str) -> Option<SiteName> {
         text.strip_prefix(SITES[usize::from(is_atomic)])?.split_once(" in ")?;
     let (position, count) = numbers.split_once(" of ")?;
     let (position, count) = (position.parse().ok()?, count.parse().ok()?);
-    Some(SiteName { function: function.to_owned(), is_atomic, position, count })
+    let (function, library) = match function.split_once(OF_LIBRARY) {
+        Some((function, library)) => (function, Some(library.to_owned())),
+        None => (function, None),
+    };
+    Some(SiteName { function: function.to_owned(), library, is_atomic, position, count })
 }
 
 /// The place of an instruction. Only its display reads the executable.
@@ -146,7 +152,10 @@ impl Account {
                 format!("{} at {file}:{line}", frame.function)
             }
             None if is_own => frame.function,
-            None => format!("{} at {:#x}", frame.function, frame.address),
+            None => {
+                let library = Library::open(path).map(|it| format!("{OF_LIBRARY}{}", it.name));
+                format!("{} at {:#x}{}", frame.function, frame.address, library.unwrap_or_default())
+            }
         })
     }
 }

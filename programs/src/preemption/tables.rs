@@ -1,14 +1,14 @@
-//! The instructions of executables at which threads can be preempted. Each build of a file is decoded once.
+//! The instructions of executables and libraries at which threads can be preempted. Each build of a file is decoded once.
 
 use std::cell::OnceCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::convert::Infallible;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use serde_bytes::ByteBuf;
-use stormglass_host::internal::Sites;
-use stormglass_kernel::internal::preemption::PreemptionPoint;
+use stormglass_host::internal::{Library, Sites};
+use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
 use crate::cache::{Entry, Key, Sources, stamp};
@@ -37,12 +37,47 @@ impl Tables {
         })
     }
 
+    /// The breakpoints of some places in a file, and its pauses. A library that has none of the places is not decoded.
+    pub(super) fn at(&self, path: &Path, places: &BTreeSet<PreemptionPoint>) -> Vec<Breakpoint> {
+        if Library::open(path).is_some_and(|it| !places.iter().any(|place| it.may_have(*place))) {
+            return Vec::new();
+        }
+        let sites = self.of(path);
+        places.iter().flat_map(|place| sites.at(*place)).chain(sites.pauses()).collect()
+    }
+
+    /// The [sample](Sites::sample) of a seed in a file, and its pauses. A library that is not drawn is not decoded.
+    pub(super) fn sample(
+        &self,
+        path: &Path,
+        random: u64,
+        one_in: [Option<u64>; 3],
+    ) -> Vec<Breakpoint> {
+        if Library::open(path).is_some_and(|library| !library.is_drawn(random)) {
+            return Vec::new();
+        }
+        let sites = self.of(path);
+        let mut sample = sites.sample(random, one_in);
+        sample.extend(sites.pauses());
+        sample
+    }
+
+    /// The [locks](Sites::locks) of an executable. Those of libraries would slow each listing of a server's steps.
+    pub(super) fn locks(&self, path: &Path) -> Vec<Breakpoint> {
+        if Library::open(path).is_some() { Vec::new() } else { self.of(path).locks().collect() }
+    }
+
     /// The executables among the files of a node, if a seed has looked for their sites, and none has any.
-    /// A shell that only starts a server needs no mention.
+    /// A shell that only starts a server needs no mention, and nor does an executable that only calls a library.
     pub(crate) fn without_sites<'p>(&self, files: impl Iterator<Item = &'p Path>) -> Vec<&'p Path> {
-        let all = self.all();
-        let decoded = Vec::from_iter(files.filter(|it| all.contains_key(*it)));
-        if decoded.iter().all(|it| all[*it].0.is_empty()) { decoded } else { Vec::new() }
+        let (all, files) = (self.all(), Vec::from_iter(files));
+        let is_executable = |path: &&Path| all.contains_key(*path) && Library::open(path).is_none();
+        let decoded = Vec::from_iter(files.iter().copied().filter(is_executable));
+        let mut libraries = files.iter().filter_map(|path| Library::open(path));
+        let needs_no_mention = decoded.is_empty()
+            || decoded.iter().any(|it| !all[*it].0.is_empty())
+            || libraries.any(|library| library.has_symbols_or_locks());
+        if needs_no_mention { Vec::new() } else { decoded }
     }
 
     /// A file that has a place, with its sites.
@@ -59,7 +94,8 @@ fn load(path: &Path) -> Sites {
     let find = || Sites::find(path, is_own);
     // A test that is built again while it runs has lost its name.
     let Ok(file) = path.canonicalize() else { return find() };
-    let entry = Entry::of_owner("sites", Key::of((&file, is_own)), stamp(&file, false));
+    let entry =
+        Entry::of_owner("sites", Key::of((&file, path.file_name(), is_own)), stamp(&file, false));
     let compute = || Ok::<_, Infallible>((ByteBuf::from(find().0), Sources::default()));
     let Ok((sites, _)) = entry.read_or_compute(compute);
     Sites(sites.into_vec())

@@ -141,7 +141,7 @@ impl Program {
         let base = map(&self.executable, &self.path, RELOCATED, space)?;
         if let Content::Real { path, .. } = &self.executable.content {
             let path = Path::new(OsStr::from_bytes(path.to_bytes()));
-            space.planted.executable = Some((path.into(), base));
+            space.planted.executable = Some(path.into());
         }
         let heap = base.wrapping_add(extent(&self.executable).end);
         space.heap = heap..heap;

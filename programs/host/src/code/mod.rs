@@ -3,6 +3,7 @@
 pub(crate) mod elf;
 mod functions;
 pub(crate) mod go;
+pub(crate) mod library;
 pub(crate) mod loader;
 mod names;
 pub(crate) mod scan;

@@ -8,7 +8,7 @@ const LONGEST: usize = 200;
 pub(crate) enum Origin {
     /// The program, or one of its libraries.
     Program,
-    /// Any part of a stripped executable.
+    /// Any part of a stripped file.
     Unknown,
     /// Locks, channels, and schedulers of tasks.
     Runtime,
@@ -142,9 +142,13 @@ pub(crate) fn name_of(symbol: &str, is_shared: bool) -> (String, Origin) {
     if origin == Origin::Excluded || name.len() <= LONGEST && !name.bytes().any(is_special) {
         return (name, origin);
     }
-    // Braces stand for the parameters of a fault.
-    let printable = name.chars().filter(|it| !it.is_control()).take(LONGEST).collect::<String>();
-    (printable.replace("{{closure}}", "[closure]").replace('{', "[").replace('}', "]"), origin)
+    (printable(&name), origin)
+}
+
+/// A name in the form that a replay log can have. Braces stand for the parameters of a fault there.
+pub(super) fn printable(name: &str) -> String {
+    let name = name.chars().filter(|it| !it.is_control()).take(LONGEST).collect::<String>();
+    name.replace("{{closure}}", "[closure]").replace('{', "[").replace('}', "]")
 }
 
 /// The last result of [`name_of`]. The instances of a generic function lie together, and differ only in their hashes.

@@ -1,8 +1,8 @@
-//! The instructions of an executable at which its threads can be preempted.
+//! The instructions of an executable or a shared library at which threads can be preempted.
 //!
 //! Such a *site* is an atomic instruction, another access to memory that threads may share, or one that
 //! prepares a call. It is named by its function, its position among the sites there, and their number. So a log
-//! outlives changes of other functions.
+//! outlives changes of other functions. In a [library](super::library), the name of that belongs to it, too.
 
 use std::ops::Range;
 use std::path::Path;
@@ -12,6 +12,7 @@ use stormglass_machine::internal::{hash_of_name, mix};
 
 use super::elf::{Content, Elf, Symbols};
 use super::functions::{Function, Functions, Label};
+use super::library::{is_c_library, key_in_library, name_of_library};
 use super::names::{LastName, Origin, is_pause, is_surely_excluded, synchronizes};
 use super::stripped;
 use crate::processor::sites::sites_in;
@@ -61,7 +62,7 @@ impl Sites {
     /// Decodes the functions of a file. `is_shared` is true if it also has the simulator.
     pub fn find(path: &Path, is_shared: bool) -> Sites {
         let elf = Content::open(path).and_then(Elf::parse);
-        let sites = elf.and_then(|elf| find(&elf, is_shared)).unwrap_or_default();
+        let sites = elf.and_then(|elf| find(&elf, path, is_shared)).unwrap_or_default();
         // Without optimisation, plain numbers sort fastest.
         let mut order =
             Vec::from_iter(sites.iter().zip(0..).map(|(site, nth)| rank_of(site) << 32 | nth));
@@ -119,8 +120,10 @@ impl Sites {
     pub fn name(&self, path: &Path, place: PreemptionPoint) -> Option<SiteName> {
         let site @ [_, _, label, _] = self.of_place(place).next()?;
         let Numbers { position, count, class, .. } = Numbers::of(site);
-        let (function, _) = Label::decode(*label).name(&Content::open(path)?)?;
-        Some(SiteName { function, is_atomic: class == ATOMIC, position, count })
+        let elf = Elf::parse(Content::open(path)?)?;
+        let (function, _) = Label::decode(*label).name(&elf.content)?;
+        let library = name_of_library(&elf, path);
+        Some(SiteName { function, library, is_atomic: class == ATOMIC, position, count })
     }
 }
 
@@ -128,6 +131,8 @@ impl Sites {
 #[doc(hidden)]
 pub struct SiteName {
     pub function: String,
+    /// `None` in an executable.
+    pub library: Option<String>,
     pub is_atomic: bool,
     pub position: u16,
     /// Number of sites in the function.
@@ -137,7 +142,8 @@ pub struct SiteName {
 impl SiteName {
     /// The place with this name.
     pub fn place(&self) -> PreemptionPoint {
-        place(hash_of_name(&self.function), self.is_atomic, self.position, self.count)
+        let library = self.library.as_deref().map(hash_of_name);
+        place((hash_of_name(&self.function), library), self.is_atomic, self.position, self.count)
     }
 }
 
@@ -155,9 +161,16 @@ fn breakpoint(site @ [key, address, ..]: &Site) -> Breakpoint {
     Breakpoint { address: u64::from_le_bytes(*address), length: Numbers::of(site).length, place }
 }
 
-fn place(function: u64, is_atomic: bool, position: u16, count: u16) -> PreemptionPoint {
+/// `function` and `library` are the hashes of their names.
+fn place(
+    (function, library): (u64, Option<u64>),
+    is_atomic: bool,
+    position: u16,
+    count: u16,
+) -> PreemptionPoint {
     let numbers = u64::from(is_atomic) << 32 | u64::from(position) << 16 | u64::from(count);
-    PreemptionPoint::instruction(mix(function ^ mix(numbers)))
+    let key = mix(function ^ mix(numbers));
+    PreemptionPoint::instruction(library.map_or(key, |library| key_in_library(key, library)))
 }
 
 fn functions(symbols: &Symbols, is_shared: bool) -> Functions {
@@ -185,18 +198,25 @@ fn functions(symbols: &Symbols, is_shared: bool) -> Functions {
     Functions { all: functions, synchronizing }
 }
 
-fn find(elf: &Elf, is_shared: bool) -> Option<Vec<Site>> {
+fn find(elf: &Elf, path: &Path, is_shared: bool) -> Option<Vec<Site>> {
+    let library = name_of_library(elf, path).as_deref().map(hash_of_name);
+    if library.is_some() && is_c_library(elf) {
+        return None;
+    }
     match elf.symbols() {
-        Some(symbols) => sites_of(elf, functions(&symbols, is_shared)),
+        Some(symbols) => sites_of(elf, library, functions(&symbols, is_shared)),
         // Only names tell the simulator's own code from that of a test.
         None if is_shared => None,
+        // The threads of its callers may share the memory of a library that has no locks.
+        None if library.is_some() => sites_of(elf, library, stripped::functions(elf)?),
         // Shells and most other tools have neither locks nor atomic operations, since their processes share no memory.
-        None => sites_of(elf, stripped::functions(elf)?)
+        None => sites_of(elf, None, stripped::functions(elf)?)
             .filter(|all| all.iter().any(|site| Numbers::of(site).class == ATOMIC)),
     }
 }
 
-fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Vec<Site>> {
+fn sites_of(elf: &Elf, library: Option<u64>, functions: Functions) -> Option<Vec<Site>> {
+    let Functions { all, synchronizing } = functions;
     let writable = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_W != 0);
     // The table of imported functions lies before the statics.
     let constants =
@@ -209,6 +229,8 @@ fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Ve
             .and_then(|offset| elf.content.read(offset, end.checked_sub(start)?));
         let (plain, callees) = match origin {
             Origin::Program => (PROGRAM, &synchronizing[..]),
+            // Unlike an executable, a library seldom contains a runtime.
+            Origin::Unknown if library.is_some() => (PROGRAM, &synchronizing[..]),
             Origin::Unknown => (RUNTIME, &synchronizing[..]),
             _ => (RUNTIME, &[][..]),
         };
@@ -230,7 +252,7 @@ fn sites_of(elf: &Elf, Functions { all, synchronizing }: Functions) -> Option<Ve
         {
             let Ok(count) = u16::try_from(found.len()) else { continue };
             for (position, (address, length)) in (1..=count).zip(found) {
-                let place = place(hash, class == ATOMIC, position, count);
+                let place = place((hash, library), class == ATOMIC, position, count);
                 add(place, address, Numbers { position, count, length, class, is_in_runtime });
             }
         }

@@ -1,4 +1,4 @@
-//! The functions of an executable without a symbol table, from the tables that it needs when it runs.
+//! The functions of a file without a symbol table, from the tables that it needs when it runs.
 //!
 //! Go's table names all functions. In other languages, the tables for unwinding have their addresses, and only exported
 //! and imported functions have names.
@@ -50,7 +50,7 @@ fn unwound(elf: &Elf) -> Option<Functions> {
 }
 
 /// The stubs and the slots through which the code calls the locks of the C library, in ascending order.
-fn imported_locks(elf: &Elf) -> Option<Vec<u64>> {
+pub(super) fn imported_locks(elf: &Elf) -> Option<Vec<u64>> {
     let (symbols, names) = (elf.section(b".dynsym")?, elf.section(b".dynstr")?);
     let symbols = Content::Bytes(elf.read(&symbols)?);
     let is_lock = |symbol: u32| {

@@ -2,7 +2,7 @@
 
 use std::ffi::CStr;
 
-use libc::{MAP_ANONYMOUS, SIGSEGV, SIGSYS, SIGVTALRM};
+use libc::{MAP_ANONYMOUS, SIGILL, SIGSEGV, SIGSYS, SIGVTALRM};
 use stormglass_kernel::calls::{Memory, Sysno};
 
 use crate::code::elf::{Content, Elf};
@@ -95,7 +95,19 @@ impl Guest {
 
     /// Continues a loop without system calls until the timer interrupts it.
     pub(super) fn run_to_tick(&mut self) -> Option<()> {
-        (self.space.run(&mut self.registers).ok()?.signal == SIGVTALRM).then_some(())
+        (self.next_signal()? == SIGVTALRM).then_some(())
+    }
+
+    /// Runs up to the next trap. It removes the breakpoints on its way.
+    fn next_signal(&mut self) -> Option<i32> {
+        loop {
+            let signal = self.space.run(&mut self.registers).ok()?.signal;
+            let address = self.registers.general[PC];
+            if signal != SIGILL || self.space.breakpoint_at(address).is_none() {
+                return Some(signal);
+            }
+            self.space.remove_breakpoint(address);
+        }
     }
 
     /// Continues up to [`RETURN`].
@@ -103,7 +115,7 @@ impl Guest {
         let mut traps = 0;
         while traps < MOST_TRAPS {
             let printed = self.output.len();
-            match self.space.run(&mut self.registers).ok()?.signal {
+            match self.next_signal()? {
                 SIGSEGV if self.registers.general[PC] == RETURN => return Some(()),
                 SIGSYS => self.registers.general[RESULT] = self.system_call()?,
                 SIGVTALRM => {}

@@ -1,7 +1,8 @@
-//! Breakpoints in the executable of a process, at which its threads are preempted.
+//! Breakpoints in the executable and the libraries of a process, at which its threads are preempted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::mem::{offset_of, replace};
+use std::ops::Range;
 use std::path::Path;
 use std::rc::Rc;
 
@@ -9,57 +10,113 @@ use libc::{Elf64_Sym, PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::{Memory, Sysno};
 use stormglass_kernel::internal::preemption::{Breakpoint, Breakpoints, PreemptionPoint};
 
-use super::{PAGE, Space};
+use super::{PAGE, Region, Space};
 use crate::code::elf::{Content, Elf};
 use crate::processor::code::BREAKPOINT;
 use crate::protocol::{Unit, VDSO, VDSO_SYMBOLS};
 
 const UNIT: usize = size_of::<Unit>();
-/// Number of units on each side of a copied breakpoint that are compared with the executable.
+/// Number of units on each side of a copied breakpoint that are compared with the files.
 const AROUND: usize = 32;
 /// So many of them must agree.
 const FEWEST_EQUAL: usize = 8 / UNIT;
 
+/// A real file, and the address that its start would have.
+type MappedFile = (Rc<Path>, u64);
+
 #[derive(Clone, Default)]
 pub(crate) struct Planted {
-    /// The real file of the executable and the distance of its relocation, until its breakpoints are chosen.
-    pub(crate) executable: Option<(Rc<Path>, u64)>,
+    /// The real file of the executable.
+    pub(crate) executable: Option<Rc<Path>>,
+    /// The mappings of code that have not got their breakpoints, with their ends, by their starts.
+    new_code: BTreeMap<u64, (u64, MappedFile)>,
     /// The places and the first units of the instructions, by their addresses.
     sites: BTreeMap<u64, (PreemptionPoint, Unit)>,
-    /// The addresses and first units of the pauses that have no breakpoint now.
-    pauses: Vec<(u64, Unit)>,
-    /// The executable, and all breakpoints that were chosen in it.
-    chosen: Option<(Rc<Path>, Rc<[Breakpoint]>)>,
+    /// The first units of the pauses, each with its library, by their addresses. Those with a breakpoint are also sites.
+    pauses: BTreeMap<u64, (Unit, Option<Rc<Path>>)>,
+    /// The breakpoints that were chosen in each file, in ascending order.
+    chosen: BTreeMap<Rc<Path>, Rc<[Breakpoint]>>,
     /// The clocks have got their breakpoints.
     has_clocks: bool,
 }
 
+impl Planted {
+    pub(super) fn note_code(&mut self, range: Range<u64>, file: MappedFile) {
+        self.new_code.insert(range.start, (range.end, file));
+    }
+
+    /// Forgets the breakpoints in memory that is unmapped, or replaced by a file. Anonymous memory keeps them, since
+    /// some programs copy their code into huge pages at the same addresses.
+    pub(super) fn forget(&mut self, range: &Range<u64>) {
+        self.sites.extract_if(range.clone(), |_, _| true).for_each(drop);
+        self.pauses.extract_if(range.clone(), |_, _| true).for_each(drop);
+    }
+
+    /// Moves the breakpoints of a mapping to its new start.
+    pub(super) fn follow(&mut self, old: &Range<u64>, start: u64) {
+        fn shift<T>(all: &mut BTreeMap<u64, T>, old: &Range<u64>, start: u64) {
+            let moved = Vec::from_iter(all.extract_if(old.clone(), |_, _| true));
+            all.extend(moved.into_iter().map(|(address, it)| (address - old.start + start, it)));
+        }
+        shift(&mut self.sites, old, start);
+        shift(&mut self.pauses, old, start);
+    }
+
+    fn chosen_in(&mut self, path: &Rc<Path>, choose: &Breakpoints) -> Rc<[Breakpoint]> {
+        let sorted = || {
+            let mut chosen = choose(path);
+            chosen.sort_by_key(|breakpoint| breakpoint.address);
+            chosen.into()
+        };
+        self.chosen.entry(path.clone()).or_insert_with(sorted).clone()
+    }
+}
+
 impl Space {
-    /// Plants the breakpoints of the executable, once.
-    pub(crate) fn plant(&mut self, choose: &Breakpoints) -> Option<()> {
-        let (path, base) = self.planted.executable.take()?;
-        let mut chosen = choose(&path);
-        chosen.sort_by_key(|breakpoint| breakpoint.address);
-        self.planted.chosen = Some((path.clone(), chosen[..].into()));
-        let elf = Elf::parse(Content::open(&path)?)?;
+    /// Plants the breakpoints of the code that was mapped since the last call. Asks once for those of each file.
+    #[inline]
+    pub(crate) fn plant(&mut self, choose: &Breakpoints) {
+        while let Some((start, (end, file))) = self.planted.new_code.pop_first() {
+            self.plant_in(start..end, &file, choose);
+        }
+    }
+
+    #[cold]
+    fn plant_in(
+        &mut self,
+        range: Range<u64>,
+        file: &MappedFile,
+        choose: &Breakpoints,
+    ) -> Option<()> {
+        let (path, base) = file;
+        let chosen = Some(self.planted.chosen_in(path, choose)).filter(|it| !it.is_empty())?;
+        let elf = Elf::parse(Content::open(path)?)?;
+        let library = Some(path).filter(|it| self.planted.executable.as_ref() != Some(it));
+        // The program may have replaced its code.
+        let has_file =
+            |it: &Region| it.protection & PROT_EXEC != 0 && it.file.as_ref() == Some(file);
         for on_page in chosen.chunk_by(|one, other| one.address / PAGE == other.address / PAGE) {
             let (first, last) = (on_page[0].address, on_page[on_page.len() - 1].address);
-            let code = elf.content.read(elf.offset_of(first)?, last - first + UNIT as u64)?;
-            let region = self.regions.at(base.wrapping_add(first))?;
-            // The program may have replaced its code.
-            region.file.as_ref().filter(|(file, _)| *file == path)?;
-            self.unprotect(base.wrapping_add(first));
+            let offset = elf.offset_of(first)?;
+            let start = base.wrapping_add(offset);
+            if !range.contains(&start) || !self.regions.at(start).is_some_and(has_file) {
+                continue;
+            }
+            let code = elf.content.read(offset, last - first + UNIT as u64)?;
+            self.unprotect(start);
             for breakpoint in on_page {
-                let address = base.wrapping_add(breakpoint.address);
-                let first_unit = *code[(breakpoint.address - first) as usize..].first_chunk()?;
+                let within = breakpoint.address - first;
+                let (address, first_unit) =
+                    (start + within, *code[within as usize..].first_chunk()?);
                 if breakpoint.place == PreemptionPoint::PAUSE {
-                    self.planted.pauses.push((address, first_unit));
+                    self.planted.pauses.insert(address, (first_unit, library.cloned()));
                 } else {
                     self.planted.sites.insert(address, (breakpoint.place, first_unit));
                     self.stub.patch(address, BREAKPOINT);
                 }
             }
         }
+        self.fetched.clear();
         Some(())
     }
 
@@ -83,24 +140,17 @@ impl Space {
     /// Restores the instruction at an address, if the program has copied it there together with a breakpoint. Its
     /// original is the site with the most similar surroundings. `None` if there is none, or if it is in doubt.
     pub(crate) fn restore_copy(&mut self, address: u64) -> Option<()> {
-        let (path, chosen) = self.planted.chosen.clone()?;
+        self.planted.chosen.first_key_value()?;
         self.regions.at(address).filter(|region| !region.is_shared)?;
         self.unit_at(address).filter(|unit| *unit == BREAKPOINT)?;
         let start = address - (AROUND * UNIT) as u64;
         let copy: [_; 2 * AROUND] =
             std::array::from_fn(|at| self.unit_at(start + (at * UNIT) as u64));
-        let elf = Elf::parse(Content::open(&path)?)?;
-        let originals = chosen.iter().filter_map(|site| {
-            let offset = elf.offset_of(site.address)?.checked_sub((AROUND * UNIT) as u64)?;
-            let original = elf.content.read(offset, (copy.len() * UNIT) as u64)?;
-            let (original, _) = original.as_chunks::<UNIT>();
-            let agrees =
-                |at: &usize| copy[*at].is_some_and(|it| it == original[*at] || it == BREAKPOINT);
-            let before = (0..AROUND).rev().take_while(agrees).count();
-            let after = (AROUND + 1..copy.len()).take_while(agrees).count();
-            Some((before + after, original[AROUND]))
-        });
-        let originals = BTreeSet::from_iter(originals);
+        let mut originals = BTreeSet::new();
+        for (path, chosen) in self.planted.chosen.iter().filter(|(_, it)| !it.is_empty()) {
+            let Some(elf) = Content::open(path).and_then(Elf::parse) else { continue };
+            originals.extend(chosen.iter().filter_map(|site| compare(&copy, &elf, site)));
+        }
         let mut best = originals.iter().rev();
         let &(equal, first_unit) = best.next()?;
         if equal < FEWEST_EQUAL || best.next().is_some_and(|(other, _)| *other == equal) {
@@ -119,9 +169,16 @@ impl Space {
         self.read(address, &mut unit).ok().map(|()| unit)
     }
 
-    /// Lets each pause in a busy loop trap.
-    pub(crate) fn plant_pauses(&mut self) {
-        for (address, first_unit) in std::mem::take(&mut self.planted.pauses) {
+    /// Lets the pauses in busy loops trap, after a preemption at an address: those of the executable, and those of the
+    /// library there. A replay does not know the pauses of other libraries.
+    pub(crate) fn plant_pauses(&mut self, preempted: u64) {
+        let file = self.regions.at(preempted).and_then(|region| region.file.as_ref());
+        let Planted { pauses, sites, .. } = &self.planted;
+        let missing = pauses.iter().filter_map(|(address, (first_unit, library))| {
+            let is_meant = library.is_none() || library.as_ref() == file.map(|(path, _)| path);
+            (is_meant && !sites.contains_key(address)).then_some((*address, *first_unit))
+        });
+        for (address, first_unit) in Vec::from_iter(missing) {
             self.planted.sites.insert(address, (PreemptionPoint::PAUSE, first_unit));
             self.set_breakpoint(address, true);
         }
@@ -148,8 +205,17 @@ impl Space {
 
     pub(crate) fn remove_breakpoint(&mut self, address: u64) {
         self.set_breakpoint(address, false);
-        if let Some((PreemptionPoint::PAUSE, first_unit)) = self.planted.sites.remove(&address) {
-            self.planted.pauses.push((address, first_unit));
-        }
+        self.planted.sites.remove(&address);
     }
+}
+
+/// The number of units around a copied breakpoint that agree with those around a site, and the first unit of that site.
+fn compare(copy: &[Option<Unit>], elf: &Elf, site: &Breakpoint) -> Option<(usize, Unit)> {
+    let offset = elf.offset_of(site.address)?.checked_sub((AROUND * UNIT) as u64)?;
+    let original = elf.content.read(offset, (copy.len() * UNIT) as u64)?;
+    let (original, _) = original.as_chunks::<UNIT>();
+    let agrees = |at: &usize| copy[*at].is_some_and(|it| it == original[*at] || it == BREAKPOINT);
+    let before = (0..AROUND).rev().take_while(agrees).count();
+    let after = (AROUND + 1..copy.len()).take_while(agrees).count();
+    Some((before + after, original[AROUND]))
 }

@@ -34,6 +34,7 @@ impl Space {
 
     fn release(&mut self, range: Range<u64>) {
         self.release_code(&range);
+        self.planted.forget(&range);
         if !self.regions.remove(&range).is_empty() {
             self.stub.call(Sysno::munmap, [range.start, range.end - range.start]);
         }
@@ -114,6 +115,7 @@ impl Space {
         let flags = if moves { MREMAP_MAYMOVE | MREMAP_FIXED } else { 0 };
         let arguments = [old.start, old.end - old.start, length, flags as u64, new.start];
         self.stub.try_call(Sysno::mremap, arguments).map_err(errno)?;
+        self.planted.follow(&old, new.start);
         if let Some((_, base)) = &mut region.file {
             *base = base.wrapping_add(new.start.wrapping_sub(old.start));
         }

@@ -252,7 +252,12 @@ impl Space {
             Source::Real(path) => {
                 self.stub.map_file(path, arguments(MAP_PRIVATE, 0, offset));
                 let path = Path::new(OsStr::from_bytes(path.to_bytes()));
-                region.file = Some((path.into(), range.start.wrapping_sub(offset)));
+                let file = (Rc::from(path), range.start.wrapping_sub(offset));
+                self.planted.forget(&range);
+                if protection & PROT_EXEC != 0 {
+                    self.planted.note_code(range.clone(), file.clone());
+                }
+                region.file = Some(file);
             }
             Source::Shared(_) => {
                 self.stub.call(Sysno::mmap, arguments(sharing, MEMORY_FILE, offset))

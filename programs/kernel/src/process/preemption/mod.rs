@@ -104,7 +104,7 @@ pub struct Breakpoint {
     pub place: PreemptionPoint,
 }
 
-/// Chooses the breakpoints of an executable file.
+/// Chooses the breakpoints of an executable file or a shared library.
 pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefUnwindSafe>;
 
 /// The preemptions of a node in a run.
