@@ -49,6 +49,11 @@ pub use process::threads::{ThreadId, Woken};
 pub use process::{Launch, ProcessId};
 pub use released::Wait;
 
+/// Size of a page in bytes.
+const PAGE: u64 = 4096;
+/// The memory that each process, and the whole node, seems to use, in bytes. The true size would differ between runs.
+const USED_MEMORY: u64 = 16 << 20;
+
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {

@@ -7,12 +7,12 @@ use std::collections::{BTreeMap, VecDeque};
 use std::time::Duration;
 
 use super::attempts::negated;
-use super::maps::{self, PAGE};
+use super::maps;
 use super::{Call, Done, Stop, Sysno, Value, files, syncs};
 use crate::descriptors::Object;
 use crate::internal::Reason;
 use crate::process::threads::Progress;
-use crate::{Errno, Result};
+use crate::{Errno, PAGE, Result};
 
 /// Most completed requests that wait in a context.
 pub(crate) const MOST_REQUESTS: usize = 1 << 16;

@@ -10,7 +10,7 @@ use crate::descriptors::tables::MOST;
 use crate::process::signals::LAST_SIGNAL;
 use crate::process::threads::name_of;
 use crate::processor::MACHINE;
-use crate::{Errno, Kernel, ProcessId};
+use crate::{Errno, Kernel, ProcessId, USED_MEMORY};
 
 /// The least memory that programs see, in bytes.
 const MEMORY: u64 = 4 << 30;
@@ -39,8 +39,7 @@ impl Kernel {
 
     /// The memory that seems to be free. It is constant, since the true usage would differ between runs.
     pub(crate) fn free_memory(&self) -> u64 {
-        const IN_USE: u64 = 16 << 20;
-        self.total_memory() - IN_USE
+        self.total_memory() - USED_MEMORY
     }
 
     /// The soft and the hard limit of a resource.

@@ -12,9 +12,7 @@ use crate::descriptors::Object;
 use crate::disk::syncs::Target;
 use crate::files::{Mappable, O_ACCMODE, O_RDWR, O_WRONLY};
 use crate::maps::{Mapping, REGION};
-use crate::{Errno, Result};
-
-pub(super) const PAGE: u64 = 4096;
+use crate::{Errno, PAGE, Result};
 
 /// Flags that only ask for real memory.
 const HINTS: i32 = libc::MAP_LOCKED | libc::MAP_POPULATE | libc::MAP_NONBLOCK;

@@ -6,9 +6,7 @@ use std::time::Duration;
 
 use super::Sysno;
 use crate::files::PATH_MAX;
-use crate::{Errno, Result};
-
-const PAGE: u64 = 4096;
+use crate::{Errno, PAGE, Result};
 
 /// The address space of the process that makes a call.
 pub trait Memory {

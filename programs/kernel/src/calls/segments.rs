@@ -1,9 +1,9 @@
 //! The calls for the shared memory of System V.
 
-use super::maps::{PAGE, Request};
+use super::maps::Request;
 use super::{Call, Done, Sysno};
-use crate::Errno;
 use crate::maps::REGION;
+use crate::{Errno, PAGE};
 
 const PERMISSIONS: u32 = 0o777;
 /// In the mode of a segment that is removed.

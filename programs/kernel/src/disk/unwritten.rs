@@ -4,9 +4,8 @@ use std::collections::BTreeMap;
 
 use stormglass_machine::Time;
 
+use crate::PAGE;
 use crate::files::{Bytes, Change, Edit, Ino};
-
-const PAGE: u64 = 4096;
 
 /// A part of a write within one page.
 struct Piece {

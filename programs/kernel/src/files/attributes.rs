@@ -2,12 +2,11 @@ use std::hash::{Hash, Hasher};
 
 use stormglass_machine::Time;
 
-use super::content::PAGE;
 use super::lower::Handle;
 use super::path::Follow;
 use super::tree::{Inode, Node};
 use super::{Edit, FileId, FileOrder, Files, Ino, PathAt};
-use crate::Result;
+use crate::{PAGE, Result};
 
 /// Mask of the type in a mode.
 pub const S_IFMT: u32 = 0o170_000;

@@ -9,9 +9,7 @@ use super::Bytes;
 use super::extents::Extents;
 use super::page::Page;
 use super::shared::Shared;
-
-/// Size of a page in bytes.
-pub(super) const PAGE: u64 = 4096;
+use crate::PAGE;
 
 /// The content of a regular file: pages with holes between them, which read as zeros.
 ///

@@ -8,8 +8,8 @@ use std::sync::{Arc, OnceLock};
 use stormglass_machine::Time;
 use stormglass_machine::internal::hash_of;
 
-use super::content::PAGE;
 use super::{Attributes, Bytes, Entry, Ino, S_IFCHR, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, Stat};
+use crate::PAGE;
 use crate::descriptors::ObjectId;
 use crate::descriptors::terminals::TerminalFile;
 

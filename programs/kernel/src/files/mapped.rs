@@ -8,8 +8,8 @@ use std::ops::Range;
 use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
-use super::content::PAGE;
 use super::{Edit, Files, Ino, Tree};
+use crate::PAGE;
 
 /// All positions in a file.
 pub(crate) const WHOLE: Range<u64> = 0..1 << 44;

@@ -16,9 +16,9 @@ use std::sync::Arc;
 
 use stormglass_machine::Time;
 
-use crate::Errno;
 use crate::disk::cache::Left;
 use crate::process::USER;
+use crate::{Errno, PAGE};
 
 mod attributes;
 mod bytecode;
@@ -82,7 +82,6 @@ pub(crate) use system::{Mounted, Status};
 pub use times::FileOrder;
 pub use tree::{Ino, Tree};
 
-use content::PAGE;
 use encoding::Record;
 use locks::Locks;
 use mapped::Mapped;

@@ -6,7 +6,7 @@ use std::hash::{Hash, Hasher};
 use std::ops::Range;
 
 use super::Bytes;
-use super::content::PAGE;
+use crate::PAGE;
 
 const SIZE: usize = PAGE as usize;
 /// More pieces would save little memory, and slow reads down.

@@ -2,11 +2,11 @@
 //!
 //! The files of a new database are mostly zeros and copies of a template. Each distinct page is stored and hashed once.
 
-use super::content::{Content, PAGE};
+use super::content::Content;
 use super::page::Page;
 use super::shared::Shared;
 use super::{Bytes, FileId, Files};
-use crate::{Errno, Result};
+use crate::{Errno, PAGE, Result};
 
 /// A list of pages, from which files take their content.
 pub struct PagePool(Vec<Shared<Page>>);

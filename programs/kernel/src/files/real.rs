@@ -7,7 +7,6 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use super::bytecode::{self, CACHE};
-use super::content::PAGE;
 use super::installed::Installed;
 use super::known::{Known, is_listed};
 use super::libraries::Unmounted;
@@ -17,7 +16,7 @@ use super::permissions::ANYONE;
 use super::times::{FileOrder, MOUNTED, modified};
 use super::users::Users;
 use super::{Bytes, Entry, OWNER, S_IFREG};
-use crate::{Errno, Result};
+use crate::{Errno, PAGE, Result};
 
 /// The folders that the real kernel generates. They are never visible.
 pub(super) const OF_THE_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];

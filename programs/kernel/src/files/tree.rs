@@ -8,14 +8,14 @@ use std::sync::Arc;
 
 use stormglass_machine::Time;
 
-use super::content::{Content, PAGE};
+use super::content::Content;
 use super::encoding::Renaming;
 use super::mounts::{Mounts, VolumeId};
 use super::overlay::{SHM_PATH, WHITEOUT};
 use super::shared::Shared;
 use super::{Attributes, Bytes, Edit, NewNode};
 use crate::disk::cache::Left;
-use crate::{Errno, Result};
+use crate::{Errno, PAGE, Result};
 
 /// Number of an inode. It is not used again after the inode is removed.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]

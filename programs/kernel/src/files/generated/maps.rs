@@ -7,13 +7,12 @@ use std::ops::Range;
 use std::path::Path;
 
 use super::computer::sizes;
-use super::processes::{PAGE, USED};
 use super::text;
 use crate::files::lower::{Handle, Lower};
 use crate::files::{FileId, Status};
 use crate::maps::REGION;
 use crate::processor::SHOWS_DIRTY_PAGE;
-use crate::{Kernel, ProcessId};
+use crate::{Kernel, PAGE, ProcessId, USED_MEMORY};
 
 /// The name of a region begins after so many characters of its line.
 const NAME_COLUMN: usize = 73;
@@ -176,7 +175,7 @@ fn line(region: &ListedRegion<'_>, Range { start, end }: Range<u64>, origin: Ori
 fn sizes_of(region: &ListedRegion<'_>, addresses: &Range<u64>) -> String {
     let is_writable = region.protection & libc::PROT_WRITE != 0;
     let (resident, dirty) = match region.content {
-        RegionContent::Stack => (USED, 0),
+        RegionContent::Stack => (USED_MEMORY, 0),
         RegionContent::Other if SHOWS_DIRTY_PAGE && is_writable => (PAGE, PAGE),
         _ => (0, 0),
     };

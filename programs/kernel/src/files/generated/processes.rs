@@ -11,7 +11,7 @@ use crate::files::{Handle, PathAt};
 use crate::process::INIT;
 use crate::process::credentials::Ids;
 use crate::process::threads::name_of;
-use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
+use crate::{Errno, Kernel, PAGE, ProcessId, Result, ThreadId, USED_MEMORY};
 
 const NAMES: [&str; 22] = [
     "auxv",
@@ -41,10 +41,6 @@ const NAMES: [&str; 22] = [
 /// The path and the type of each file system.
 const MOUNTS: [(&str, &str); 5] =
     [("/", "ext4"), ("/dev", "tmpfs"), ("/dev/shm", "tmpfs"), ("/proc", "proc"), ("/sys", "sysfs")];
-
-/// The memory that each process seems to use, in bytes. The true size would differ between runs.
-pub(super) const USED: u64 = 16 << 20;
-pub(super) const PAGE: u64 = 4096;
 
 impl Kernel {
     /// Sets the addresses of the first stack of the running process and its later children. The C library finds them in `/proc/self/maps`.
@@ -148,7 +144,7 @@ impl Kernel {
             ["root"] => link("/"),
             ["smaps"] => text(self.stack_lines(id, true)),
             ["stat"] => text(self.stat_line(id, thread)),
-            ["statm"] => text(format!("{0} {0} 0 0 0 {0} 0\n", USED / PAGE)),
+            ["statm"] => text(format!("{0} {0} 0 0 0 {0} 0\n", USED_MEMORY / PAGE)),
             ["status"] => text(self.status_lines(id, thread)),
             _ => return None,
         })
@@ -196,8 +192,8 @@ impl Kernel {
             (process.threads.len(), self.processes[id].inherited.stack.end.saturating_sub(PAGE));
         format!(
             "{tid} ({name}) {state} {parent} {group} {session} 0 -1 0 0 0 0 0 0 0 0 0 20 0 {threads} 0 0 \
-             {USED} {} {} 0 0 {stack} 0 0 0 0 0 0 0 0 0 17{}\n",
-            USED / PAGE,
+             {USED_MEMORY} {} {} 0 0 {stack} 0 0 0 0 0 0 0 0 0 17{}\n",
+            USED_MEMORY / PAGE,
             u64::MAX,
             " 0".repeat(14),
         )
@@ -208,7 +204,7 @@ impl Kernel {
         let (name, state) = (self.name_of(thread), self.state_of(id, thread));
         let (credentials, threads) = (self.credential_lines(id), self.processes[id].threads.len());
         let used = ["VmPeak", "VmSize", "VmHWM", "VmRSS", "RssAnon", "VmData"];
-        let memory = sizes(&used.map(|name| (name, USED))) + &sizes(&[("VmSwap", 0)]);
+        let memory = sizes(&used.map(|name| (name, USED_MEMORY))) + &sizes(&[("VmSwap", 0)]);
         format!(
             "Name:\t{name}\nState:\t{state}\nTgid:\t{pid}\nPid:\t{tid}\nPPid:\t{parent}\nTracerPid:\t0\n\
              {credentials}{memory}Threads:\t{threads}\n\

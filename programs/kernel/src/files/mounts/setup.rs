@@ -4,14 +4,13 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use super::{Mount, Mounts, VolumeId};
-use crate::files::content::PAGE;
 use crate::files::lower::{Body, Handle, join, split};
 use crate::files::path::Follow;
 use crate::files::tree::Inodes;
 use crate::files::{
     Attributes, Edit, Files, Ino, Layout, NewNode, S_IFDIR, S_IFMT, S_IFREG, Stat, Tree,
 };
-use crate::{Errno, Result};
+use crate::{Errno, PAGE, Result};
 
 /// A request to mount a volume.
 #[derive(Clone, Debug)]
