@@ -1,8 +1,9 @@
 use std::ops::Deref;
 
-use stormglass_replay::internal::heading;
+use stormglass_replay::internal::{KeptStart, heading};
 use stormglass_replay::{AnyWorld, Log, Simulate};
 use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
 use crate::needs::{Need, without_need};
@@ -55,6 +56,17 @@ impl<'s> Tested<'s> {
     /// Sets the [phase] of the command, if its runs are expensive. Returns false if the command does not show it.
     pub(crate) fn begin_phase(self, words: &str) -> bool {
         self.hooks().is_expensive() && phase::begin(words)
+    }
+
+    /// The result of its fault-free run, which the first call makes. `None` if it has no such run, if that run is
+    /// cancelled, or if the faults go beyond tolerance.
+    pub(crate) fn baseline(self, beyond: bool) -> Option<&'s Baseline> {
+        let run = || {
+            self.begin_phase("makes the run without faults");
+            KeptStart::run_baseline(self.scenario);
+            self.scenario.hooks().baseline()
+        };
+        if beyond { None } else { cancel::catch(run)? }
     }
 
     /// The world for seeds within or beyond tolerance, whose runs continue after these failures.

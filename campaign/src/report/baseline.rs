@@ -11,7 +11,8 @@ use crate::words::counted;
 /// The verdict on a test whose fault-free run fails. It is also the name of a counter in the report.
 pub(crate) const FAILS_WITHOUT_FAULT: &str = "this fails without any fault";
 
-const ONCE: Tally = Tally { runs: 1, total: 1, most: 1 };
+/// The tally of a counter that stands for the whole campaign.
+pub(super) const ONCE: Tally = Tally { runs: 1, total: 1, most: 1 };
 
 impl Report {
     /// True if the fault-free run has failed. The report then has only that run, and counts it as one seed.
@@ -31,17 +32,18 @@ impl Report {
         self
     }
 
-    /// Adds a warning if requests of the fault-free run have had an unknown outcome. If no seed was run, the fault-free
-    /// run stands for the seeds: with its gaps, and with the checks that have seen nothing.
-    pub(crate) fn with_gaps_of(mut self, baseline: &Baseline) -> Report {
-        if self.seeds_run == 0 {
-            baseline.warnings.iter().for_each(|text| self.add_gap(GapKind::Workload, text, ""));
-        }
-        if self.seeds_run == 0 && self.passed {
+    /// Lets the fault-free run stand for the seeds, of which none was run. It shows the gaps of the workload, and the
+    /// checks that have seen nothing.
+    pub(super) fn judge_by(&mut self, baseline: &Baseline) {
+        baseline.warnings.iter().for_each(|text| self.add_gap(GapKind::Workload, text, ""));
+        if self.failures.is_empty() {
             let counter = |reason: &String| (CounterKind::Unjudged(reason).to_string(), ONCE);
             self.facts.extend(baseline.unjudged.iter().map(counter));
-            self.passed = baseline.unjudged.is_empty();
         }
+    }
+
+    /// Adds a warning if requests of the fault-free run have had an unknown outcome.
+    pub(crate) fn with_unanswered_of(mut self, baseline: &Baseline) -> Report {
         // A known failure may be their cause.
         if baseline.unanswered > 0 && baseline.outcome.failure.is_none() {
             let requests = counted(baseline.unanswered, "request");

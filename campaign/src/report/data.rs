@@ -205,6 +205,12 @@ impl Report {
         report.add_time_limit(end, options.seeds.end - options.seeds.start);
         report.add_missing_sweep(scenario);
         let has_swept = report.swept_runs() > 0 && !report.interrupted;
+        if report.seeds_run == 0
+            && has_swept
+            && let Some(baseline) = scenario.baseline(options.beyond)
+        {
+            report.judge_by(baseline);
+        }
         report.passed = (report.seeds_run > 0 || has_swept)
             && report.failures.is_empty()
             && report.unjudged().next().is_none()

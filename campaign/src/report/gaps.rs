@@ -3,8 +3,9 @@
 use std::fmt;
 
 use serde::Serialize;
-use stormglass_simulator::{GapKind, Tally};
+use stormglass_simulator::GapKind;
 
+use super::baseline::ONCE;
 use super::data::Report;
 use crate::results::End;
 use crate::tested::Tested;
@@ -54,7 +55,7 @@ impl fmt::Display for Gap {
 impl Report {
     /// Stores a gap that the fields of the report do not show.
     pub(super) fn add_gap(&mut self, kind: GapKind, text: &str, remedy: &str) {
-        self.facts.insert(kind.of(text, remedy).to_string(), Tally { runs: 1, total: 1, most: 1 });
+        self.facts.insert(kind.of(text, remedy).to_string(), ONCE);
     }
 
     /// Adds the gap of a search whose time has ended before the `wanted` number of seeds.

@@ -1,8 +1,7 @@
 //! Checks the fault-free run before any seed. If that run fails, each seed would only repeat its failure.
 
-use stormglass_replay::internal::KeptStart;
+use stormglass_simulator::internal::Excuse;
 use stormglass_simulator::internal::strategy::{Baseline, Damage};
-use stormglass_simulator::internal::{Excuse, cancel};
 
 use super::context::Campaign;
 use super::ranking::damage_of;
@@ -22,20 +21,14 @@ const SEED: u64 = 0;
 /// Returns the report of the fault-free run if that has a new failure. Otherwise `search` makes the report.
 pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> Report) -> Report {
     let (Campaign { scenario, options, .. }, watch) = (campaign, Stopwatch::start());
-    let run = || {
-        scenario.begin_phase("makes the run without faults");
-        KeptStart::run_baseline(scenario.scenario());
-        scenario.scenario().hooks().baseline()
-    };
-    let baseline = (!options.beyond).then(|| cancel::catch(run));
-    let Some(baseline) = baseline.flatten().flatten() else { return search() };
+    let Some(baseline) = scenario.baseline(options.beyond) else { return search() };
     if let Some(report) = report_of(campaign, baseline, watch) {
         return report;
     }
     for warning in baseline.warnings.iter().chain(&baseline.hints).filter(|_| options.progress) {
         note(&format!("{}: without faults, {warning}", scenario.name()));
     }
-    search().with_gaps_of(baseline)
+    search().with_unanswered_of(baseline)
 }
 
 /// Prints a new failure at once, and then shrinks it. Returns nothing if a replay differs: the seeds explain that.

@@ -103,23 +103,42 @@ fn a_websocket_is_a_gap_unlike_an_event_stream() {
     assert_eq!(gaps_of_seed(&project), [gap(GapKind::Unreplayed, text)]);
 }
 
+/// The report of a part that has made so many swept runs, and no seed. Another process merges it.
+fn merged_without_seed(project: &Project, swept_runs: u64) -> Report {
+    let scenario = || project.open().expect("it is valid").scenario().expect("it starts");
+    let options = |seeds| Options { out: project.0.path().join("logs"), ..Options::new(seeds) };
+    let extras = Extras { swept_runs, ..Extras::default() };
+    let part = Part::search_with(&scenario(), &options(0..0), extras);
+    let (missing, deadly) = (SeedSet::default(), SeedSet::default());
+    Reporter::new(&scenario(), &options(0..3)).report(JobResult { part, missing, deadly })
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_merged_sweep_without_a_seed_is_judged_by_the_run_without_faults() {
+    let with_unused_server = |keys: &str| {
+        let keys =
+            format!("clients.flow.buy = ['POST /orders']\nnodes.db.run = 'sleep 9999'\n{keys}");
+        merged_without_seed(&service_with("plain none", &keys), 1)
+    };
+    let (kind, text) = gaps(&with_unused_server("")).remove(0);
+    assert!(kind == GapKind::Workload && text.starts_with("db is never contacted"), "{text}");
+    let draft = with_unused_server("draft = true");
+    assert!(!draft.passed && draft.unjudged().any(|reason| reason.starts_with(&text)), "{draft}");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_sweep_that_takes_all_the_time_passes_with_its_gaps() {
     let project = service("plain none", "'POST /orders'");
-    let scenario = project.open().expect("it is valid").scenario().expect("it starts");
-    let options = |seeds| Options { out: project.0.path().join("logs"), ..Options::new(seeds) };
-    let report_after = |swept_runs| {
-        let extras = Extras { swept_runs, ..Extras::default() };
-        let part = Part::search_with(&scenario, &options(0..0), extras);
-        let (missing, deadly) = (SeedSet::default(), SeedSet::default());
-        Reporter::new(&scenario, &options(0..3)).report(JobResult { part, missing, deadly })
-    };
-    let report = report_after(1);
+    let report = merged_without_seed(&project, 1);
     assert_eq!((report.seeds_run, report.swept_runs(), report.is_complete()), (0, 1, false));
     assert_eq!(gaps(&report).last(), Some(&gap(GapKind::Unfinished, "no seed was run")));
     let verdict = report.verdict().to_string();
     assert!(verdict.starts_with("shop: passed, but the sweep has made only 1 of "), "{verdict}");
     assert!(verdict.ends_with(" runs; and 1 more gap\n"), "{verdict}");
-    assert_eq!(report_after(0).verdict().to_string(), "shop: FAILED: no seed was run\n");
+    assert_eq!(
+        merged_without_seed(&project, 0).verdict().to_string(),
+        "shop: FAILED: no seed was run\n"
+    );
 }
