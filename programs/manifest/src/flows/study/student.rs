@@ -15,7 +15,7 @@ use super::{Extent, InTurns, Studied};
 use crate::automatic::footprint::gaps::{Gap, Trial};
 use crate::automatic::footprint::learning::Trials;
 use crate::automatic::footprint::novelties::{Novelty, Usual};
-use crate::automatic::footprint::snapshot::Change;
+use crate::automatic::footprint::snapshot::{Change, Snapshot};
 use crate::automatic::footprint::values::References;
 use crate::flows::{Flows, Ledger, StepId};
 
@@ -92,6 +92,22 @@ impl<'s, 'l> Student<'s, 'l> {
                 ..Studied::default()
             });
         }
+        let repeated = self.make_trials()?;
+        let mut studied = Studied { readings, ..self.learn_from_trials(&repeated)? };
+        let tried = self.try_detours(&mut studied);
+        self.note_end(Trial::Detours, tried);
+        let disturbed = self.in_turns.failure.map(|step| Gap::Disturbed(self.flows.describe(step)));
+        self.bench.gaps.extend(studied.gaps_of_gatherings(self.flows));
+        studied.extent.add_gaps(take(&mut self.bench.gaps).into_iter().chain(disturbed));
+        self.note_idle_writes(&studied);
+        let Student { in_turns, doubts, answers, .. } = self;
+        Ok(Studied { in_turns: Some(in_turns), doubts, answers, ..studied })
+    }
+
+    /// Replays each flow alone, with retries, serially with a second user, and with interruptions. Returns the data
+    /// after the retries.
+    fn make_trials(&mut self) -> Result<Snapshot, String> {
+        let all = || 0..self.flows.listed.len();
         self.count_large_tables()?;
         all().try_for_each(|flow| self.step_by_step(flow))?;
         all().try_for_each(|flow| self.with_retries(flow))?;
@@ -104,14 +120,19 @@ impl<'s, 'l> Student<'s, 'l> {
         self.bench.has_seen_late_work |= self.bench.conduct.is_significant(&idle);
         self.trials.add(Ledger::default(), idle);
         self.with_interruptions()?;
+        Ok(repeated)
+    }
+
+    /// Makes the trials of late work and of refusals, and computes the footprints and the usual answers.
+    fn learn_from_trials(&mut self, repeated: &Snapshot) -> Result<Studied, String> {
         let has_late_work = self.has_late_work()?;
         let late = if has_late_work { self.late_trials()? } else { None };
-        let (mut values, logs) = (self.stored_values(&repeated)?, self.access_logs());
+        let (mut values, logs) = (self.stored_values(repeated)?, self.access_logs());
         values.kept.iter_mut().for_each(|it| it.retain(|it| !logs.contains(&it.1.table)));
         let is_unsettled = self.bench.has_unsettled_step && (late.is_some() || !has_late_work);
         self.bench.gaps.extend(is_unsettled.then_some(Gap::Unsettled));
         // No run sends such requests, so a server that they end is no finding.
-        let refused = all().try_for_each(|flow| self.with_refusals(flow));
+        let refused = (0..self.flows.listed.len()).try_for_each(|flow| self.with_refusals(flow));
         self.note_end(Trial::Refusals, refused);
 
         let (trials, survey) = (late.as_ref().unwrap_or(&self.trials), &self.bench.survey);
@@ -135,8 +156,7 @@ impl<'s, 'l> Student<'s, 'l> {
             .into_iter()
             .filter_map(|(step, (all, grows))| (!grows).then_some((step, all)));
         let (forms, marks) = (forms.collect(), marks.collect());
-        let mut studied = Studied {
-            readings,
+        Ok(Studied {
             forms,
             marks,
             stores,
@@ -145,15 +165,7 @@ impl<'s, 'l> Student<'s, 'l> {
             extent,
             values,
             ..Studied::default()
-        };
-        let tried = self.try_detours(&mut studied);
-        self.note_end(Trial::Detours, tried);
-        let disturbed = self.in_turns.failure.map(|step| Gap::Disturbed(self.flows.describe(step)));
-        self.bench.gaps.extend(studied.gaps_of_gatherings(self.flows));
-        studied.extent.add_gaps(take(&mut self.bench.gaps).into_iter().chain(disturbed));
-        self.note_idle_writes(&studied);
-        let Student { in_turns, doubts, answers, .. } = self;
-        Ok(Studied { in_turns: Some(in_turns), doubts, answers, ..studied })
+        })
     }
 
     /// Tries the detours of all flows. Those that may leave the system unusable come last.
