@@ -106,7 +106,7 @@ pub mod internal {
     pub use crate::http::{Exchange, Failure, HttpRequest, Url};
     pub use crate::installations::Installations;
     pub use crate::last::{CHANGES, EFFECTS, Last, LastWorkload, Tries};
-    pub use crate::must_end::USUAL_TIME_TO_END;
+    pub use crate::must_end::{LONGEST_TIME_TO_END, USUAL_TIME_TO_END};
     pub use crate::outside::{Fires, Service, ServicePlan};
     pub use crate::places::NotedStep;
     pub use crate::preparation::{Commits, Laboratory, Study, Unprepared, observe_activities};

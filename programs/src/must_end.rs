@@ -32,6 +32,8 @@ pub(crate) const DAMAGES: [(&str, Damage); 2] =
 
 /// The default time after the faults within which a node must end.
 pub const USUAL_TIME_TO_END: Duration = Duration::from_mins(10);
+/// The longest such time that a manifest can set, and that a hint proposes.
+pub const LONGEST_TIME_TO_END: Duration = Duration::from_hours(24 * 100);
 
 /// The shortest time between two looks at the nodes.
 const POLL: Duration = Duration::from_millis(100);
@@ -172,11 +174,7 @@ where
                 return Err(hang(group, program, "cannot end, since no thread can continue", ""));
             }
             let remedy = if waited >= limit {
-                let (name, longer) = (group.name, 6 * limit.as_secs().max(10));
-                let in_rust = format!(".must_end_within({name:?}, Duration::from_secs({longer}))");
-                let longer = humantime::format_duration(Duration::from_secs(longer));
-                let switch = program.rules().switch(&in_rust, &format!("must_end = \"{longer}\""));
-                format!("\nIf it only needs more time, {switch} allows that.")
+                more_time(group, program, limit)
             } else if world.events() >= most_events - most_events / PARTS_OF_EVENTS {
                 format!(
                     "\nThe run has had {} events. If it only needs more, raise `max_events`.",
@@ -258,6 +256,22 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             || self.startup().has_readiness
             || kernels.any(|kernel| kernel.listened().next().is_some())
     }
+}
+
+/// The hint for a node that has not ended within its limit. Empty if no longer limit can be proposed.
+fn more_time<Q: 'static, A: 'static>(
+    group: &Group,
+    program: &Program<Q, A>,
+    limit: Duration,
+) -> String {
+    let longer = Duration::from_secs(6 * limit.as_secs().max(10)).min(LONGEST_TIME_TO_END);
+    if longer <= limit {
+        return String::new();
+    }
+    let in_rust =
+        format!(".must_end_within({:?}, Duration::from_secs({}))", group.name, longer.as_secs());
+    let key = format!("must_end = \"{}\"", humantime::format_duration(longer));
+    format!("\nIf it only needs more time, {} allows that.", program.rules().switch(&in_rust, &key))
 }
 
 /// The failure of a node that does not end, with the waits of its threads. The summary of the run adds their stacks.

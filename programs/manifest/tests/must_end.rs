@@ -45,6 +45,18 @@ fn a_hang_fails_at_a_limit_that_the_key_raises() {
 }
 
 #[test]
+fn the_hint_of_a_hang_proposes_no_time_that_the_key_refuses() {
+    let detail = |key: &str| {
+        let failure = project("sleep 20000000", key, NO_FAULTS).failure(1);
+        failure.and_then(|run| run.detail).expect("it hangs")
+    };
+    let first = detail("must_end = '50d'");
+    let proposed = first.split('`').find(|part| part.starts_with("must_end")).expect(&first);
+    let second = detail(proposed);
+    assert!(second.contains("has not ended") && !second.contains("must_end"), "{second}");
+}
+
+#[test]
 #[ignore = "needs Python"]
 fn a_hang_shows_the_place_of_each_thread() {
     let thread = "import threading\nthreading.Thread(target=threading.Event().wait).start()\n";

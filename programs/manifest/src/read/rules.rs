@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_process::internal::{Rules, USUAL_TIME_TO_END};
+use stormglass_process::internal::{LONGEST_TIME_TO_END, Rules, USUAL_TIME_TO_END};
 
 use super::LONG_TIMES;
 use super::values::{Table, Value};
@@ -67,7 +67,7 @@ pub(super) fn time_to_end(table: &Table) -> Result<Option<Duration>, Error> {
         Ok(false) => return Ok(None),
         Ok(true) => USUAL_TIME_TO_END,
         Err(mismatch) if key.string().is_err() => return Err(mismatch),
-        Err(_) => key.duration(LONG_TIMES)?,
+        Err(_) => key.duration(*LONG_TIMES.start()..=LONGEST_TIME_TO_END)?,
     };
     // A service of Compose has a `restart` without asking for it.
     let others = ["once", "restart", "must_recover", "upgrade", "spare", "failover", "equal"];
