@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use stormglass_history::History;
+use stormglass_history::{History, Outcome};
 use stormglass_machine::{Machine, NodeId, Rng};
 use stormglass_simulator::internal::{CounterKind, Judged};
 use stormglass_simulator::{
@@ -213,7 +213,7 @@ impl Definition for OfBank {
             }
         }
         let (first, second) = unknown.split_at(unknown.len() / 2);
-        if unknown.len() > MOST_UNKNOWN
+        if has_too_many_unknown(last.history)
             || !reachable(expected, first, 1).is_disjoint(&reachable(read, second, -1))
         {
             return Ok(());
@@ -230,14 +230,10 @@ impl Definition for OfBank {
     }
 
     fn gap(&self, history: &History<Request, Answer>) -> Option<CounterKind<'static>> {
-        let unknown = history.calls().iter().filter(|call| {
-            let is_transfer = matches!(call.operation, Request::Transfer { .. });
-            is_transfer && call.may_have_happened() && call.result().is_none()
-        });
         let text =
             "some runs have too many transfers of unknown outcome to check the last balances";
         let gap = GapKind::Undecided.of(text, "let the clients send fewer requests");
-        (unknown.count() > MOST_UNKNOWN).then_some(gap)
+        has_too_many_unknown(history).then_some(gap)
     }
 }
 
@@ -254,6 +250,16 @@ fn last_transfer(tries: usize) -> Request {
 
 /// Most transfers of unknown outcome with which balances are judged. More can explain nearly all balances.
 const MOST_UNKNOWN: usize = 24;
+
+/// True if clients have given up more transfers than that. It stays true for the rest of a run, so each read that is
+/// not judged leads to the gap. A transfer that is still under way may yet be confirmed, and does not count.
+fn has_too_many_unknown(history: &History<Request, Answer>) -> bool {
+    let given_up = history.calls().iter().filter(|call| {
+        matches!(call.operation, Request::Transfer { .. })
+            && matches!(call.outcome, Outcome::Unknown { at: Some(_) })
+    });
+    given_up.count() > MOST_UNKNOWN
+}
 
 /// The account that pays, the account that is paid, and the amount.
 type Transfer = (usize, usize, i64);

@@ -104,14 +104,24 @@ fn each_property_finds_a_bug_that_no_other_finds() {
 }
 
 #[test]
-fn too_many_transfers_of_unknown_outcome_are_a_gap() {
-    let mut history = History::new();
-    for client in (0..25).map(ClientId) {
-        assert_eq!(OfBank.gap(&history), None);
-        history
-            .invoke(client, 0, internal::Request::Transfer { from: 0, to: 1, amount: 1 })
-            .unwrap();
-        history.unknown(client, 0).unwrap();
+fn balances_are_judged_unless_too_many_transfers_of_unknown_outcome_are_a_gap() {
+    let transfer = || internal::Request::Transfer { from: 0, to: 1, amount: 1 };
+    let wrong = internal::Answer::Balances(vec![100, 100, 99, 101]);
+    for (given_up, has_gap) in [(24, false), (25, true)] {
+        let mut history = History::new();
+        for client in (0..given_up).map(ClientId) {
+            history.invoke(client, 0, transfer()).unwrap();
+            history.unknown(client, 0).unwrap();
+        }
+        // One further transfer overlaps the read, and is confirmed later.
+        let (writer, reader) = (ClientId(98), ClientId(99));
+        history.invoke(writer, 1, transfer()).unwrap();
+        let read = history.invoke(reader, 2, internal::Request::ReadAccounts).unwrap();
+        history.complete(reader, 3, wrong.clone()).unwrap();
+        let answers = std::slice::from_ref(&wrong);
+        let last = internal::LastRead { history: &history, first: read, latest: read, answers };
+        assert_eq!(OfBank.shows_changes(&last).is_ok(), has_gap);
+        history.complete(writer, 4, internal::Answer::Done).unwrap();
+        assert_eq!(OfBank.gap(&history).is_some(), has_gap);
     }
-    assert!(OfBank.gap(&history).is_some());
 }
