@@ -11,6 +11,7 @@ use std::fs;
 use std::path::Path;
 use std::process::Command;
 
+use serde_json::{Value, json};
 use tempfile::{TempDir, tempdir};
 
 use crate::samples::{CAMPAIGN, check_summary};
@@ -198,6 +199,31 @@ fn the_bug_of_the_example_is_found_shrunk_replayed_and_repaired() {
     assert!(stormglass(here, "replay log.json").out.starts_with("absent"));
     let campaign = stormglass(here, "campaign stormglass.toml --seeds 6");
     assert_eq!(campaign.code, 0, "{campaign:?}");
+}
+
+#[test]
+#[ignore = "needs Python"]
+fn exhaust_names_the_gap_of_connections_within_a_node_until_the_key_closes_it() {
+    let script = "import socket
+listener = socket.create_server(('127.0.0.1', 0))
+socket.create_connection(listener.getsockname()).sendall(b'hello')";
+    let gaps = |is_on: bool| {
+        let folder = project(&format!(
+            "name = 'test'
+            nodes.test = {{ run = '/usr/bin/python3 -S main.py', must_end = true }}
+            faults = {{ only = ['split segment'], loopback = {is_on} }}"
+        ));
+        fs::write(folder.path().join("main.py"), script).expect("the folder is writable");
+        let ran = stormglass(folder.path(), "exhaust stormglass.toml --faults 0 --until 1s --json");
+        assert_eq!(ran.code, 0, "{ran:?}");
+        ran.object()["gaps"].take()
+    };
+    let expected = json!([{
+        "kind": "unfaulted",
+        "text": "no fault can reach the TCP connections within test",
+        "remedy": "set `faults.loopback = true`, or run their ends on different nodes",
+    }]);
+    assert_eq!([gaps(false), gaps(true)], [expected, Value::Null]);
 }
 
 #[test]
