@@ -3,7 +3,7 @@
 use std::fmt;
 use std::fs::File;
 use std::io::{self, Read, Seek};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -96,9 +96,19 @@ fn continued(log: &Path, known: &[Signature]) -> io::Result<NamedTempFile> {
     std::fs::write(&file, log.to_string()).map(|()| file)
 }
 
+/// The files of one replay.
+#[derive(Clone, Copy)]
+pub(crate) struct Replay<'r> {
+    pub(crate) log: &'r Path,
+    /// The manifest of its scenario in the first checkout, if it has one.
+    pub(crate) manifest: Option<&'r Path>,
+}
+
 /// A second checkout of the current folder's repository. All bisections of a night share it and its build cache.
 pub(crate) struct Worktree<'w> {
     root: TempDir,
+    /// The root of the first checkout.
+    top: PathBuf,
     /// The current folder, relative to the root.
     prefix: String,
     head: String,
@@ -120,23 +130,31 @@ impl<'w> Worktree<'w> {
             .and_then(|parent| TempDir::with_prefix_in("stormglass-bisect-", parent).ok());
         let root = beside.map_or_else(TempDir::new, Ok).map_err(|error| error.to_string())?;
         git(here, &["worktree", "add", "--detach", &root.path().to_string_lossy(), &head])?;
-        Ok(Worktree { root, prefix, head, command, stop, watch: Stopwatch::start() })
+        Ok(Worktree {
+            root,
+            top: top.into(),
+            prefix,
+            head,
+            command,
+            stop,
+            watch: Stopwatch::start(),
+        })
     }
 
     /// Searches the commits after `good` for the first in which a log fails.
-    pub(crate) fn bisect(&self, good: &str, log: &Path) -> Result<Origin, String> {
+    pub(crate) fn bisect(&self, good: &str, replay: Replay<'_>) -> Result<Origin, String> {
         let is_hash = good.bytes().all(|digit| digit.is_ascii_hexdigit());
         if !is_hash || self.git(&["merge-base", "--is-ancestor", good, &self.head]).is_err() {
             return Err(format!(
                 "the commit of the night before, {good}, is no ancestor of this one; fetch the whole history"
             ));
         }
-        if !self.fails(&self.head, log)? {
+        if !self.fails(&self.head, replay)? {
             return Err(
                 "the log passes in the last commit; look for uncommitted changes".to_owned()
             );
         }
-        if self.fails(good, log) == Ok(true) {
+        if self.fails(good, replay) == Ok(true) {
             return self.git(&["log", "-1", "--format=%h %s", good]).map(Origin::NotAfter);
         }
         self.git(&["bisect", "start", "--no-checkout", &self.head, good, "--"])?;
@@ -153,7 +171,7 @@ impl<'w> Worktree<'w> {
             if candidates()?.lines().count() == 1 {
                 break;
             }
-            let fails = self.fails("BISECT_HEAD", log);
+            let fails = self.fails("BISECT_HEAD", replay);
             let verdict = fails.map_or("skip", |fails| if fails { "bad" } else { "good" });
             // It fails if only skipped commits are left.
             if self.git(&["bisect", verdict]).is_err() {
@@ -169,9 +187,9 @@ impl<'w> Worktree<'w> {
     }
 
     /// True if a log fails in a commit. The run continues after other failures, such as bugs that were fixed since.
-    fn fails(&self, commit: &str, log: &Path) -> Result<bool, String> {
+    fn fails(&self, commit: &str, replay: Replay<'_>) -> Result<bool, String> {
         self.git(&["checkout", "--force", "--detach", commit])?;
-        let (mut replayed, mut others) = (self.replay(log)?, Vec::new());
+        let (mut replayed, mut others) = (self.replay(replay)?, Vec::new());
         while replayed.verdict == Verdict::Absent.name() {
             let Some((property, text)) = replayed.property.zip(replayed.signature) else {
                 return Ok(false);
@@ -181,15 +199,15 @@ impl<'w> Worktree<'w> {
                 return Err(format!("the log violates another property: {other}"));
             }
             others.push(other);
-            replayed =
-                self.replay(continued(log, &others).map_err(|error| error.to_string())?.path())?;
+            let log = continued(replay.log, &others).map_err(|error| error.to_string())?;
+            replayed = self.replay(Replay { log: log.path(), ..replay })?;
         }
         Ok(true)
     }
 
     /// Replays a log in the worktree. Goes by the output, since a failed build may have any exit code.
-    fn replay(&self, log: &Path) -> Result<Replayed, String> {
-        let (out, errors) = self.run(log).map_err(|error| format!("sh: {error}"))?;
+    fn replay(&self, replay: Replay<'_>) -> Result<Replayed, String> {
+        let (out, errors) = self.run(replay).map_err(|error| format!("sh: {error}"))?;
         // The build may have printed lines before.
         let start = out.rfind("\n{").unwrap_or_default();
         serde_json::from_str(&out[start..]).map_err(|_| {
@@ -199,11 +217,15 @@ impl<'w> Worktree<'w> {
     }
 
     /// Runs the command, and returns its standard output and its standard error.
-    fn run(&self, log: &Path) -> io::Result<(String, String)> {
+    fn run(&self, Replay { log, manifest }: Replay<'_>) -> io::Result<(String, String)> {
         let (out, errors) = (tempfile::tempfile()?, tempfile::tempfile()?);
+        let manifest = manifest.map(|file| self.own_copy(file)).transpose()?;
+        let option = if manifest.is_some() { " --manifest \"$2\"" } else { "" };
+        let script = format!("{} replay \"$1\" --json{option}", self.command.trim_end());
         let mut shell = Command::new("sh")
-            .args(["-c", &format!("{} replay \"$1\" --json", self.command.trim_end()), "sh"])
+            .args(["-c", &script, "sh"])
             .arg(std::path::absolute(log)?)
+            .args(manifest)
             .current_dir(self.root.path().join(&self.prefix))
             .stdin(Stdio::null())
             .stdout(out.try_clone()?)
@@ -222,6 +244,15 @@ impl<'w> Worktree<'w> {
             read.map(|_| String::from_utf8_lossy(&bytes).into_owned())
         };
         Ok((text(out)?, text(errors)?))
+    }
+
+    /// The worktree's version of a file of the first checkout. A file outside of the repository has only one version.
+    fn own_copy(&self, file: &Path) -> io::Result<PathBuf> {
+        let file = std::path::absolute(file)?;
+        // Git resolves the links in the path of its root. The file itself may be a link.
+        let folder = file.parent().unwrap_or(&file).canonicalize()?;
+        let Ok(within) = folder.strip_prefix(&self.top) else { return Ok(file) };
+        Ok(self.root.path().join(within).join(file.file_name().unwrap_or_default()))
     }
 
     fn has_time(&self) -> bool {

@@ -13,7 +13,7 @@ use stormglass_replay::internal::shown_line;
 use stormglass_replay::{Form, LogError, RawLog, StoredStory, without_copy, write_new};
 
 use self::tracked::{Tracked, Tracker};
-use crate::bisect::{self, Worktree};
+use crate::bisect::{self, Replay, Worktree};
 use crate::finding::Now;
 use crate::ledger::{Added, LastReport};
 use crate::recheck::Recheck;
@@ -29,6 +29,8 @@ pub struct Night<'n> {
     commit: Option<String>,
     subjects: BTreeMap<Subject, Tracker>,
     warnings: Vec<String>,
+    /// The manifests of its scenarios, by their names.
+    manifests: BTreeMap<String, PathBuf>,
 }
 
 impl<'n> Night<'n> {
@@ -80,7 +82,20 @@ impl<'n> Night<'n> {
         let warning =
             |name| format!("{name}: has open findings and is no scenario; rename it in the ledger");
         warnings.extend(unknown.map(warning));
-        Night { ledger, options, commit: bisect::head(), subjects, warnings }
+        Night {
+            ledger,
+            options,
+            commit: bisect::head(),
+            subjects,
+            warnings,
+            manifests: BTreeMap::new(),
+        }
+    }
+
+    /// Names the manifest of a scenario, with which bisections replay its logs.
+    #[doc(hidden)]
+    pub fn add_manifest(&mut self, scenario: &str, file: &Path) {
+        self.manifests.insert(scenario.to_owned(), file.to_owned());
     }
 
     /// Returns the morning report, and the ledger with this night, which is not saved yet. Writes a log and a page
@@ -197,7 +212,8 @@ impl<'n> Night<'n> {
                         failure.subject, failure.signature
                     )));
                 }
-                worktree.as_ref().map_err(String::clone)?.bisect(good, log)
+                let manifest = self.manifests.get(&failure.subject.scenario).map(PathBuf::as_path);
+                worktree.as_ref().map_err(String::clone)?.bisect(good, Replay { log, manifest })
             });
             failure.origin = Some(origin.unwrap_or_else(Origin::Unknown));
         }

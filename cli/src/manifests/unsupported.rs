@@ -20,7 +20,7 @@ use crate::session::Session;
 pub(crate) enum Manifest {}
 
 impl Manifest {
-    pub(super) fn name(&self) -> &str {
+    pub(crate) fn name(&self) -> &str {
         match *self {}
     }
 

@@ -26,6 +26,7 @@ mod logs;
 mod manifests;
 mod names;
 mod new;
+mod nights;
 mod outside;
 mod pasted;
 mod platforms;

@@ -28,10 +28,13 @@ struct Json<'j> {
 
 pub(super) fn report(
     session: &mut Session,
-    night: Night,
+    mut night: Night,
     arguments: &Reporting,
     results: Results,
 ) -> Result<Exit, Problem> {
+    for (_, manifest) in session.manifests.iter().flat_map(|manifests| &manifests.all) {
+        night.add_manifest(manifest.name(), manifest.file());
+    }
     let (mut morning, mut ledger) = night.end(&results.reports, arguments.bisect_with.as_deref());
     morning.canary = results.canary;
     morning.warnings.extend(results.warnings);
