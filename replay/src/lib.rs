@@ -109,13 +109,13 @@ pub use {
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use stormglass_simulator::internal::is_disk_full;
     pub use stormglass_simulator::span_in_words;
 
     pub use crate::dynamic::runs::{Run, Traced, Until};
     pub use crate::dynamic::totals::as_list;
     pub use crate::executor::interface::{Engine, Executed, Executor, Paused, View};
     pub use crate::executor::kept::KeptStart;
-    pub use crate::files::error::is_disk_full;
     pub use crate::files::read::unicode;
     pub use crate::files::write::{Readers, WholeFiles};
     pub use crate::matching::repair::OtherSearch;

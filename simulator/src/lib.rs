@@ -73,6 +73,7 @@ mod checks;
 mod decisions;
 mod execution;
 mod faults;
+mod io_errors;
 mod run;
 mod scenario;
 mod script;
@@ -155,6 +156,7 @@ pub mod internal {
     pub use crate::decisions::anchors::{Anchor, Anchors};
     pub use crate::decisions::margin::Margin;
     pub use crate::faults::{LONGEST_DELAY, point_of};
+    pub use crate::io_errors::is_disk_full;
     pub use crate::scenario::builder;
     pub use crate::scenario::hooks::{AnyHooks, Hooks, KeptRuns, Witness};
     pub use crate::scenario::isolation::{BaselineCache, Copies, Link, Sharing, Snapshots, Split};

@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_simulator::internal::cancel;
+use stormglass_simulator::internal::{cancel, is_disk_full};
 
 pub use self::key::Key;
 pub use self::sources::{Moment, Sources};
@@ -141,8 +141,7 @@ impl Entry {
 /// Tells the user once that the cache has no room. No verdict depends on it, but each command repeats its work.
 fn mention_if_full(folder: &Path, error: &io::Error) {
     static IS_MENTIONED: AtomicBool = AtomicBool::new(false);
-    let is_full = matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded);
-    if is_full && !IS_MENTIONED.swap(true, Ordering::Relaxed) {
+    if is_disk_full(error) && !IS_MENTIONED.swap(true, Ordering::Relaxed) {
         // The reader may be gone.
         let _ = writeln!(
             io::stderr(),

@@ -1,13 +1,10 @@
 use std::io;
 use std::path::PathBuf;
 
+use stormglass_simulator::internal::is_disk_full;
+
 use crate::files::limits::{LARGEST, MOST_DEVIATIONS};
 use crate::text::escape::shown;
-
-/// True if a disk or a user's quota has no room for a write.
-pub fn is_disk_full(error: &io::Error) -> bool {
-    matches!(error.kind(), io::ErrorKind::StorageFull | io::ErrorKind::QuotaExceeded)
-}
 
 /// An error in reading, writing or using a log. Its message names the file, the place and what to
 /// do.
