@@ -19,6 +19,12 @@ pub struct Census {
 }
 
 impl Kernel {
+    /// Number of the threads that all processes have had so far, with their first ones.
+    #[doc(hidden)]
+    pub fn created_threads(&self) -> usize {
+        self.threads.created()
+    }
+
     /// Counts its resources.
     #[doc(hidden)]
     pub fn census(&self) -> Census {

@@ -54,6 +54,7 @@ mod requests;
 mod scenario;
 mod servers;
 mod settings;
+mod transcript;
 mod tree;
 mod work;
 mod workload;
@@ -75,7 +76,8 @@ pub mod internal {
     pub use crate::findings::Explained;
     pub use crate::flows::view::{FlowView, StepView};
     pub use crate::images::{Pinned, configure_images, image_store};
-    pub use crate::read::tables_of;
+    pub use crate::read::{tables_of, without_placeholders};
+    pub use crate::transcript::{Concurrency, Transcript};
 }
 
 /// Private parts that the tests need. Unit tests would compile the library a second time.

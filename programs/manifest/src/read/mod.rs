@@ -44,6 +44,7 @@ use self::commands::Commands;
 use self::node::Reader;
 use self::options::names;
 pub(crate) use self::placeholders::fill_with;
+pub use self::placeholders::without_placeholders;
 use self::placeholders::{Cluster, Member, Members};
 use self::values::{Table, Value};
 use crate::automatic::{Automatic, Mode};

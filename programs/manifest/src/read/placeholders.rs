@@ -93,6 +93,21 @@ pub(crate) fn fill_with(
     Ok(filled + rest)
 }
 
+/// Doubles the braces that have the form of a placeholder, so that a manifest keeps the text as it is.
+pub fn without_placeholders(text: &str) -> String {
+    let (mut escaped, mut rest) = (String::new(), text);
+    while let Some(brace) = rest.find('{') {
+        let (before, from) = rest.split_at(brace);
+        let length = name_at(from).map_or(1, |name| name.len() + 2);
+        match length {
+            1 => escaped.extend([before, "{"]),
+            _ => escaped.extend([before, "{", &from[..length], "}"]),
+        }
+        rest = &from[length..];
+    }
+    escaped + rest
+}
+
 impl<'c> Member<'c> {
     pub(super) fn host(self) -> &'c str {
         &self.cluster.groups[self.group].hosts[self.index as usize]
