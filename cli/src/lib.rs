@@ -23,7 +23,8 @@
 //! * Commands reach scenarios through the [`Registry`] only. The exception is `prove` (feature
 //!   `scenarios`), which builds clusters of the fabric. If a command names manifests, their
 //!   scenarios replace the registry (feature `manifests`).
-//! * The commands in a log's manifest run only with `--trust-log`.
+//! * The commands in a log's manifest run only with `--trust-log`, or if `test` has generated
+//!   that very manifest for this user and folder.
 
 #![forbid(unsafe_code)]
 
@@ -114,12 +115,12 @@ pub fn main(registry: &Registry) -> ExitCode {
 fn continue_in_container() {
     use std::os::unix::process::CommandExt as _;
 
-    use crate::arguments::Command::{Accept, Campaign, Exec, Files, Images};
+    use crate::arguments::Command::{Accept, Campaign, Exec, Files, Images, Test};
 
     let arguments = Vec::from_iter(std::env::args_os());
     let Ok(Arguments { command, .. }) = Arguments::read(&arguments) else { return };
     // Such a build refuses each manifest.
-    if matches!(command, Accept(_) | Exec(_) | Files(_) | Images(_))
+    if matches!(command, Accept(_) | Exec(_) | Files(_) | Images(_) | Test(_))
         || matches!(&command, Campaign(it) if it.watch)
         || Manifests::of(&command).is_err()
     {

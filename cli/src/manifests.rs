@@ -25,7 +25,7 @@ mod supported;
 
 pub(crate) use supported::{
     CachedText, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain, explain_all,
-    findings, flow, images, show_preparations, try_out,
+    findings, flow, images, show_preparations, test, try_out,
 };
 
 /// The first manifest of a repository.
@@ -113,6 +113,7 @@ impl Manifests {
             Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Campaign(it) if !it.watch => named(&it.scenarios),
+            Command::Test(it) if stormglass_campaign::is_worker() => supported::of_test(it),
             Command::Merge(it) => open(&it.manifest),
             Command::Worker(it) => open(&it.manifest),
             Command::Corpus(it) => open(&it.manifest),

@@ -21,8 +21,9 @@ First steps, in the folder of your application:
 pub(crate) const SHIPPED: &str = "The shipped machines and their planted bugs";
 
 /// The subcommands by task, in the order of the help.
-const GROUPS: [(&str, &[&str]); 7] = [
+const GROUPS: [(&str, &[&str]); 8] = [
     ("Test an application", &["new", "record", "flow", "campaign", "replay", "accept", "confirm"]),
+    ("Find the races in an existing test suite", &["test"]),
     (
         "Understand a failure",
         &["story", "explain", "exec", "files", "debug", "walk", "run", "shrink"],

@@ -15,6 +15,7 @@ mod new;
 #[cfg(feature = "manifests")]
 mod record;
 mod setup;
+mod test;
 mod values;
 
 use std::ffi::OsString;
@@ -40,6 +41,7 @@ pub(crate) use new::New;
 #[cfg(feature = "manifests")]
 pub(crate) use record::Record;
 pub(crate) use setup::{Completions, Doctor, Schema};
+pub(crate) use test::Test;
 pub(crate) use values::Seeds;
 use values::{parse_jobs, parse_range, parse_seed, parse_time};
 
@@ -89,6 +91,7 @@ pub(crate) enum Command {
     Completions(Completions),
     Schema(Schema),
     Run(Run),
+    Test(Box<Test>),
     Campaign(Box<Campaign>),
     Merge(Merge),
     Worker(Worker),

@@ -88,6 +88,7 @@ pub(crate) fn execute(session: &mut Session, command: Command) -> Result<Exit, P
         Command::Run(arguments) => run::run(session, &arguments),
         Command::Campaign(arguments) if arguments.watch => watch::watch(session, &arguments),
         Command::Campaign(arguments) => campaign::campaign(session, &arguments),
+        Command::Test(arguments) => crate::manifests::test(session, &arguments),
         Command::Merge(arguments) => campaign::merge(session, &arguments),
         Command::Worker(arguments) => exchange::worker(session, &arguments),
         Command::Status(arguments) => exchange::status(session, &arguments),

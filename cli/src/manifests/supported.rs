@@ -5,6 +5,7 @@ mod exec;
 mod explained;
 mod flow;
 mod images;
+mod test;
 
 use std::hash::Hash;
 use std::path::Path;
@@ -21,6 +22,7 @@ pub(crate) use self::exec::exec;
 pub(crate) use self::explained::{accept, confirm, explain, explain_all};
 pub(crate) use self::flow::flow;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
+pub(crate) use self::test::{of_test, test};
 use crate::arguments::LogManifest;
 use crate::manifests::Draft;
 use crate::platform::UNDER_EMULATION;
@@ -62,10 +64,12 @@ pub(super) fn open(file: &Path) -> Result<Manifest, Problem> {
 }
 
 pub(super) fn of_log(log: &RawLog, choice: &LogManifest) -> Result<Option<Manifest>, Problem> {
-    let source = match &choice.manifest {
-        Some(file) => Source::File(file),
-        None if choice.trust_log => Source::Log(Path::new(".")),
-        None => Source::Folder(Path::new("")),
+    let generated_for = test::project_of(log);
+    let source = match (&choice.manifest, &generated_for) {
+        (Some(file), _) => Source::File(file),
+        (None, Some(project)) => Source::Log(project),
+        (None, None) if choice.trust_log => Source::Log(Path::new(".")),
+        (None, None) => Source::Folder(Path::new("")),
     };
     let pinned = match choice.images.as_deref() {
         None => Pinned::Dependencies,

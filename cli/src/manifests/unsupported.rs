@@ -7,7 +7,7 @@ use stormglass_campaign::{Registry, Runnable, quoted};
 use stormglass_findings::Finding as Explained;
 use stormglass_replay::RawLog;
 
-use crate::arguments::{Accept, Confirm, Exec, Flow, Images, LogManifest};
+use crate::arguments::{Accept, Confirm, Exec, Flow, Images, LogManifest, Test};
 use crate::commands::doctor::{Finding, State};
 use crate::exit::Exit;
 use crate::manifests::{Draft, TestedImage};
@@ -122,6 +122,14 @@ pub(super) fn tested_images(_: &Manifest) -> Vec<TestedImage> {
 
 pub(crate) fn images(_: &mut Session, _: &Images) -> Result<Exit, Problem> {
     Err(unsupported(Path::new("images")))
+}
+
+pub(crate) fn test(_: &mut Session, _: &Test) -> Result<Exit, Problem> {
+    Err(unsupported(Path::new("test")))
+}
+
+pub(super) fn of_test(_: &Test) -> Result<Vec<(String, Manifest)>, Problem> {
+    Err(unsupported(Path::new("test")))
 }
 
 pub(crate) fn exec(_: &mut Session, arguments: &Exec) -> Result<Exit, Problem> {

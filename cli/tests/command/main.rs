@@ -40,6 +40,7 @@ mod samples;
 mod schema;
 mod shapes;
 mod story;
+mod suites;
 mod sweep;
 mod terminal;
 mod transactions;
