@@ -18,7 +18,7 @@ fn bad_usage_is_refused_in_one_line() {
     refused(&[], &["no command", "--help"]);
     refused(&["--json"], &["no command", "--help"]);
     refused(&["nosuch"], &["'nosuch'", "--help"]);
-    refused(&["lst"], &["'lst'; a similar", "'list'"]);
+    refused(&["lisst"], &["'lisst'; a similar", "'list'"]);
     refused(&["run", "counter"], &["--seed"]);
     refused(&["run", "counter", "--seed", "-1"], &["'-1'", "from 0 to 18446744073709551615"]);
     refused(&["campaign", "counter", "--jobs", "0"], &["--jobs", "from 1 to 1024"]);

@@ -33,8 +33,8 @@ pub struct Transcript {
     pub before_mark: Option<Concurrency>,
     /// The virtual time of its last step.
     pub duration: Duration,
-    /// The run has violated a property.
-    pub has_failed: bool,
+    /// The signature and the detail of its failure.
+    pub failure: Option<String>,
     /// The kinds and the texts of its gaps.
     pub gaps: Vec<(GapKind, String)>,
 }
@@ -100,9 +100,10 @@ impl Manifest {
             }
             _ => None,
         });
+        let failure = world.outcome().failure;
         Ok(Transcript {
             output: masked(&recorder.transcript.output),
-            has_failed: world.outcome().failure.is_some(),
+            failure: failure.map(|it| format!("{}: {}", it.signature(), it.violation.detail)),
             gaps: gaps.collect(),
             ..recorder.transcript
         })

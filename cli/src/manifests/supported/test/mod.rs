@@ -190,7 +190,7 @@ impl<'t> Tests<'t> {
                     return true;
                 }
             };
-            let (has_failed, name) = (survey.has_failed, &self.cases[nth].name);
+            let (has_failed, name) = (survey.failure.is_some(), &self.cases[nth].name);
             let needs_search = has_failed || survey.is_concurrent || searches_all;
             verdicts[nth] = Verdict::of_survey(name, &survey, needs_search);
             searched.extend(needs_search.then_some((nth, survey)));
@@ -198,7 +198,7 @@ impl<'t> Tests<'t> {
         })?;
         self.verdicts = verdicts;
         // The failures without faults are cheap, so they come first.
-        searched.sort_by_key(|(nth, survey)| (!survey.has_failed, *nth));
+        searched.sort_by_key(|(nth, survey)| (survey.failure.is_none(), *nth));
         Ok(searched)
     }
 

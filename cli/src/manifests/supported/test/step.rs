@@ -59,7 +59,7 @@ pub(super) enum Answer {
 /// The run of a test without faults.
 #[derive(Serialize, Deserialize)]
 pub(super) struct Survey {
-    pub(super) has_failed: bool,
+    pub(super) failure: Option<String>,
     /// It has threads or connections of its own, so faults could change its run.
     pub(super) is_concurrent: bool,
     /// Its runs can continue from a snapshot after its imports.
@@ -128,10 +128,9 @@ impl Step {
             let is_stopped = stop.load(Ordering::Relaxed);
             return Ok(Answer::Judged(if is_stopped { verdict } else { verdict.because(&reason) }));
         };
-        let Transcript { output, concurrency, before_mark, duration, has_failed, gaps } =
-            transcript;
+        let Transcript { output, concurrency, before_mark, duration, failure, gaps } = transcript;
         let skips = runners::skips(&self.case.harness, &output);
-        if let Some(reason) = skips.whole.filter(|_| !has_failed) {
+        if let Some(reason) = skips.whole.filter(|_| failure.is_none()) {
             return Ok(Answer::Judged(self.verdict(Status::Skipped).because(&reason)));
         }
         let (threads_of_harness, has_snapshot) = match (&self.case.harness, before_mark) {
@@ -148,10 +147,10 @@ impl Step {
         let skipped = |part| Gap::new(GapKind::Unchecked, format!("{part} is skipped"));
         let of_skips = skips.parts.iter().map(skipped);
         Ok(Answer::Surveyed(Survey {
-            has_failed,
             is_concurrent: concurrency.threads > threads_of_harness || concurrency.has_traffic,
             has_snapshot,
-            duration: if has_failed { Duration::ZERO } else { duration },
+            duration: if failure.is_some() { Duration::ZERO } else { duration },
+            failure,
             gaps: of_run.chain(of_skips).collect(),
         }))
     }

@@ -11,7 +11,7 @@ use super::step::Survey;
 pub(super) struct Verdict {
     pub(super) name: String,
     pub(super) status: Status,
-    /// The reason for a status that has no failure.
+    /// The reason for its status, unless a campaign has reported a failure.
     pub(super) reason: Option<String>,
     pub(super) seeds: u64,
     pub(super) swept_runs: u64,
@@ -98,9 +98,8 @@ impl Verdict {
 
     /// The verdict that stands unless a search [updates](Verdict::update) it.
     pub(super) fn of_survey(name: &str, survey: &Survey, needs_search: bool) -> Verdict {
-        if survey.has_failed {
-            return Verdict::new(name, Status::FailsWithoutFaults)
-                .because("no replay log was written");
+        if let Some(failure) = &survey.failure {
+            return Verdict::new(name, Status::FailsWithoutFaults).because(failure);
         }
         let unsearched = needs_search.then(|| "only the run without faults was made".to_owned());
         let mut gaps = Vec::from_iter(unsearched.map(|text| Gap::new(GapKind::Unfinished, text)));
@@ -112,7 +111,6 @@ impl Verdict {
     pub(super) fn update(&mut self, mut searched: Verdict) {
         // A failure of the survey stays a failure, even if the campaign has not met it.
         if searched.status == Status::NotRun || self.has_failed() && !searched.has_failed() {
-            self.reason = searched.reason.or(self.reason.take());
             return;
         }
         self.gaps.retain(|gap| !gap.is_unfinished() && !searched.gaps.contains(gap));
