@@ -67,6 +67,8 @@ pub(crate) struct Boot {
     pub(crate) preemption: Option<Limits>,
     /// An end of the first process is no failure, and it does not start again.
     pub(crate) is_command: bool,
+    /// See [`Executable::work_takes_time`](crate::Executable::work_takes_time).
+    pub(crate) times_work: bool,
     pub(crate) startup: Startup,
 }
 
@@ -98,6 +100,7 @@ impl Boot {
             ports: Vec::new(),
             preemption: None,
             is_command: false,
+            times_work: false,
             startup: Startup::default(),
         }
     }

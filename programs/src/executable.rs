@@ -75,6 +75,8 @@ pub struct Executable {
     pub(crate) restarts: bool,
     /// Its group [must end](crate::Programs::must_end).
     pub(crate) must_end: bool,
+    /// `None` if that depends on the kind of its node.
+    pub(crate) work_takes_time: Option<bool>,
     /// `None` if it has those of the scenario.
     pub(crate) rules: Option<Rules>,
     /// It has a [`Duty`](crate::internal::Duty).
@@ -178,6 +180,7 @@ impl Executable {
             runs_once: false,
             restarts: false,
             must_end: false,
+            work_takes_time: None,
             rules: None,
             is_driven: false,
             inner_commands: Vec::new(),

@@ -83,6 +83,13 @@ where
         most.clamp(Duration::from_nanos(1), CLOCK_LEAD) * node.0
     }
 
+    fn times_work(&self) -> bool {
+        let (knobs, rules) = (self.usual_knobs(), &self.servers.common.rules);
+        nodes_of(&self.servers.groups).any(|(group, node)| {
+            group.programs(node, &knobs).iter().any(|program| program.times_work(node, rules))
+        })
+    }
+
     fn node_names(&self) -> Names {
         let nodes = nodes_of(&self.servers.groups);
         let hosts = nodes.map(|(_, node)| node.is_named().then(|| node.name()));

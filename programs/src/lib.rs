@@ -71,6 +71,7 @@ mod startup;
 mod stop;
 mod strategy;
 mod temporary;
+mod timed_work;
 mod topology;
 mod volumes;
 mod wiretap;

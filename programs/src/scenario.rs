@@ -141,7 +141,9 @@ where
                 (Boot { preemption, ..boot }, Code::Client(Rc::new(move |desk| client(desk))))
             }
         };
-        let boot = Boot { warm_up: Scenario::warm_up(self), ..boot };
+        let is_instant = matches!(knobs, Tunables::Drawn(knobs) if knobs.is_work_instant());
+        let times_work = boot.times_work && !is_instant;
+        let boot = Boot { warm_up: Scenario::warm_up(self), times_work, ..boot };
         if let Some(duty) = duty {
             if let (Duty::Agent(agent), Some(studied)) = (&duty, &prepared.studied) {
                 agent.borrow_mut().learn(studied);

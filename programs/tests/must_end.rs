@@ -37,6 +37,21 @@ fn the_end_of_a_function_judges_it() {
 }
 
 #[test]
+#[expect(clippy::disallowed_methods, reason = "the node has the virtual clock")]
+fn its_clock_advances_and_a_poll_of_it_lets_other_threads_run() {
+    let programs = test(|| {
+        let began = std::time::Instant::now();
+        assert!(began.elapsed() > Duration::ZERO);
+        let other = std::thread::spawn(|| ());
+        while !other.is_finished() {
+            assert!(began.elapsed() < Duration::from_millis(50));
+        }
+        4
+    });
+    assert_contains(&failure(&programs.settings(with(Faults::NONE)), 1), &["[node: status 4]"]);
+}
+
+#[test]
 fn no_fault_kills_it_or_keeps_it_down() {
     let programs = test(|| {
         work();

@@ -34,6 +34,7 @@ mod processor;
 mod protocol;
 mod real;
 mod sanitizers;
+mod slices;
 mod snapshots;
 mod spins;
 mod stub;
@@ -49,6 +50,7 @@ pub use trace::signal_name;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::code::loops::find_loops;
     pub use crate::code::{
         library::Library,
         sites::{SiteName, Sites},

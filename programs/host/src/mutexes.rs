@@ -49,9 +49,14 @@ impl Processes {
         thread.registers.general[PC] += size_of::<Unit>() as u64;
         thread.turns.ended += 1;
         thread.turns.begin(thread.turns.in_a_row + 1);
-        self.kernel.use_processor(thread.id, PAUSE);
+        self.sleep_after_work(thread, PAUSE);
+    }
+
+    /// Lets a thread sleep for the time that its work has taken.
+    pub(crate) fn sleep_after_work(&mut self, thread: &Thread, time: Duration) {
+        self.kernel.use_processor(thread.id, time);
         if !self.kernel.has_ended(thread.id) {
-            let until = self.kernel.now() + PAUSE;
+            let until = self.kernel.now() + time;
             self.kernel.wait_for(thread.id, Reason::Sleep, Some(until));
         }
     }

@@ -12,6 +12,7 @@ use stormglass_kernel::internal::Reason;
 use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
 
 use crate::code::loader::Program;
+use crate::code::loops::find_loops;
 use crate::computation::Counter;
 use crate::forks::Forks;
 use crate::inspection::{Inquiry, Pause};
@@ -23,6 +24,7 @@ use crate::processor::instructions::{self, CLOCK_CALL};
 use crate::processor::{computer, frames, steps};
 use crate::protocol::{ARCHITECTURE, END_OF_TURN, NUMBER, PC, RESULT, Registers, SP, Trap};
 use crate::real::{Channels, Pin};
+use crate::slices::END_OF_SLICE;
 use crate::spins::{self, Finding};
 use crate::stub::TICK;
 use crate::thread::Thread;
@@ -32,7 +34,7 @@ use crate::{End, Error};
 /// Every so many readings of the vDSO's clocks, one is a system call. So time passes for a thread that polls.
 const READINGS: u64 = 100;
 /// Virtual time for which a thread may wait in a loop without system calls.
-const LONGEST_SPIN: Duration = Duration::from_secs(60);
+pub(crate) const LONGEST_SPIN: Duration = Duration::from_secs(60);
 
 /// Number of interruptions after which any loop counts as a wait for a thread that is preempted at an instruction.
 const LONGEST_LOOP: u64 = 64;
@@ -59,6 +61,7 @@ pub struct Processes {
     /// Called before the next instruction of any thread.
     pub(crate) pause: Option<Pause>,
     pub(crate) inquiry: Option<Box<Inquiry>>,
+    pub(crate) find_loops: fn(&Path) -> Vec<u8>,
     patience: Duration,
     end: Option<End>,
     _pin: Option<Rc<Pin>>,
@@ -103,6 +106,7 @@ impl Processes {
             trace: None,
             pause: None,
             inquiry: None,
+            find_loops,
             patience: Duration::from_secs(20),
             end: None,
             _pin: Pin::current_thread(),
@@ -256,7 +260,8 @@ impl Processes {
             let number = thread.registers.general[NUMBER];
             if thread.is_in_call
                 && (self.call(thread)? == Next::Stops
-                    || self.is_preempted_at_call(thread, number, true))
+                    || self.is_preempted_at_call(thread, number, true)
+                    || self.passes_turn(thread))
             {
                 return Ok(());
             }
@@ -279,6 +284,10 @@ impl Processes {
                 {
                     // Other threads may change the arguments in memory.
                     thread.fetched.clear();
+                    return Ok(());
+                }
+            } else if trap.signal == END_OF_SLICE {
+                if self.end_slice_in_loop(thread) == Next::Stops {
                     return Ok(());
                 }
             } else if thread.registers.general[PC] == END_OF_TURN {
@@ -352,7 +361,10 @@ impl Processes {
             }
             let is_due = interruptions.is_power_of_two() || interruptions.is_multiple_of(64);
             steps = if is_due { spins::LONGEST.min(32 * interruptions as usize) } else { 0 };
-            if Duration::from_micros(2 * TICK * interruptions) > self.patience {
+            thread.slices.interruptions += u64::from(space.counts_loops());
+            let ticks = 2 * interruptions.max(thread.slices.interruptions);
+            if Duration::from_micros(TICK * ticks) > self.patience {
+                space.leave_counter(registers)?;
                 return Err(self.endless_loop(space, registers));
             }
         }
@@ -369,12 +381,16 @@ impl Processes {
         text(&self.kernel.launch().executable)
     }
 
+    /// True if neither another thread nor a timer could end a loop of the running thread.
+    pub(crate) fn is_alone(&self) -> bool {
+        self.threads.is_empty()
+            && self.kernel.deadline().is_none()
+            && !self.kernel.has_processor_timer()
+    }
+
     /// Lets a thread sleep that waits in a loop. The longer it has waited, the longer it sleeps.
     fn pause(&mut self, thread: &mut Thread) -> Result<(), End> {
-        let is_alone = self.threads.is_empty()
-            && self.kernel.deadline().is_none()
-            && !self.kernel.has_processor_timer();
-        if is_alone || thread.spun >= LONGEST_SPIN {
+        if self.is_alone() || thread.spun >= LONGEST_SPIN {
             return Err(self.endless_loop(&mut thread.space.borrow_mut(), &thread.registers));
         }
         let pause = (thread.spun / 4).clamp(Duration::from_millis(1), Duration::from_secs(1));
@@ -443,6 +459,7 @@ impl Processes {
                 Next::Runs
             }
             Outcome::Waits => {
+                thread.readings = 0;
                 swap(&mut thread.space.borrow_mut().fetched, &mut thread.fetched);
                 // Another thread may change the word of a futex.
                 if number == Sysno::futex.id() as u64 {

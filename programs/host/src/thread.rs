@@ -9,6 +9,7 @@ use stormglass_kernel::ThreadId;
 use crate::memory::{Fetched, Space};
 use crate::mutexes::Turns;
 use crate::protocol::{ARGUMENTS, Registers};
+use crate::slices::Slices;
 
 impl Registers {
     /// The arguments of a system call.
@@ -36,7 +37,10 @@ pub(crate) struct Thread {
     pub(crate) loop_length: usize,
     /// Number of its clock readings since its last other system call.
     pub(crate) streak: u64,
+    /// Number of its clock readings since its last wait, without those that have paid for a long poll.
+    pub(crate) readings: u64,
     pub(crate) turns: Turns,
+    pub(crate) slices: Slices,
     /// The address of the breakpoint that it has passed, until it runs that instruction.
     pub(crate) breakpoint: Option<u64>,
 }
@@ -58,7 +62,9 @@ impl Thread {
             spun,
             loop_length: 0,
             streak: 0,
+            readings: 0,
             turns: Turns::FIRST,
+            slices: Slices::FIRST,
             breakpoint: None,
         }
     }

@@ -56,6 +56,7 @@ pub struct Message {
     pub gates: Gates,
     pub clocks: Clocks,
     pub unlocks: Unlocks,
+    pub passes: Passes,
     /// Number of commands. The stub leaves the number of those that succeeded.
     pub count: usize,
     /// Result of the last command that ran: a value, or a negated error number.
@@ -88,6 +89,15 @@ pub struct Unlocks {
     pub left: u64,
     /// Address of the wrapped function.
     pub function: u64,
+}
+
+/// The data of the code that counts the passes of loops.
+#[repr(C)]
+pub struct Passes {
+    /// Number of passes until it traps.
+    pub left: u64,
+    /// Room for a register.
+    pub saved: u64,
 }
 
 /// The signal that has stopped the program.

@@ -47,6 +47,20 @@ fn an_endless_loop_is_named_by_its_function() {
 }
 
 #[test]
+#[cfg(target_arch = "x86_64")]
+fn so_is_one_that_has_time_slices() {
+    let program = Compiled::new("ends", &[]);
+    for (way, seconds) in [("wait", 0), ("wait beside", 60)] {
+        let mut processes = program.start(0, &[way]);
+        processes.kernel().time_work();
+        processes.limit_computation(Duration::from_millis(300));
+        let (End::Loops { place, .. }, _) = finish(&mut processes) else { panic!("{way}") };
+        assert!(place.starts_with("wait_for_ever ("), "{place}");
+        assert_eq!(processes.kernel().now().since(Time::ZERO).as_secs(), seconds);
+    }
+}
+
+#[test]
 #[ignore = "slow"]
 fn time_passes_for_a_loop_that_reads_the_clock() {
     assert_eq!(finish(&mut Compiled::new("ends", &[]).start(0, &["clock"])).0, End::Exited(3));

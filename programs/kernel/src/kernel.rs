@@ -37,6 +37,8 @@ pub struct Kernel {
     readings: u32,
     /// Nanoseconds that threads have [computed](Kernel::compute) in this step.
     pub(crate) computed: u64,
+    /// Nanoseconds that each call for the time takes. 0 unless [work takes time](Kernel::time_work).
+    pub(crate) clock_call: u64,
     pub(crate) rng: Rng,
     pub(crate) limits: NodeLimits,
     pub(crate) excess: Option<Box<Excess>>,
@@ -131,6 +133,7 @@ impl Kernel {
             wall: Time::ZERO,
             readings: 0,
             computed: 0,
+            clock_call: 0,
             rng,
             limits: NodeLimits::default(),
             excess: None,

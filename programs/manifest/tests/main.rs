@@ -63,6 +63,7 @@ mod steps;
 mod summaries;
 mod threads;
 mod time;
+mod timed_work;
 mod uptime;
 mod users;
 mod volumes;

@@ -294,6 +294,7 @@ impl Prepared {
         (boot.stop_signal, boot.ports) = (program.stop_signal, program.declared_ports());
         boot.common.rules.restarts = program.restarts;
         boot.common.rules.must_end = program.must_end;
+        boot.times_work = program.times_work(node, &common.rules);
         boot.is_recreated = programs[0].disks.is_recreated();
         boot.common.limits = program.limits.unwrap_or(common.limits);
         Ok(Boot { rewritten, prepared_reports: base.reports.clone(), ..boot })

@@ -293,6 +293,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         kernel.forbid_output(&self.boot.common.rules.forbidden_output);
         (self.operated.command, self.operated.deadline) = (None, None);
         kernel.allow_unsimulated_calls(self.boot.common.rules.allows_unsimulated_calls);
+        if self.boot.times_work {
+            kernel.time_work();
+        }
         let main: Rc<dyn Fn()> = match &self.code {
             Code::File => {
                 // Only its status judges a preparation: `configure` lets programs crash on purpose.
@@ -338,6 +341,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let start =
             if self.operated.serves { Processes::start } else { Processes::without_program };
         let mut processes = start(*kernel).map_err(|error| error.to_string())?;
+        processes.find_loops_by(crate::timed_work::cached_loops);
         if self.boot.common.shows_calls {
             let calls = self.output.calls.clone();
             processes.trace_calls(move |line| calls.borrow_mut().extend([line, "\n"]));

@@ -18,6 +18,9 @@ const START_DATE: &str = "start date";
 /// The name of the number of seeds per start. Exactly the logs of learned plans have it.
 const SEEDS_PER_START: &str = "seeds per start";
 
+/// The name of a line that a log has if work took time in its scenario. Logs of 0.1.5 and earlier lack it.
+const TIMED_WORK: &str = "work takes time";
+
 /// The name of the [`Names`] of the nodes, as JSON. A log has it if each node has a name.
 pub(crate) const HOSTS: &str = "host names";
 
@@ -26,6 +29,9 @@ pub(crate) fn made_by(scenario: &dyn AnyScenario, inputs: &[(String, String)]) -
     let mut text = lines(scenario.start_date(), inputs);
     if scenario.hooks().strategy().is_some_and(|strategy| strategy.learns) {
         text += &format!("\n{SEEDS_PER_START} = {}", scenario.hooks().seeds_per_start());
+    }
+    if scenario.hooks().times_work() {
+        text += &format!("\n{TIMED_WORK} = true");
     }
     text + &line_of_hosts(&scenario.hooks().node_names())
 }
@@ -81,6 +87,16 @@ impl<R> Log<R> {
         if let Some(knob) =
             strategy.knob_for_log(then, scenario.hooks().seeds_per_start(), &self.deviations)
         {
+            self.add_knob(knob);
+        }
+    }
+
+    /// Adds a deviation that lets no work take time, if it takes time now and took none in the log's run.
+    pub(crate) fn keep_instant_work(&mut self, scenario: &dyn AnyScenario) {
+        let knob = Tuned::instant_work();
+        let is_knob = |deviation: &Deviation<R>| matches!(deviation, Deviation::Knob(other) if *other == knob);
+        let was_timed = inputs_in(&self.made_by).any(|(name, _)| name == TIMED_WORK);
+        if !was_timed && !self.deviations.iter().any(is_knob) && scenario.hooks().times_work() {
             self.add_knob(knob);
         }
     }

@@ -182,6 +182,7 @@ impl RawLog {
             .map_err(|Misfit { place, problem }| self.malformed(&place, &problem))?;
         log.keep_start_date(scenario.start_date());
         log.keep_timing(scenario);
+        log.keep_instant_work(scenario);
         log.reword_faults();
         log.context.take_if(|_| self.ignores_context);
         // All formats have the same meaning, except that older ones lack some fields.

@@ -73,6 +73,11 @@ pub trait AnyHooks {
         Duration::ZERO
     }
 
+    /// True if the work of a node takes time, unless the run has the knob [of an older log](crate::Tuned::instant_work).
+    fn times_work(&self) -> bool {
+        false
+    }
+
     /// The names of its nodes and clients.
     fn node_names(&self) -> Names {
         Names::default()

@@ -162,6 +162,7 @@ impl Knob {
 pub struct Knobs {
     all: Vec<(Knob, u64)>,
     pub(crate) faulty: FaultyNodes,
+    pub(crate) is_work_instant: bool,
 }
 
 impl Knobs {
@@ -172,12 +173,19 @@ impl Knobs {
             assert!(names.insert(*name), "two knobs are called {name:?}");
         }
         let all = declared.into_iter().map(|knob| (knob.clone(), knob.usual)).collect();
-        Knobs { all, faulty: FaultyNodes::new() }
+        Knobs { all, faulty: FaultyNodes::new(), is_work_instant: false }
     }
 
     pub(crate) fn reset(&mut self) {
         self.all.iter_mut().for_each(|(knob, value)| *value = knob.usual);
         self.faulty.clear();
+        self.is_work_instant = false;
+    }
+
+    /// True in a run with the knob [`Tuned::instant_work`](crate::Tuned::instant_work).
+    #[doc(hidden)]
+    pub fn is_work_instant(&self) -> bool {
+        self.is_work_instant
     }
 
     /// Makes one of the first `count` nodes faulty, unless `most` nodes are.

@@ -20,6 +20,8 @@ const BOUND: &str = "without faults: ";
 const SEEDS_PER_START: &str = "seeds per start";
 /// The same for a log that was made without a learned plan. Its run is not [prompt](Strategy::is_prompt).
 const UNLEARNED: &str = "seeds per start, without a learned plan";
+/// Marks the run of a log that was made while no work took time.
+pub(crate) const INSTANT_WORK: &str = "work takes no time";
 
 /// The longest extension of any run. The sweep needs it to outlast a token.
 const LONGEST_PAUSE: Duration = Duration::from_secs(30 * 60);
@@ -97,6 +99,12 @@ impl Tuned {
         Tuned { name: format!("{BOUND}{unit}"), value }
     }
 
+    /// Lets no work [take time](crate::internal::AnyHooks::times_work), so that an older log keeps its run.
+    #[doc(hidden)]
+    pub fn instant_work() -> Tuned {
+        Tuned { name: INSTANT_WORK.to_owned(), value: 1 }
+    }
+
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
     #[doc(hidden)]
     pub fn changes_only_end(&self) -> bool {
@@ -111,7 +119,7 @@ impl Tuned {
 
     /// True if it only keeps a log as it was. Stories leave it out.
     pub(crate) fn keeps_log(&self) -> bool {
-        [SEEDS_PER_START, UNLEARNED].contains(&&*self.name)
+        [SEEDS_PER_START, UNLEARNED, INSTANT_WORK].contains(&&*self.name)
     }
 
     /// Describes a knob of this module.
@@ -124,6 +132,7 @@ impl Tuned {
                 "the fault phase is {} longer",
                 span_in_words(Duration::from_millis(self.value))
             )),
+            INSTANT_WORK => Some("work takes no time, as when the log was made".to_owned()),
             _ => self
                 .keeps_log()
                 .then(|| "the run starts and ends as when its log was made".to_owned()),
@@ -144,8 +153,7 @@ impl Strategy {
             None => (UNLEARNED, if self.has_chosen_sharing { now } else { 1 }),
         };
         let differs = then != now || stored.is_none() && self.is_prompt;
-        let has_knob =
-            plan.iter().any(|it| matches!(it, Deviation::Knob(knob) if knob.keeps_log()));
+        let has_knob = value_of(SEEDS_PER_START, plan).or(value_of(UNLEARNED, plan)).is_some();
         (differs && !has_knob).then(|| Tuned { name: name.to_owned(), value: then.into() })
     }
 }

@@ -5,6 +5,7 @@ use stormglass_machine::{NodeId, Time};
 use crate::decisions::deviation::Deviation;
 use crate::faults::{FAULTY_NODE, LOAD, Onset, Setting, WrongClock, load_gap};
 use crate::strategy::Outage;
+use crate::strategy::timing::INSTANT_WORK;
 use crate::world::clock::Clock;
 use crate::world::cluster::Cluster;
 use crate::world::queued::QueuedEvent;
@@ -81,6 +82,10 @@ impl<S: Scenario> World<'_, S> {
                 *date = knob.start_date().unwrap_or(*date);
                 self.applied[position] = match knob.name.as_str() {
                     _ if knob.start_date().is_some() || knobs.turn(&knob.name, knob.value) => true,
+                    INSTANT_WORK => {
+                        knobs.is_work_instant = true;
+                        true
+                    }
                     _ if knob.changes_only_end() || knob.keeps_log() => {
                         self.scenario.hooks().strategy().is_some()
                     }

@@ -142,6 +142,7 @@ impl Program {
         if let Content::Real { path, .. } = &self.executable.content {
             let path = Path::new(OsStr::from_bytes(path.to_bytes()));
             space.planted.executable = Some(path.into());
+            space.note_executable(path, base, base.wrapping_add(extent(&self.executable).start));
         }
         let heap = base.wrapping_add(extent(&self.executable).end);
         space.heap = heap..heap;

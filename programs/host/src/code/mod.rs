@@ -5,6 +5,7 @@ mod functions;
 pub(crate) mod go;
 pub(crate) mod library;
 pub(crate) mod loader;
+pub(crate) mod loops;
 mod names;
 pub(crate) mod scan;
 pub(crate) mod sites;

@@ -55,6 +55,7 @@ pub(super) struct Guest {
 impl Guest {
     pub(super) fn new(original: &mut Space, registers: &Registers, pid: i32) -> Option<Guest> {
         let mut space = original.fork().ok()?;
+        space.retire_loops();
         let clocks = Clocks { readings: u32::MAX.into(), ..original.stub.message().clocks };
         let message = space.stub.message();
         (message.clocks, message.unlocks) =

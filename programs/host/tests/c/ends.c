@@ -8,6 +8,8 @@
 
 void stand_still(void) { for (;;) {} }
 void count_for_ever(void) { for (volatile long count = 0;; count++) {} }
+static volatile int never;
+void wait_for_ever(void) { for (volatile long count = 0; !never; count++) {} }
 
 int main(int count, char **arguments) {
     const char *way = arguments[1];
@@ -18,6 +20,8 @@ int main(int count, char **arguments) {
     if (!strcmp(way, "stand beside")) fork() ? stand_still() : (void)pause();
     if (!strcmp(way, "stand")) stand_still();
     if (!strcmp(way, "count")) count_for_ever();
+    if (!strcmp(way, "wait beside")) map(1, MAP_SHARED), fork() ? wait_for_ever() : (void)pause();
+    if (!strcmp(way, "wait")) map(1, MAP_SHARED), wait_for_ever();
     if (!strcmp(way, "clock")) for (time_t start = time(0); time(0) == start;) {}
     return 3;
 }

@@ -1,6 +1,6 @@
 //! The processor time of threads and processes.
 //!
-//! Work takes no time, so a thread uses its processor only while it polls or [computes](Kernel::compute).
+//! No instructions are counted, so a thread uses its processor only while it polls or [computes](Kernel::compute).
 
 use std::time::Duration;
 
@@ -10,6 +10,10 @@ use super::pace::PAUSE;
 use crate::internal::Reason;
 use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
 
+/// Nanoseconds of a call for the time, if work takes time. The free calls of a [period](super::pace) must fit into it, or a
+/// function that polls a clock would never pause.
+const CLOCK_CALL: u64 = 50;
+
 /// The owner of a clock of processor time.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Consumer {
@@ -18,6 +22,19 @@ pub(crate) enum Consumer {
 }
 
 impl Kernel {
+    /// Lets work take time: no two readings of a clock are equal, and the threads of executables have time slices.
+    #[doc(hidden)]
+    pub fn time_work(&mut self) {
+        self.clock_call = CLOCK_CALL;
+    }
+
+    /// True after [`time_work`](Kernel::time_work).
+    #[doc(hidden)]
+    #[inline]
+    pub fn times_work(&self) -> bool {
+        self.clock_call != 0
+    }
+
     /// The owner of a clock of processor time. A negative number has a pid or a tid above its three lowest bits.
     pub(crate) fn consumer_of(&self, clock: i32) -> Result<Consumer> {
         let (id, is_thread) = match clock {

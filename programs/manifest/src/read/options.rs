@@ -89,6 +89,7 @@ pub(super) const NODE: &[NodeKey] = &[
     ("volumes", super::volumes::read),
     ("read_only", |it, _| set(it.boolean()?, Executable::read_only)),
     ("limits", |it, _| set(limits::read(it)?, Executable::limits)),
+    ("work_takes_time", |it, _| set(it.boolean()?, Executable::work_takes_time)),
     ("sdk_library", |it, _| set(it.boolean()?, Executable::sdk_library)),
 ];
 

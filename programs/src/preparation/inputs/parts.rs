@@ -81,6 +81,7 @@ pub(super) fn boot(boot: Boot) -> Key {
         stop_signal: _,
         ports: _,
         is_command: _,
+        times_work: _,
         startup: _,
         // Only runs set these.
         families: _,
@@ -120,6 +121,7 @@ fn seen_by_commands(program: &Executable) -> Executable {
         runs_once: none.runs_once,
         restarts: none.restarts,
         must_end: none.must_end,
+        work_takes_time: none.work_takes_time,
         rules: none.rules,
         files: none.files,
         installations: none.installations,

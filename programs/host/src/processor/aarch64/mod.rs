@@ -5,6 +5,7 @@ pub(crate) mod computer;
 mod encoding;
 pub(crate) mod frames;
 pub(crate) mod instructions;
+pub(crate) mod loops;
 pub(crate) mod registers;
 pub(crate) mod sites;
 pub(crate) mod space;

@@ -6,6 +6,7 @@ mod cpuid;
 pub(crate) mod frames;
 pub(crate) mod instructions;
 mod jumps;
+pub(crate) mod loops;
 mod padding;
 pub(crate) mod registers;
 pub(crate) mod sites;

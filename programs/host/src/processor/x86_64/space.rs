@@ -3,6 +3,7 @@
 use stormglass_kernel::calls::Sysno;
 
 use super::jumps::Jumps;
+use super::loops::Loops;
 use super::registers::{RAX, RIP, Registers};
 use crate::memory::Space;
 
@@ -16,6 +17,7 @@ const WATCHED_CALLS: u32 = 1000;
 #[derive(Clone, Default)]
 pub(crate) struct CodeState {
     pub(super) jumps: Jumps,
+    pub(super) loops: Loops,
     /// Once it has code that was not scanned: the number of further calls during which `CPUID` traps.
     watched_calls: Option<u32>,
 }
