@@ -1,4 +1,4 @@
-//! Compiles the stub and the native library of SDKs, which this crate embeds.
+//! Compiles the stub, the tracer of Python and the native library of SDKs, which this crate embeds.
 
 use std::env;
 use std::path::Path;
@@ -12,6 +12,9 @@ mod stop_faults;
 #[path = "stub/main.rs"]
 mod stub;
 #[cfg(any())]
+#[path = "stub/tracer/main.rs"]
+mod tracer;
+#[cfg(any())]
 #[path = "stub/voidstar.rs"]
 mod voidstar;
 
@@ -22,8 +25,10 @@ fn main() {
         return;
     }
     // The code is position-independent because its fixed address does not fit in 32 bits.
-    let link = "-Clink-args=-static -no-pie -Wl,--no-relax,-T,stub/link.ld";
-    compile("stub", &["stub/main.rs", "-Crelocation-model=pie", link]);
+    for (name, folder) in [("stub", "stub"), ("tracer", "stub/tracer")] {
+        let link = format!("-Clink-args=-static -no-pie -Wl,--no-relax,-T,{folder}/link.ld");
+        compile(name, &[&format!("{folder}/main.rs"), "-Crelocation-model=pie", &link]);
+    }
     compile(
         "stop_faults",
         &["stub/stop_faults.rs", "-Crelocation-model=static", "-Clink-args=-static"],

@@ -73,6 +73,8 @@ pub struct Executable {
     pub(crate) startup: crate::startup::Options,
     pub(crate) runs_once: bool,
     pub(crate) restarts: bool,
+    /// `None` if only a job has the lines of its Python code as places.
+    pub(crate) python_lines: Option<bool>,
     /// Its group [must end](crate::Programs::must_end).
     pub(crate) must_end: bool,
     /// `None` if that depends on the kind of its node.
@@ -179,6 +181,7 @@ impl Executable {
             startup: Default::default(),
             runs_once: false,
             restarts: false,
+            python_lines: None,
             must_end: false,
             work_takes_time: None,
             rules: None,
@@ -336,6 +339,14 @@ impl Executable {
     /// an exit fails the run. A crash fails it in either case, unless its [signal is allowed](crate::Programs::allow_signal).
     pub fn restart(mut self, restarts: bool) -> Self {
         self.restarts = restarts;
+        self
+    }
+
+    /// If true, threads can be preempted at each line of Python code outside of the standard library. That slows the
+    /// interpreter while it has several threads. By default it is true only for a node that
+    /// [must end](crate::Programs::must_end) or [may exit](crate::Programs::allow_exit).
+    pub fn python_lines(mut self, are_places: bool) -> Self {
+        self.python_lines = Some(are_places);
         self
     }
 

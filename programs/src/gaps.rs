@@ -3,11 +3,13 @@
 use std::fmt::Debug;
 use std::hash::Hash;
 
+use stormglass_host::internal::Untraced;
 use stormglass_machine::Kind;
 use stormglass_simulator::internal::{AnyHooks as _, ScopePart};
 use stormglass_simulator::{Checker, Cluster, Counters, Faults, GapKind, LoggedRequest};
 
 use crate::groups::nodes_of;
+use crate::running::Running;
 use crate::{Program, Programs};
 
 impl<Q, A, C> Programs<Q, A, C>
@@ -38,10 +40,28 @@ where
                 let text = format!("{group} has got an error for {call}, which is not simulated");
                 counters.raise(GapKind::Unsimulated.of(&text, ""));
             }
+            count_untraced(group, running, counters);
             let programs = self.servers.common.tables.without_sites(running.loaded());
             for name in programs.into_iter().filter_map(|path| path.file_name()) {
                 counters.raise(ScopePart::WithoutSites.of(&name.to_string_lossy(), ""));
             }
         }
     }
+}
+
+/// Raises a gap if lines of a node's Python code should have been places, and were none.
+fn count_untraced(group: &str, running: &Running, counters: &mut Counters) {
+    let Running::Executable(processes) = running else { return };
+    let (reason, remedy) = match processes.untraced() {
+        Some(Untraced::Displaced) => (
+            "they have another trace function",
+            "run it without coverage and debuggers, or with Python 3.12 or later",
+        ),
+        Some(Untraced::Unsupported) => {
+            ("its interpreter cannot be traced", "use a usual build of CPython 3.8 or later")
+        }
+        None => return,
+    };
+    let text = format!("threads of {group} cannot be preempted at lines of Python, since {reason}");
+    counters.raise(GapKind::Unfaulted.of(&text, remedy));
 }

@@ -211,8 +211,17 @@ where
             holds,
             longest_hold: self.servers.common.longest_stall.unwrap_or(Duration::MAX),
             helpers: program.is_none().into(),
+            has_lines: program.is_some_and(|program| self.has_lines(program, families)),
             until: self.setup.settings.storm + Scenario::warm_up(self),
         }
+    }
+
+    /// True if the lines of a node's Python code are places.
+    fn has_lines(&self, program: &Executable, families: Families) -> bool {
+        let rules = program.rules.as_ref().unwrap_or(&self.servers.common.rules);
+        let is_job = program.must_end || !rules.allowed_exits.is_empty();
+        program.python_lines.unwrap_or(is_job)
+            && (families.has(Family::GIVE_WAY_IN_CODE) || families.has(Family::HOLD_IN_CODE))
     }
 
     /// Decodes the code of functions if seeds may preempt them there. That can take longer than a step may.

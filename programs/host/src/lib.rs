@@ -56,6 +56,8 @@ pub mod internal {
         sites::{SiteName, Sites},
         source::{Frame, Source},
     };
+    pub use crate::interpreters::lines::{Line, LineName};
+    pub use crate::interpreters::tracer::Untraced;
     pub use crate::probe::{Interception, probe};
     pub use crate::processor::visits::{allow_visits, can_protect_visits, end_visits};
     pub use crate::real::{

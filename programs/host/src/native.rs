@@ -154,6 +154,9 @@ impl Processes {
         }
         self.threads.insert(id, child.into());
         set_result(parent, Ok(tid as u64));
+        if is_thread && self.traces_lines {
+            self.attach_tracer(parent);
+        }
         Ok(if kind == VFORK { Next::Stops } else { Next::Runs })
     }
 

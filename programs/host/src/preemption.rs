@@ -2,11 +2,12 @@
 //!
 //! A search has other breakpoints than its replay. So one at which nothing happens leaves no trace in the run.
 
-use libc::SIGILL;
+use libc::{SIGILL, SIGSYS};
 use stormglass_kernel::internal::preemption::PreemptionPoint;
 
 use crate::End;
-use crate::processes::Processes;
+use crate::interpreters::tracer;
+use crate::processes::{Next, Processes};
 use crate::processor::steps::Stepper;
 use crate::protocol::{PC, SP, Trap};
 use crate::thread::Thread;
@@ -50,6 +51,7 @@ impl Processes {
     pub(crate) fn advance(&mut self, thread: &mut Thread) -> Result<Stop, End> {
         if let Some(choose) = self.kernel.breakpoints() {
             thread.space.borrow_mut().plant(choose);
+            thread.space.borrow_mut().count_lines();
         }
         if self.kernel.traps_clocks() {
             thread.space.borrow_mut().plant_clocks();
@@ -59,6 +61,13 @@ impl Processes {
                 return Ok(Stop::Trapped(trap));
             }
             let Some(trap) = self.execute(thread)? else { return Ok(Stop::Spins) };
+            if tracer::is_request(&thread.registers) && trap.signal == SIGSYS {
+                match self.answer_tracer(thread) {
+                    Some(Next::Runs) => continue,
+                    Some(Next::Stops) => return Ok(Stop::Preempted),
+                    None => {}
+                }
+            }
             let address = thread.registers.general[PC];
             if trap.signal != SIGILL {
                 return Ok(Stop::Trapped(trap));

@@ -17,6 +17,7 @@ use crate::computation::Counter;
 use crate::forks::Forks;
 use crate::inspection::{Inquiry, Pause};
 use crate::interpreters::Interpreter;
+use crate::interpreters::tracer::Untraced;
 use crate::memory::{NodeMemory, Space, frees_memory};
 use crate::preemption::Stop;
 use crate::processor::code::SYSTEM_CALL;
@@ -57,6 +58,9 @@ pub struct Processes {
     loaded: Vec<PathBuf>,
     counter: Counter,
     pub(crate) forks: Forks,
+    /// The lines of Python code are places.
+    pub(crate) traces_lines: bool,
+    pub(crate) untraced: Option<Untraced>,
     pub(crate) trace: Option<Trace>,
     /// Called before the next instruction of any thread.
     pub(crate) pause: Option<Pause>,
@@ -103,6 +107,8 @@ impl Processes {
             loaded: Vec::new(),
             counter: Counter::default(),
             forks: Forks::default(),
+            traces_lines: false,
+            untraced: None,
             trace: None,
             pause: None,
             inquiry: None,

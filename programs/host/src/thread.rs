@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use stormglass_kernel::ThreadId;
 
+use crate::interpreters::tracer::Tracing;
 use crate::memory::{Fetched, Space};
 use crate::mutexes::Turns;
 use crate::protocol::{ARGUMENTS, Registers};
@@ -43,6 +44,7 @@ pub(crate) struct Thread {
     pub(crate) slices: Slices,
     /// The address of the breakpoint that it has passed, until it runs that instruction.
     pub(crate) breakpoint: Option<u64>,
+    pub(crate) tracing: Tracing,
 }
 
 impl Thread {
@@ -66,6 +68,7 @@ impl Thread {
             turns: Turns::FIRST,
             slices: Slices::FIRST,
             breakpoint: None,
+            tracing: Tracing::default(),
         }
     }
 }

@@ -51,6 +51,8 @@ pub(crate) struct Limits {
     pub(crate) until: Duration,
     /// Number of its threads that belong to the simulation.
     pub(crate) helpers: usize,
+    /// The lines of its Python code are places.
+    pub(crate) has_lines: bool,
 }
 
 impl Limits {
@@ -169,7 +171,7 @@ impl Preemptor {
     fn hold_at_step(&self, sites: &mut Sites) -> Option<Hold> {
         let fault = tracker(sites).filter(|it| it.counts_calls())?.hold(self.node);
         let (kind, pass) = match fault.map(|it| it.way) {
-            Some(Way::HoldInCode { place, nth }) => (1, (PreemptionPoint::instruction(place), nth)),
+            Some(Way::HoldInCode { place, nth }) => (1, (PreemptionPoint::in_code(place), nth)),
             Some(Way::HoldBefore { call, nth }) => (0, (PreemptionPoint::before(call.into()), nth)),
             _ => (0, (PreemptionPoint::before(0), u32::MAX)),
         };

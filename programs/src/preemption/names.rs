@@ -8,7 +8,7 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::path::PathBuf;
 
-use stormglass_host::internal::{Library, SiteName, Source};
+use stormglass_host::internal::{Library, Line, LineName, SiteName, Source};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::faults::HOLD_AT_CALL;
 use stormglass_kernel::internal::preemption::{Preempted, PreemptionPoint};
@@ -23,6 +23,7 @@ const ALONE_IS_HELD: &str = "the only thread is held for {} ms ";
 const SIDES: [&str; 2] = ["before ", "after "];
 const SITES: [&str; 2] = ["at instruction ", "at atomic operation "];
 const OF_LIBRARY: &str = " of the library ";
+const LINE: &str = "at line ";
 const CLOCK: &str = "before it reads a clock";
 /// Most milliseconds of a hold between two instructions.
 const LONGEST_IN_CODE: u64 = 1_000;
@@ -46,6 +47,7 @@ pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
     let in_code = || match text {
         _ if hold > Some(LONGEST_IN_CODE) => None,
         CLOCK => Some(PreemptionPoint::CLOCK),
+        _ if let Some(line) = parse_line(text) => Some(line.place()),
         _ => Some(parse_site(text)?.place()),
     };
     Some((at_call.or_else(in_code)?, hold))
@@ -70,6 +72,17 @@ fn parse_site(text: &str) -> Option<SiteName> {
     Some(SiteName { function: function.to_owned(), library, is_atomic, position, count })
 }
 
+/// `at line 15 of shop/cache.py`.
+fn describe_line(place: PreemptionPoint) -> String {
+    let describe = |LineName { file, number }| format!("{LINE}{number} of {file}");
+    Line::at(place).map(|line| describe(line.name)).unwrap_or_default()
+}
+
+fn parse_line(text: &str) -> Option<LineName> {
+    let (number, file) = text.strip_prefix(LINE)?.split_once(" of ")?;
+    Some(LineName { file: file.to_owned(), number: number.parse().ok()? })
+}
+
 /// The place of an instruction. Only its display reads the executable.
 pub(crate) struct Instruction<'t> {
     pub(super) place: PreemptionPoint,
@@ -87,6 +100,9 @@ impl fmt::Display for Instruction<'_> {
         if self.place == PreemptionPoint::CLOCK {
             return out.write_str(CLOCK);
         }
+        if self.place.is_line() {
+            return out.write_str(&describe_line(self.place));
+        }
         let name = self.tables.with(self.place).and_then(|(path, it)| it.name(&path, self.place));
         out.write_str(&name.map(describe_site).unwrap_or_default())
     }
@@ -101,6 +117,7 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
             (format!("{}{call}", SIDES[usize::from(is_after)]), OWN_EXECUTABLE.into())
         }
         None if place == PreemptionPoint::CLOCK => (CLOCK.to_owned(), PathBuf::new()),
+        None if place.is_line() => (describe_line(place), PathBuf::new()),
         None => {
             let (path, sites) = tables.with(place).expect("a breakpoint comes from a table");
             if preempted.stack.is_empty() {
@@ -137,6 +154,9 @@ pub(super) struct Account {
 impl Account {
     fn caller(&self) -> Option<String> {
         thread_local!(static SOURCES: RefCell<BTreeMap<PathBuf, Option<Source>>> = RefCell::default());
+        if let Some(Line { name, function }) = Line::at(self.preempted.preemption.place) {
+            return Some(format!("{function} at {}:{}", name.file, name.number));
+        }
         let (path, stack) = (&self.executable, &self.preempted.stack);
         let is_own = path.as_os_str() == OWN_EXECUTABLE;
         stack.first()?;

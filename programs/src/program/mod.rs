@@ -342,6 +342,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             if self.operated.serves { Processes::start } else { Processes::without_program };
         let mut processes = start(*kernel).map_err(|error| error.to_string())?;
         processes.find_loops_by(crate::timed_work::cached_loops);
+        if self.boot.preemption.is_some_and(|limits| limits.has_lines) {
+            processes.trace_lines();
+        }
         if self.boot.common.shows_calls {
             let calls = self.output.calls.clone();
             processes.trace_calls(move |line| calls.borrow_mut().extend([line, "\n"]));

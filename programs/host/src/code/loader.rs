@@ -239,7 +239,7 @@ fn headers_address(elf: &Elf) -> u64 {
 }
 
 /// Maps the segments of a file, near `hint` if it is relocatable. Returns the distance of the relocation.
-fn map(elf: &Elf, path: &[u8], hint: u64, space: &mut Space) -> Result<u64, Errno> {
+pub(crate) fn map(elf: &Elf, path: &[u8], hint: u64, space: &mut Space) -> Result<u64, Errno> {
     let Range { start, end } = extent(elf);
     let base = if elf.is_relocatable {
         let alignments = elf.of_kind(PT_LOAD).map(|segment| segment.alignment);

@@ -150,6 +150,8 @@ impl Guest {
             Sysno::pread64 if let Some(file) = &self.file => {
                 self.space.write(second, &file.read(fourth, third)?).ok().map(|()| third)
             }
+            // No line is a place here.
+            Sysno::prctl if super::tracer::is_request(&self.registers) => Some(0),
             Sysno::getpid => Some(self.pid as u64),
             Sysno::brk | Sysno::futex | Sysno::madvise | Sysno::munmap => Some(0),
             _ => Some(-i64::from(libc::ENOSYS) as u64),

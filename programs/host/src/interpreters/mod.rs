@@ -2,9 +2,13 @@
 //!
 //! The layout of their frames changes with each release, but their interfaces for embedders do not. So the interpreter
 //! itself prints its stack, in a [copy](guest) of the process. The run never sees that copy, which may well crash.
+//!
+//! The [`tracer`] uses such an interface in the process itself, to make the [`lines`] of Python places of preemption.
 
 pub(crate) mod callers;
 mod guest;
+pub(crate) mod lines;
+pub(crate) mod tracer;
 
 use stormglass_decoders::stacks::with_line_breaks;
 

@@ -31,6 +31,7 @@ pub(crate) use self::usage::{NodeMemory, frees_memory};
 use crate::Error;
 use crate::code::elf::{Content, Elf};
 use crate::code::scan;
+use crate::interpreters::tracer::Tracer;
 use crate::processor::code;
 use crate::processor::space::{CodeState, MAP_LOW};
 use crate::protocol::{Registers, Trap, VDSO};
@@ -72,6 +73,7 @@ pub(crate) struct Space {
     pub(crate) unlock: u64,
     pub(crate) code: CodeState,
     pub(crate) approaches: Approaches,
+    pub(crate) tracer: Tracer,
 }
 
 /// True if a program can map all these addresses.
@@ -124,6 +126,7 @@ impl Space {
             unlock: 0,
             code,
             approaches: Approaches::default(),
+            tracer: Tracer::default(),
         }
     }
 
@@ -158,6 +161,7 @@ impl Space {
             planted: self.planted.clone(),
             unlock: self.unlock,
             code: self.code.clone(),
+            tracer: self.tracer,
             ..Space::new(stub, self.usage.node.clone())
         })
     }

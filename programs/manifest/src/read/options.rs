@@ -109,6 +109,7 @@ pub(super) const SERVER: &[NodeKey] = &[
     ("depends_on", depends_on),
     ("once", |it, _| set(it.boolean()?, Executable::once)),
     ("cache", |it, _| set(it.boolean()?, Executable::cache)),
+    ("python_lines", |it, _| set(it.boolean()?, Executable::python_lines)),
     ("restart", |it, _| set(it.boolean()?, Executable::restart)),
 ];
 

@@ -120,6 +120,7 @@ fn seen_by_commands(program: &Executable) -> Executable {
         startup: none.startup,
         runs_once: none.runs_once,
         restarts: none.restarts,
+        python_lines: none.python_lines,
         must_end: none.must_end,
         work_takes_time: none.work_takes_time,
         rules: none.rules,

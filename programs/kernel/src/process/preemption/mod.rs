@@ -6,6 +6,7 @@
 
 mod budget;
 mod draws;
+mod lines;
 
 use std::collections::BTreeMap;
 use std::mem::{swap, take};
@@ -20,6 +21,7 @@ use stormglass_machine::internal::mix;
 use self::budget::Budgets;
 use self::draws::Pass;
 pub use self::draws::{Odds, Rule};
+pub use self::lines::WaitAtLine;
 use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 
