@@ -344,7 +344,7 @@ impl Executable {
 
     /// If true, threads can be preempted at each line of Python code outside of the standard library. That slows the
     /// interpreter while it has several threads. By default it is true only for a node that
-    /// [must end](crate::Programs::must_end) or [may exit](crate::Programs::allow_exit).
+    /// [must end](crate::Programs::must_end), or that has `allow_exit` in a manifest.
     pub fn python_lines(mut self, are_places: bool) -> Self {
         self.python_lines = Some(are_places);
         self

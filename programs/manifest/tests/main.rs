@@ -49,6 +49,7 @@ mod outside;
 mod places;
 mod plan;
 mod pressed;
+mod python_lines;
 mod races;
 mod reading;
 mod reduced;
