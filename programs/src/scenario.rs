@@ -27,7 +27,7 @@ use crate::places::Places;
 use crate::preemption::Limits;
 use crate::program::{Code, Shared};
 use crate::stop::{GRACE, INTERVAL};
-use crate::{Executable, Program, Programs, damage};
+use crate::{Executable, Node, Program, Programs, damage};
 
 /// The default start date: 2026-12-01 00:00:00 UTC. Certificates that were made since are not valid yet.
 const START_DATE: Time = Time::from_nanos(1_796_083_200_000_000_000);
@@ -111,6 +111,8 @@ where
     ) -> Program<Q, A> {
         let (prepared, common) = (self.prepared(), &self.servers.common);
         let families = self.families(id);
+        // The run of an older log has neither timed work nor lines of Python.
+        let is_instant = matches!(knobs, Tunables::Drawn(knobs) if knobs.is_work_instant());
         let mut duty = self.driver.as_ref().and_then(|driver| driver.duty(id));
         let (boot, code) = match nodes_of(&self.servers.groups).nth(id.index()) {
             Some((group, node)) => {
@@ -120,9 +122,10 @@ where
                     prepared.boot((node, count), &program, &group.programs(node, knobs), common);
                 // Only unusual knobs can lead here.
                 let boot = boot.unwrap_or_else(|error| panic_at("start", &error.problem));
+                let has_lines = !is_instant && self.has_lines(&program, node, families);
                 let (stops, preemption) = (
                     self.graceful_stops().filter(|_| families.has(Family::GRACEFUL_STOP)),
-                    Some(self.preemption(Some(&program), families)),
+                    Some(Limits { has_lines, ..self.preemption(Some(&program), families) }),
                 );
                 (Boot { stops, preemption, ..boot }, Code::of(&program, knobs))
             }
@@ -141,7 +144,6 @@ where
                 (Boot { preemption, ..boot }, Code::Client(Rc::new(move |desk| client(desk))))
             }
         };
-        let is_instant = matches!(knobs, Tunables::Drawn(knobs) if knobs.is_work_instant());
         let times_work = boot.times_work && !is_instant;
         let boot = Boot { warm_up: Scenario::warm_up(self), times_work, ..boot };
         if let Some(duty) = duty {
@@ -211,16 +213,14 @@ where
             holds,
             longest_hold: self.servers.common.longest_stall.unwrap_or(Duration::MAX),
             helpers: program.is_none().into(),
-            has_lines: program.is_some_and(|program| self.has_lines(program, families)),
+            has_lines: false,
             until: self.setup.settings.storm + Scenario::warm_up(self),
         }
     }
 
     /// True if the lines of a node's Python code are places.
-    fn has_lines(&self, program: &Executable, families: Families) -> bool {
-        let rules = program.rules.as_ref().unwrap_or(&self.servers.common.rules);
-        let is_job = program.must_end || !rules.allowed_exits.is_empty();
-        program.python_lines.unwrap_or(is_job)
+    fn has_lines(&self, program: &Executable, node: Node, families: Families) -> bool {
+        program.python_lines.unwrap_or(program.is_job(node, &self.servers.common.rules))
             && (families.has(Family::GIVE_WAY_IN_CODE) || families.has(Family::HOLD_IN_CODE))
     }
 

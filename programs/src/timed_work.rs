@@ -22,10 +22,15 @@ impl Executable {
 
     /// True if its work takes time. `usual` has the rules of the scenario.
     pub(crate) fn times_work(&self, node: Node, usual: &Rules) -> bool {
+        self.work_takes_time.unwrap_or(self.is_job(node, usual))
+    }
+
+    /// True for a test or a job.
+    pub(crate) fn is_job(&self, node: Node, usual: &Rules) -> bool {
         let may_exit = !self.rules.as_ref().unwrap_or(usual).allowed_exits.is_empty();
         // Containers may exit by default, also those of servers.
         let is_server = self.restarts || node.is_service || self.is_of_antithesis;
-        self.work_takes_time.unwrap_or(self.must_end || may_exit && !is_server && !self.runs_once)
+        self.must_end || may_exit && !is_server && !self.runs_once
     }
 }
 

@@ -75,6 +75,11 @@ fn a_race_between_lines_shrinks_to_its_line() {
     assert!((6..=14).any(is_named), "{text}");
     let log = RawLog::open(path).expect("it opens");
     assert_eq!(scenario.replay(&log).expect("it is valid").verdict, "exact");
+
+    // The run of an older log has no lines.
+    fs::write(path, text.replace("\\nwork takes time = true", "")).expect("it is writable");
+    let older = RawLog::open(path).expect("it opens");
+    assert_eq!(scenario.replay(&older).expect("it is valid").verdict, "absent");
 }
 
 #[test]
