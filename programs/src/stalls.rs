@@ -7,8 +7,7 @@ use std::time::Duration;
 use stormglass_kernel::internal::Family;
 use stormglass_machine::internal::Point;
 use stormglass_machine::{Kind, Sites};
-use stormglass_simulator::internal::strategy::{Limits, NodeFaults};
-use stormglass_simulator::{Checker, LoggedRequest, Scenario};
+use stormglass_simulator::{Checker, LoggedRequest};
 
 use crate::{Program, Programs};
 
@@ -43,17 +42,5 @@ where
     pub fn longest_stall(mut self, longest: Duration) -> Self {
         self.servers.common.longest_stall = Some(longest);
         self.changed()
-    }
-
-    /// Keeps the long stalls of whole nodes from a search whose stalls have a bound.
-    pub(crate) fn bound_stalls(&self, limits: &mut Limits) {
-        if self.servers.common.longest_stall.is_none() {
-            return;
-        }
-        limits.nodes.resize(*self.nodes().end() as usize, NodeFaults::ALL);
-        for NodeFaults { faults, .. } in &mut limits.nodes {
-            (faults.pause, faults.late_timer) = (false, false);
-            (faults.slow_disk, faults.slow_flush) = (false, false);
-        }
     }
 }

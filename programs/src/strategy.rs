@@ -100,7 +100,7 @@ where
             limits.nodes.resize(count as usize, NodeFaults::OF_TEST);
         }
         self.spare_ending_nodes(&mut limits);
-        self.bound_stalls(&mut limits);
+        limits.longest_stall = self.servers.common.longest_stall;
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();

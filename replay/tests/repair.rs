@@ -94,7 +94,7 @@ fn fails_again(fixed: &Pair) -> bool {
 }
 
 fn limited(nodes: [NodeFaults; 2]) -> Strategy {
-    Strategy { limits: Limits { nodes: nodes.into(), bounds: Vec::new() }, ..Strategy::default() }
+    Strategy { limits: Limits { nodes: nodes.into(), ..Limits::default() }, ..Strategy::default() }
 }
 
 #[test]

@@ -244,6 +244,10 @@ impl Search {
     fn faults_of(&self, node: NodeId) -> &Faults {
         self.limits.as_ref().map_or(&Faults::ALL, |limits| limits.of(node))
     }
+
+    fn stall(&self, drawn: Duration) -> Duration {
+        self.limits.as_ref().map_or(drawn, |limits| limits.stall(drawn))
+    }
 }
 
 /// A delay from a microsecond to the longest. Each power of two is as likely as the next.
@@ -272,7 +276,8 @@ impl Decisions for Search {
         {
             return Duration::ZERO;
         }
-        long_tailed(&mut self.timers, longest)
+        let late = long_tailed(&mut self.timers, longest);
+        self.stall(late)
     }
 
     #[inline]
@@ -282,7 +287,8 @@ impl Decisions for Search {
             if may_fail { self.disk_faults.flush(losable) } else { FlushOutcome::default() };
         let Odds { slow_flush, longest, .. } = self.odds;
         if slow_flush > 0 && self.disks.per_million(slow_flush) && self.faults_of(node).slow_flush {
-            outcome.slow = long_tailed(&mut self.disks, longest);
+            let slow = long_tailed(&mut self.disks, longest);
+            outcome.slow = self.stall(slow);
         }
         outcome
     }

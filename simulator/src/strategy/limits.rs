@@ -5,6 +5,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use stormglass_machine::internal::mix;
 use stormglass_machine::{FaultSwitch, Machine, NodeId, Sites};
 
 use super::Strategy;
@@ -81,6 +82,8 @@ pub struct Limits {
     pub nodes: Vec<NodeFaults>,
     /// All of them hold.
     pub bounds: Vec<Bound>,
+    /// The longest pause of a node, and the longest delay of a timer or a flush.
+    pub longest_stall: Option<Duration>,
 }
 
 impl Limits {
@@ -102,7 +105,28 @@ impl Limits {
         self.narrow(&mut narrowed) && narrowed == *deviation
     }
 
-    /// Removes the nodes and links that a deviation must spare. False if nothing is left.
+    /// The length of a stall. One beyond the bound gets any length within it, so that the lengths stay spread.
+    pub(crate) fn stall(&self, drawn: Duration) -> Duration {
+        let Some(longest) = self.longest_stall.filter(|it| drawn > *it) else { return drawn };
+        let micros = mix(drawn.as_nanos() as u64).checked_rem(longest.as_micros() as u64);
+        Duration::from_micros(micros.map_or(0, |it| it + 1))
+    }
+
+    /// Shortens a stall to its bound. False if nothing is left.
+    fn narrow_stall(&self, deviation: &mut Deviation) -> bool {
+        let length = match deviation {
+            _ if self.longest_stall.is_none() => return true,
+            Deviation::Pause(pause) => &mut pause.lasts,
+            Deviation::SlowDisk(disk) => &mut disk.slow,
+            Deviation::Timer(timer) => &mut timer.late,
+            Deviation::Flush(flush) => &mut flush.slow,
+            _ => return true,
+        };
+        *length = self.stall(*length);
+        !length.is_zero()
+    }
+
+    /// Removes the nodes and links that a deviation must spare, and shortens a stall. False if nothing is left.
     pub(crate) fn narrow(&self, deviation: &mut Deviation) -> bool {
         match deviation {
             Deviation::Crash(crash) => {
@@ -132,8 +156,10 @@ impl Limits {
             _ => {}
         }
         let Some(family) = switch_of(deviation) else { return true };
+        let is_left = self.narrow_stall(deviation);
         let Fields { node, shape, .. } = deviation.fields();
-        node.is_none_or(|node| family(self.of(*node)))
+        is_left
+            && node.is_none_or(|node| family(self.of(*node)))
             && shape.is_none_or(|shape| self.narrow_links(shape, family))
     }
 

@@ -62,7 +62,8 @@ impl<S: Scenario> World<'_, S> {
         let mut search =
             Search::new(seed, odds, DiskChances::new(seed, faults), links, self.sites.take());
         let limits = hooks.strategy().map(|it| &it.limits);
-        search.limits = limits.filter(|it| !it.nodes.is_empty()).cloned();
+        search.limits =
+            limits.filter(|it| !it.nodes.is_empty() || it.longest_stall.is_some()).cloned();
         let has_places = search.sites.as_mut().is_some_and(|sites| {
             self.choose_families(spec, kind, sites);
             self.begin_aims(spec, kind, sites)
