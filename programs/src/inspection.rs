@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Class, DatedFile, DescribedFileCall, Family, NamedFault};
 use stormglass_kernel::{Kernel, Packet, Segment};
-use stormglass_machine::{Machine, Time};
+use stormglass_machine::{Machine, NodeId, Sites, Time};
 use stormglass_simulator::internal::{
     Activity, AtBreakpoint, Breakpoint, Connection, FileAccess, FileCall, Gravity, Payload,
     ProgramInfo, Stacks, Unsynced,
@@ -16,6 +16,7 @@ use crate::Program;
 use crate::output::lines_of;
 use crate::places::NotedStep;
 use crate::preemption::names::kind_of;
+use crate::preemption::notes::{Stops, has_few_preemptions};
 use crate::program::Shared;
 use crate::running::Running;
 
@@ -30,6 +31,7 @@ pub(crate) struct Inspection {
     activity: Cell<Activity>,
     /// The progress of the current step after each of its calls on files.
     progress: Vec<[usize; 2]>,
+    pub(crate) stops: Stops,
     pause: Cell<Option<AtBreakpoint>>,
     /// The positions of the actions of the next input whose stacks the observer wants.
     asked: Cell<Vec<usize>>,
@@ -69,6 +71,15 @@ impl Inspection {
         }
     }
 
+    /// Lets the kernel note its threads, if an observer could tell of them.
+    #[inline]
+    pub(crate) fn watch_threads(&self, kernel: &mut Kernel, node: NodeId, sites: &Sites) {
+        if self.notes_activity.get() && !kernel.notes_threads() && has_few_preemptions(node, sites)
+        {
+            kernel.note_threads();
+        }
+    }
+
     /// Takes the results, after threads have run.
     #[inline]
     pub(crate) fn collect(&mut self, running: &mut Running) {
@@ -83,6 +94,9 @@ impl Inspection {
                 let call = FileCall { sends, later: [0; 2], texts, access };
                 self.activity.get_mut().file_calls.push(call);
                 self.progress.push(progress);
+            }
+            if running.kernel().notes_threads() {
+                self.activity.get_mut().threads.extend(self.stops.take_notes(running.kernel()));
             }
         }
         if let Some(deadlines) = self.deadlines.get_mut() {

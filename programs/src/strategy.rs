@@ -129,6 +129,7 @@ where
             lists_defects: self.driver.as_ref().is_some_and(|it| it.lists_defects()),
             platform: first_operator.map_or(0..0, |it| Names::platform(it, *self.nodes().end())),
             read_site: Some(kind_of),
+            switch_of_hold: Some(crate::preemption::names::switch_of_hold),
         }
     }
 

@@ -99,6 +99,10 @@ fn update_around_a_call() {
 fn a_thread_gives_way_at_a_call() {
     let text = found(&repeating(1, update_around_a_call, &[GIVE_WAY_AT_CALL.on()]));
     assert_contains(&text, &["an update is lost", "gives way to thread 10", " statx in"]);
+    assert_contains(
+        &text,
+        &["a race in programs::races::update_around_a_call::add", "calls statx in"],
+    );
 }
 
 #[test]

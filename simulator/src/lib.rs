@@ -165,6 +165,7 @@ pub mod internal {
         Activity, AtBreakpoint, Breakpoint, Connection, DEADLOCK, FileAccess, FileCall, Gravity,
         Payload, ProgramInfo, Stacks, Unsynced,
     };
+    pub use crate::scenario::thread_notes::{SourceLine, ThreadAction, ThreadNote};
     pub use crate::scenario::{USUAL_STEP_LIMIT, measurements};
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;

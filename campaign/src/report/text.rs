@@ -7,7 +7,7 @@ use stormglass_replay::internal::heading;
 use stormglass_replay::{Form, Summary, write_line};
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::Excuse;
-use stormglass_simulator::{Tally, UNDECIDED};
+use stormglass_simulator::{NO_PANIC, Tally, UNDECIDED};
 
 use super::baseline::FAILS_WITHOUT_FAULT;
 use super::chance::rarest_failure;
@@ -112,7 +112,14 @@ impl Report {
     /// The signature of a failure in the words of its users.
     #[doc(hidden)]
     pub fn heading(&self, found: &Found) -> String {
-        heading(&found.signature, self.has_learned_plan())
+        let usual = || heading(&found.signature, self.has_learned_plan());
+        self.heading_of_threads(found).unwrap_or_else(usual)
+    }
+
+    /// The heading of an executable that ends by a race or a stall. That it should keep running would miss the point.
+    fn heading_of_threads(&self, found: &Found) -> Option<String> {
+        let cause = found.signature.strip_prefix(NO_PANIC).filter(|_| self.has_learned_plan())?;
+        Some(format!("{}{cause}", found.summary.as_ref()?.title_of_threads()?))
     }
 
     /// [`display`](Report::display).
@@ -321,8 +328,14 @@ impl Report {
         write_line!(out, "  VIOLATED {extent}: {}", self.heading(found))?;
         let mut detail = found.detail.lines();
         write_line!(out, "    {first}{}", detail.next().unwrap_or_default())?;
-        for line in detail {
-            write_line!(out, "{}", format!("      {line}").trim_end())?;
+        let further = Vec::from_iter(detail.map(|line| format!("  {line}")));
+        // The threads explain such an end better than the advice on ends in general.
+        let (before, after) = match self.heading_of_threads(found) {
+            Some(_) => (&[][..], &further[..]),
+            None => (&further[..], &[][..]),
+        };
+        for line in before {
+            write_line!(out, "{}", format!("    {line}").trim_end())?;
         }
         if let Some(ShrunkSize { before, after, attempts, minimal, .. }) = &found.shrunk {
             write_line!(
@@ -352,7 +365,7 @@ impl Report {
         }
         let reasons = |summary: &Summary| summary.reasons(form);
         let lines = found.summary.as_ref().map_or_else(|| found.story.clone(), reasons);
-        for line in &lines {
+        for line in lines.iter().chain(after) {
             write_line!(out, "{}", format!("    {line}").trim_end())?;
         }
         if let Some(log) = &found.log {

@@ -95,6 +95,7 @@ pub(crate) fn simpler(deviation: &Deviation, world: &dyn AnyWorld) -> Vec<Deviat
         }
         fault => {
             let mut simpler = fault.single_links(*scenario.nodes().end());
+            simpler.extend(scenario.hooks().strategy().and_then(|it| it.as_switch(fault)));
             simpler.extend(fault.simpler());
             simpler
         }

@@ -17,6 +17,7 @@ mod removal;
 mod runs;
 mod shrunk;
 mod smallest;
+mod stalls;
 mod thin;
 
 pub(crate) use exhaust::exhaust;

@@ -20,6 +20,7 @@ use super::observer::Observer;
 use super::plain::{Burden, is_outage, rounded, shortened};
 use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
+use super::stalls::simplify_holds;
 use crate::clock::Stopwatch;
 use crate::needs::{Forgotten, keeps_need};
 use crate::tested::Tested;
@@ -104,6 +105,12 @@ pub(crate) fn shrink_plan(
     if minimal {
         (best, minimal) = shrinking.plainest(Best { deviations, events: original.events }, best)?;
     }
+    if minimal && shrinking.simplify_holds(&mut best) {
+        (best, minimal) = shrinking.passes(best.deviations, true)?;
+        if minimal {
+            (best, minimal) = shrinking.plainest(best.clone(), best)?;
+        }
+    }
     let log = scenario.log_of(world, seed, best.deviations, None)?;
     let after = Size::of(&log);
     let elapsed_s = watch.elapsed().as_secs_f64();
@@ -187,6 +194,26 @@ impl Shrinking<'_> {
                 return Some((best, false));
             }
         }
+    }
+
+    /// Returns true if the list has changed.
+    fn simplify_holds(&mut self, best: &mut Best) -> bool {
+        let Shrinking { seed, observer, ref signature, runs, most_events, budget, .. } = *self;
+        let first = best.clone();
+        let failing = Failing::new(runs, (seed, &first.deviations), signature, observer);
+        simplify_holds(&failing, (first.deviations.clone(), first.events), &mut |list| {
+            if !(runs.is_below(100) && budget.allows(self.attempts)) {
+                return false;
+            }
+            self.attempts += 1;
+            let Verdict::FailsAt { cost, .. } = failing.verdict(list, most_events, &mut empty())
+            else {
+                return false;
+            };
+            observer.better(seed, list);
+            *best = Best { deviations: list.to_vec(), events: cost };
+            true
+        })
     }
 
     /// Lowers the [`Burden`] of each deviation as far as possible. Returns true if the list has changed, and nothing

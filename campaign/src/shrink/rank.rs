@@ -13,6 +13,7 @@ use super::plain::Burden;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Rank {
     deviations: usize,
+    holds: usize,
     burden: Burden,
     events: u64,
     values: Size,
@@ -34,7 +35,16 @@ pub(crate) fn rank_plan(world: &dyn AnyWorld, deviations: &[Deviation], events: 
     let mut values = Size::default();
     deviations.iter().for_each(|deviation| measure(deviation, world, &mut values));
     let text = world.debug(deviations);
-    Rank { deviations: deviations.len(), burden: Burden::of(deviations), events, values, text }
+    let length = |it: &Deviation| world.scenario().hooks().strategy()?.length_of_hold(it);
+    let holds = deviations.iter().filter_map(length).count();
+    Rank {
+        deviations: deviations.len(),
+        holds,
+        burden: Burden::of(deviations),
+        events,
+        values,
+        text,
+    }
 }
 
 /// The most simpler versions of a request that are counted.

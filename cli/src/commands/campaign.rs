@@ -10,6 +10,7 @@ mod parts;
 mod sarif;
 mod search;
 mod text;
+mod threads;
 
 use std::ops::Range;
 use std::time::Duration;

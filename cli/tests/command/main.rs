@@ -43,6 +43,7 @@ mod story;
 mod suites;
 mod sweep;
 mod terminal;
+mod threads;
 mod transactions;
 mod watch;
 

@@ -1,5 +1,7 @@
 //! The kinds of findings.
 
+use std::time::Duration;
+
 use serde::{Deserialize, Serialize};
 
 use crate::Damage;
@@ -29,6 +31,10 @@ pub enum Harm {
     Lag(u16),
     /// A value, a page, a limit or an event is not as it is when requests take turns.
     Flaw(Flaw),
+    /// A failure needs only that threads take turns at a certain place.
+    ThreadRace(Damage),
+    /// A failure needs a thread that stands still for this time.
+    Stall(Duration, Damage),
     /// Any other failure. Its summary explains it.
     Other(Damage),
 }
@@ -144,7 +150,7 @@ impl Harm {
                 Damage::Stuck
             }
             Harm::Flaw(_) => Damage::WrongData,
-            Harm::Other(damage) => *damage,
+            Harm::ThreadRace(damage) | Harm::Stall(_, damage) | Harm::Other(damage) => *damage,
         }
     }
 
@@ -162,6 +168,8 @@ impl Harm {
             Harm::Leak(_) => "leak",
             Harm::Lag(_) => "lag",
             Harm::Flaw(it) => it.name(),
+            Harm::ThreadRace(_) => "thread-race",
+            Harm::Stall(..) => "stall",
             Harm::Other(_) => "violation",
         }
     }

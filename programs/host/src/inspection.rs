@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 
 use gimli::{
-    BaseAddresses, CfaRule, EhFrame, LittleEndian, RegisterRule, UnwindContext, UnwindSection,
+    BaseAddresses, CfaRule, EhFrame, EhFrameHdr, LittleEndian, RegisterRule, UnwindContext,
+    UnwindSection,
 };
 use stormglass_decoders::stacks::Caller;
 use stormglass_kernel::calls::Memory;
@@ -24,10 +25,10 @@ pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
 pub(crate) type Inquiry = BTreeMap<usize, Vec<Caller>>;
 
 /// Most frames that are unwound.
-const MOST_FRAMES: usize = 24;
+pub(crate) const MOST_FRAMES: usize = 24;
 
-type Frame = [u64; DWARF.len()];
-const PROGRAM_COUNTER: usize = DWARF.len() - 1;
+pub(crate) type Frame = [u64; DWARF.len()];
+pub(crate) const PROGRAM_COUNTER: usize = DWARF.len() - 1;
 
 impl Processes {
     /// Describes each thread, with the functions on its stack from the innermost one on. A stack ends at code without
@@ -105,8 +106,17 @@ fn stack(space: &mut Space, registers: &Registers) -> Vec<String> {
     names
 }
 
+/// The address of the entry of `.eh_frame` that may cover an address, if the file has an index of them.
+fn entry_in_index(elf: &Elf, address: u64) -> Option<u64> {
+    let section = elf.section(b".eh_frame_hdr")?;
+    let (bytes, bases) =
+        (elf.read(&section)?, BaseAddresses::default().set_eh_frame_hdr(section.address));
+    let index = EhFrameHdr::new(&bytes, LittleEndian).parse(&bases, 8).ok()?;
+    index.table()?.lookup(address, &bases).ok()?.direct().ok()
+}
+
 /// The registers of the function that has called the one at this address of a file.
-fn caller(space: &mut Space, elf: &Elf, address: u64, frame: &Frame) -> Option<Frame> {
+pub(crate) fn caller(space: &mut Space, elf: &Elf, address: u64, frame: &Frame) -> Option<Frame> {
     let section = elf.section(b".eh_frame")?;
     let (bytes, mut context) = (elf.read(&section)?, UnwindContext::new());
     let (mut tables, bases) = (
@@ -114,9 +124,14 @@ fn caller(space: &mut Space, elf: &Elf, address: u64, frame: &Frame) -> Option<F
         BaseAddresses::default().set_eh_frame(section.address),
     );
     tables.set_vendor(DIALECT);
-    let row =
-        tables.unwind_info_for_address(&bases, &mut context, address, EhFrame::cie_from_offset);
-    let row = row.ok()?;
+    let entry = match entry_in_index(elf, address) {
+        Some(entry) => {
+            let offset = usize::try_from(entry.checked_sub(section.address)?).ok()?;
+            tables.fde_from_offset(&bases, offset.into(), EhFrame::cie_from_offset)
+        }
+        None => tables.fde_for_address(&bases, address, EhFrame::cie_from_offset),
+    };
+    let row = entry.ok()?.unwind_info_for_address(&tables, &bases, &mut context, address).ok()?;
     let CfaRule::RegisterAndOffset { register, offset } = *row.cfa() else { return None };
     let (base, mut caller) =
         (frame.get(usize::from(register.0))?.wrapping_add_signed(offset), *frame);

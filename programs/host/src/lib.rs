@@ -39,6 +39,7 @@ mod snapshots;
 mod spins;
 mod stub;
 mod thread;
+mod thread_notes;
 mod trace;
 
 pub use code::scan::{Scans, reuse_scans, scans};
@@ -53,6 +54,7 @@ pub mod internal {
     pub use crate::code::loops::find_loops;
     pub use crate::code::{
         library::Library,
+        own::{is_installed, own_frame},
         sites::{SiteName, Sites},
         source::{Frame, Source},
     };

@@ -44,6 +44,7 @@ impl Processes {
         is_after: bool,
     ) -> bool {
         let due = self.kernel.pass_call(thread.id, call, is_after, depth_of(thread));
+        self.offer_stack(thread);
         due.map(|preemption| self.kernel.preempt(preemption, Vec::new())).is_some()
     }
 
@@ -57,6 +58,7 @@ impl Processes {
             thread.space.borrow_mut().plant_clocks();
         }
         loop {
+            self.offer_stack(thread);
             if let Some(trap) = self.leave_breakpoint(thread)? {
                 return Ok(Stop::Trapped(trap));
             }

@@ -201,6 +201,7 @@ impl Processes {
             let mut thread = self.threads.remove(&id).expect("each thread has registers");
             self.release_killed(None);
             let result = self.run_thread(&mut thread);
+            self.note_stop(&thread);
             self.note_loaded(&mut thread.space.borrow_mut());
             self.check_limits(&mut thread.space.borrow_mut())?;
             result?;

@@ -87,6 +87,8 @@ pub struct Kernel {
     pub(crate) lines: Lines,
     /// The zones and certificates that programs have opened, if the simulation wants them.
     pub(crate) dated_files: Option<Vec<DatedFile>>,
+    /// The actions of threads around preemptions, if the simulation wants them.
+    pub(crate) thread_notes: Option<Box<crate::process::thread_notes::ThreadNotes>>,
     /// The files at each [commit](Kernel::take_commits), while those are kept.
     pub(crate) commits: Option<Vec<Files>>,
     /// The calls on files since the simulation has last taken them, if it wants them.
@@ -171,6 +173,7 @@ impl Kernel {
             forbidden: Forbidden::default(),
             lines: Lines::default(),
             dated_files: None,
+            thread_notes: None,
             commits: None,
             #[cfg(system_calls)]
             file_calls: None,

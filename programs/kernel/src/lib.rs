@@ -88,6 +88,7 @@ pub mod internal {
     pub use crate::process::endings;
     pub use crate::process::preemption;
     pub use crate::process::reasons::Reason;
+    pub use crate::process::thread_notes;
     #[cfg(system_calls)]
     pub use crate::processor::{BRAND, ELF_MACHINE, MACHINE, SIGNATURE, clone_arguments, features};
 }

@@ -1,10 +1,12 @@
 // Tests of threads, with the flaw that the argument names. Each fails with status 1.
+#define _GNU_SOURCE
+#include <arpa/inet.h>
 #include <fcntl.h>
 #include <pthread.h>
 #include <semaphore.h>
 #include <stdatomic.h>
-#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
 
@@ -18,9 +20,18 @@ static void *take_ticket(void *unused) {
 }
 
 static void *claim(void *unused) {
-    if (access("owner", F_OK) == 0) return unused;
-    close(creat("owner", 0600));
+    struct statx found;
+    if (statx(AT_FDCWD, "owner", 0, 0, &found) == 0) return unused;
+    close(open("owner", O_CREAT, 0600));
     owners++;
+    return unused;
+}
+
+static void *take_ticket_slowly(void *unused) {
+    int last = tickets;
+    getppid();
+    tickets = last + 1;
+    owners += last == 0;
     return unused;
 }
 
@@ -48,9 +59,34 @@ static int answers_within(long milliseconds) {
     return sem_timedwait(&answer, &deadline) == 0;
 }
 
-int main(int _, char **arguments) {
+static int serve(void) {
+    struct sockaddr_in address = {AF_INET, htons(80)};
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    if (bind(listener, (void *)&address, sizeof address) || listen(listener, 8)) return 1;
+    for (char request[9];;) {
+        int client = accept(listener, 0, 0);
+        if (read(client, request, sizeof request) > 0 && getppid()) write(client, "pong\n", 5);
+    }
+}
+
+static int ask(void) {
+    struct sockaddr_in address = {AF_INET, htons(80), {inet_addr("10.0.0.2")}};
+    struct timeval timeout = {0, 300000};
+    int server = socket(AF_INET, SOCK_STREAM, 0);
+    char reply[9];
+    usleep(500000);
+    connect(server, (void *)&address, sizeof address);
+    setsockopt(server, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
+    write(server, "ping\n", 5);
+    return read(server, reply, sizeof reply) <= 0;
+}
+
+int main(int count, char **arguments) {
+    if (count > 2) usleep(1500000);
     if (!strcmp(arguments[1], "tickets")) return run_threads(2, take_ticket), tickets != 2;
-    if (!strcmp(arguments[1], "crowd")) return run_threads(8, take_ticket), tickets == 1;
+    if (!strcmp(arguments[1], "crowd")) return run_threads(8, take_ticket_slowly), owners == 8;
     if (!strcmp(arguments[1], "owners")) return run_threads(2, claim), owners != 1;
+    if (!strcmp(arguments[1], "serve")) return serve();
+    if (!strcmp(arguments[1], "ask")) return ask();
     return !answers_within(20);
 }

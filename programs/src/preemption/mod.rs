@@ -1,6 +1,7 @@
 //! Connects the preemption of a node's threads with the seed or the list of a run.
 
 pub(crate) mod names;
+pub(crate) mod notes;
 mod tables;
 
 use std::collections::BTreeSet;
@@ -148,16 +149,24 @@ impl Preemptor {
     }
 
     /// Reports the preemption that has just begun. Returns false if there is none.
-    pub(crate) fn report(&self, kernel: &mut Kernel, sites: &mut Sites) -> bool {
+    pub(crate) fn report(
+        &self,
+        kernel: &mut Kernel,
+        sites: &mut Sites,
+        stops: &mut notes::Stops,
+    ) -> bool {
         let Some(preempted) = kernel.take_preempted() else { return false };
         let (nth, hold) = (preempted.preemption.nth, preempted.preemption.hold);
         let kind = usize::from(preempted.preemption.place.call().is_none());
         let family = FAMILIES[kind][usize::from(hold.is_some())];
-        let (description, account) = names::describe(preempted, &self.tables);
+        let (description, mut account) = names::describe(preempted, &self.tables);
         // Events refer to both for an unknown time. A run has few, and usually a process of its own.
         let mut point = *family;
         point.description = description.leak();
         let values = [hold.unwrap_or(0), 0, 0, 0];
+        if kernel.notes_threads() {
+            stops.add(kernel, &mut account, point.logged(&values).into_owned());
+        }
         sites.report((family, point), (self.node, nth), values, Box::leak(Box::new(account)));
         if let Some(aims) =
             sites.aims().filter(|_| self.named.is_some_and(|((_, named), _)| named == nth))

@@ -2,8 +2,6 @@
 //!
 //! The wording of a name is a stored format, which only this file knows.
 
-use std::cell::RefCell;
-use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::path::PathBuf;
@@ -11,7 +9,8 @@ use std::path::PathBuf;
 use stormglass_host::internal::{Library, Line, LineName, SiteName, Source};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::faults::HOLD_AT_CALL;
-use stormglass_kernel::internal::preemption::{Preempted, PreemptionPoint};
+use stormglass_kernel::internal::preemption::{Preempted, Preemption, PreemptionPoint};
+use stormglass_simulator::internal::SourceLine;
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 use stormglass_symbols::portable_path;
 
@@ -131,7 +130,19 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
         Some(_) => IS_HELD,
         None => GIVES_WAY,
     };
-    (format!("{start}{text}"), Account { preempted, text, executable })
+    (format!("{start}{text}"), Account { preempted, text, executable, own_line: None })
+}
+
+/// The name of a thread that gives way at the place of a hold. `None` for another fault, and for the only thread.
+pub(crate) fn switch_of_hold(name: &str) -> Option<String> {
+    let (start, end) = IS_HELD.split_once("{}")?;
+    Some(format!("{GIVES_WAY}{}", name.strip_prefix(start)?.split_once(end)?.1))
+}
+
+/// The path of a source file from the working directory, or else from its package.
+pub(super) fn in_project(file: &str) -> String {
+    let folder = format!("{}/", std::env::current_dir().unwrap_or_default().display());
+    portable_path(file.strip_prefix(&folder).unwrap_or(file)).to_owned()
 }
 
 /// The kind of the preemption that a log or an event names, as in the names of its families. `None` for another fault.
@@ -149,26 +160,51 @@ pub(super) struct Account {
     text: String,
     /// The file to which its stack refers.
     executable: PathBuf,
+    /// The innermost line of the user's code, if the run notes its threads.
+    pub(super) own_line: Option<SourceLine>,
 }
 
 impl Account {
+    pub(super) fn preemption(&self) -> Preemption {
+        self.preempted.preemption
+    }
+
+    pub(super) fn place(&self) -> String {
+        self.text.clone()
+    }
+
+    /// The preemption and its place, without the preempted thread.
+    pub(super) fn action(&self) -> String {
+        let Preempted { preemption, next, .. } = &self.preempted;
+        let mut words = match (preemption.hold, next) {
+            (Some(milliseconds), _) => format!("is held for {milliseconds} ms"),
+            (None, Some(next)) => format!("gives way to {next}"),
+            (None, None) => "gives way".to_owned(),
+        };
+        let (caller, own) = (self.caller(), self.own_line.as_ref().map(SourceLine::to_string));
+        if preemption.place.call().is_some() || caller.is_none() {
+            words += &format!(" {}", self.text);
+        }
+        match (caller, own) {
+            (Some(caller), Some(own)) if !caller.starts_with(&own) => {
+                format!("{words} in {caller}, within {own}")
+            }
+            (Some(line), _) | (_, Some(line)) => format!("{words} in {line}"),
+            (None, None) => words,
+        }
+    }
+
     fn caller(&self) -> Option<String> {
-        thread_local!(static SOURCES: RefCell<BTreeMap<PathBuf, Option<Source>>> = RefCell::default());
         if let Some(Line { name, function }) = Line::at(self.preempted.preemption.place) {
             return Some(format!("{function} at {}:{}", name.file, name.number));
         }
         let (path, stack) = (&self.executable, &self.preempted.stack);
         let is_own = path.as_os_str() == OWN_EXECUTABLE;
         stack.first()?;
-        let frame = SOURCES.with_borrow_mut(|sources| {
-            let source = sources.entry(path.clone()).or_insert_with(|| Source::open(path, is_own));
-            source.as_ref()?.caller(stack)
-        })?;
-        let folder = std::env::current_dir().unwrap_or_default();
-        let folder = format!("{}/", folder.display());
+        let frame = Source::with(path, is_own, |source| source.caller(stack))?;
         Some(match &frame.line {
             Some((file, line)) => {
-                let file = portable_path(file.strip_prefix(&folder).unwrap_or(file));
+                let file = in_project(file);
                 format!("{} at {file}:{line}", frame.function)
             }
             None if is_own => frame.function,
@@ -183,16 +219,7 @@ impl Account {
 impl fmt::Display for Account {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Preempted { preemption, name, next, .. } = &self.preempted;
-        match (preemption.hold, next) {
-            (Some(milliseconds), _) => write!(out, "{name} is held for {milliseconds} ms")?,
-            (None, Some(next)) => write!(out, "{name} gives way to {next}")?,
-            (None, None) => write!(out, "{name} gives way")?,
-        }
-        let caller = self.caller();
-        if preemption.place.call().is_some() || caller.is_none() {
-            write!(out, " {}", self.text)?;
-        }
-        caller.iter().try_for_each(|caller| write!(out, " in {caller}"))?;
+        write!(out, "{name} {}", self.action())?;
         match next.as_ref().filter(|_| preemption.hold.is_some()) {
             Some(next) => write!(out, ", and {next} runs"),
             None => Ok(()),

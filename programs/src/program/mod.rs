@@ -361,13 +361,15 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             (env.now(), self.preemptor.as_mut().filter(|_| running.may_be_preempted()));
         if let Some((preemptor, sites)) = preemptor.as_mut().zip(env.sites()) {
             preemptor.begin(running.kernel(), sites, now, self.elapsed.get());
+            self.inspection.watch_threads(running.kernel(), self.boot.node, sites);
         }
         self.inspection.prepare(running);
         let (mut result, mut may_interrupt) = (running.run(), true);
         while result.is_ok() {
             let reporter = preemptor.as_ref().zip(env.sites());
-            let is_preempted =
-                reporter.is_some_and(|(it, sites)| it.report(running.kernel(), sites));
+            let is_preempted = reporter.is_some_and(|(it, sites)| {
+                it.report(running.kernel(), sites, &mut self.inspection.stops)
+            });
             let continues = is_preempted
                 || running.decide_fault(|point| env.fires(point))
                 || self.places.decide_call(running.kernel(), env)

@@ -33,7 +33,7 @@ impl Passing {
     /// Leaves out a fault, or else a request, without which the summary has seen the run pass. Other runs might
     /// never return.
     pub(super) fn of(world: &dyn AnyWorld, log: &Log, summary: &Summary) -> Option<Passing> {
-        let (position, need) = closest_passing(&log.deviations, &summary.needs)?;
+        let (position, need) = closest_passing(world, &log.deviations, &summary.needs)?;
         let without = need.deviation.clone();
         let mut fewer = log.deviations.clone();
         fewer.remove(position);

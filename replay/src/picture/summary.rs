@@ -30,7 +30,12 @@ pub(super) fn reasons(summary: &Summary, trace: &Trace) -> String {
     };
     let mut needs = Vec::from_iter(summary.needs.iter().map(need));
     needs.extend(needs.is_empty().then(|| "no fault and no request.".to_owned()));
+    let threads = |(title, lines): (&str, &str)| {
+        let lines = Vec::from_iter(lines.lines().map(escaped)).join("\n");
+        format!("{}:<samp>{lines}</samp>", escaped(title))
+    };
     let parts = [
+        ("Threads", summary.threads().into_iter().map(threads).collect()),
         ("Printed", summary.output().map(output).collect()),
         (if summary.is_proven() { "It takes" } else { "The run has" }, needs),
         ("Steps", steps.collect()),

@@ -5,6 +5,7 @@ use stormglass_simulator::internal::Gravity;
 
 use crate::dynamic::world::AnyWorld;
 use crate::story::deviations::in_words;
+use crate::story::programs::lanes::MANY;
 use crate::story::similar_runs::SimilarRuns;
 use crate::story::stored::{Need, Without};
 use crate::text::escape::shown;
@@ -27,10 +28,13 @@ pub(super) fn tried(
     plan: &[Deviation],
     runs: &mut SimilarRuns<'_>,
 ) -> Vec<Need> {
-    let [listed, rest] = listed_and_counted(plan);
-    let mut needs = Vec::from_iter(listed.into_iter().map(|position| Need {
-        deviation: shown(&in_words(&plan[position], world)),
-        without: runs.without(position),
+    let [listed, rest] = listed_and_counted(world, plan);
+    let mut needs = Vec::from_iter(listed.into_iter().map(|position| {
+        let mut deviation = shown(&in_words(&plan[position], world));
+        if let Some((_, others)) = many_alike(world, plan, position).split_last() {
+            deviation += &format!(", and at {}", counted(others.len(), "other call"));
+        }
+        Need { deviation, without: runs.without(position) }
     }));
     needs.extend(count(plan, &rest));
     if !plan.is_empty()
@@ -81,9 +85,22 @@ fn count(plan: &[Deviation], positions: &[usize]) -> Option<Need> {
     (!parts.is_empty()).then(|| Need::remark(&parts.join(" and ")))
 }
 
-/// The positions of the deviations that have a [`Need`] of their own, and of the others.
-fn listed_and_counted(plan: &[Deviation]) -> [Vec<usize>; 2] {
+/// The positions of the preemptions that differ from this one only in their numbers, if they are many.
+fn many_alike(world: &dyn AnyWorld, plan: &[Deviation], position: usize) -> Vec<usize> {
+    let Some(strategy) = world.scenario().hooks().strategy() else { return Vec::new() };
+    if !strategy.is_preemption(&plan[position]) {
+        return Vec::new();
+    }
+    let is_alike = |other: &usize| strategy.are_alike(&plan[position], &plan[*other]);
+    let all = Vec::from_iter((0..plan.len()).filter(is_alike));
+    if all.len() >= MANY { all } else { Vec::new() }
+}
+
+/// The positions of the deviations that have a [`Need`] of their own, and of the others. The last of many equal
+/// preemptions stands for all.
+fn listed_and_counted(world: &dyn AnyWorld, plan: &[Deviation]) -> [Vec<usize>; 2] {
     let mut order = Vec::from_iter((0..plan.len()).filter(|it| !plan[*it].is_bound()));
+    order.retain(|it| many_alike(world, plan, *it).last().is_none_or(|last| last == it));
     order.sort_by_key(|position| is_request(&plan[*position]));
     let rest = match order.len() > MOST_NEEDS {
         true => order.split_off(MOST_NEEDS - 1),
@@ -95,10 +112,11 @@ fn listed_and_counted(plan: &[Deviation]) -> [Vec<usize>; 2] {
 
 /// The position of the last fault, or else request, without which the run of a plan was seen to pass.
 pub(crate) fn closest_passing<'n>(
+    world: &dyn AnyWorld,
     plan: &[Deviation],
     needs: &'n [Need],
 ) -> Option<(usize, &'n Need)> {
-    let [listed, _] = listed_and_counted(plan);
+    let [listed, _] = listed_and_counted(world, plan);
     let passing = listed.into_iter().zip(needs).filter(|(_, it)| it.has_outcome(Without::Passes));
     passing.max_by_key(|(position, _)| !is_request(&plan[*position]))
 }

@@ -70,6 +70,12 @@ impl<'w> SimilarRuns<'w> {
         })
     }
 
+    /// True if another list fails in the same way. `None` if no more runs are allowed.
+    pub(crate) fn fails_with(&mut self, plan: &[Deviation]) -> Option<bool> {
+        let failure = self.run(plan, u64::MAX)?.failure;
+        Some(failure.is_some_and(|it| it.signature() == self.signature))
+    }
+
     /// The trace of the run with only those deviations that `keeps` accepts by their positions. `None` if it fails in
     /// the same way, or if no more runs are allowed.
     pub(crate) fn baseline(&self, keeps: impl Fn(usize) -> bool) -> Option<Trace> {

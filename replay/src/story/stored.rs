@@ -9,6 +9,8 @@ use crate::trace::words::{clock, roughly};
 
 /// The sentence of the item that compares a run with the one without its fault.
 const COMPARISON: &str = "the runs with and without the fault part here";
+/// The sentence of the item that shows threads side by side. Its next line is their title.
+const THREADS: &str = "a thread is preempted here";
 /// Begins an item among the deviations that counts some, or says that none is a fault.
 const REMARK: &str = "and ";
 
@@ -30,6 +32,8 @@ pub(crate) enum Below<'t> {
     Output(&'t str),
     /// The steps that differ between the run and the one without its fault.
     Comparison(&'t str),
+    /// The title of a race or a stall, and the actions of its threads.
+    Threads(&'t str, &'t str),
 }
 
 impl<'t> SummaryStep<'t> {
@@ -45,6 +49,10 @@ impl<'t> SummaryStep<'t> {
         let below = match lines {
             None => Below::Nothing,
             Some(lines) if text == COMPARISON => Below::Comparison(lines),
+            Some(lines) if text == THREADS => {
+                let (title, lines) = lines.split_once('\n').unwrap_or((lines, ""));
+                Below::Threads(title, lines)
+            }
             Some(lines) => Below::Output(lines),
         };
         SummaryStep { number, time, text, below }
@@ -70,6 +78,11 @@ pub(crate) fn numbered(trace: &Trace, number: usize, text: &str) -> String {
 /// The item that compares two runs from this step on.
 pub(crate) fn comparison(trace: &Trace, number: usize, lines: &[String]) -> String {
     numbered(trace, number, &format!("{COMPARISON}\n{}", lines.join("\n")))
+}
+
+/// The item that shows threads side by side from this step on.
+pub(crate) fn threads(trace: &Trace, number: usize, title: &str, lines: &[String]) -> String {
+    numbered(trace, number, &format!("{THREADS}\n{title}\n{}", lines.join("\n")))
 }
 
 /// The outcome of the run without one deviation.

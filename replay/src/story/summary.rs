@@ -15,6 +15,7 @@ use crate::story::ending::{repeats, states, stops};
 use crate::story::lines::Form;
 use crate::story::needs::{self, closest_passing};
 use crate::story::programs::analysis::Analysis;
+use crate::story::programs::interleaving::Interleaving;
 use crate::story::programs::{comparison, summary as programs};
 use crate::story::similar_runs::SimilarRuns;
 use crate::story::stored::{Below, Need, SummaryStep, Without};
@@ -39,6 +40,7 @@ pub struct Summary {
     /// The decisive steps and the faults, in order. Each begins with its number and its time. If a
     /// program prints lines that it does not print without the faults, they are the further lines of an item.
     /// If there is only one fault, those of the last item compare the run with the one without it.
+    /// If the failure consists of preemptions, those of another item show the threads side by side.
     pub steps: Vec<String>,
     /// Numbers of the steps without each of which the run fails in the same way.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -76,7 +78,11 @@ impl Summary {
             let lines = lines.lines().flat_map(|line| hanging(line, room - 2, HANGING + 2));
             [format!("{step}:")].into_iter().chain(lines.map(|line| format!("  {line}")))
         });
+        let threads = self.threads().into_iter().flat_map(|(title, lines)| {
+            [format!("{title}:")].into_iter().chain(lines.lines().map(|line| format!("  {line}")))
+        });
         let parts = [
+            named("threads", threads),
             named("printed", printed),
             part(
                 if self.is_proven() { "it takes" } else { "run has" },
@@ -121,12 +127,26 @@ impl Summary {
         })
     }
 
+    /// The title of a race or a stall, and the actions of its threads.
+    pub(crate) fn threads(&self) -> Option<(&str, &str)> {
+        self.read_steps().find_map(|step| match step.below {
+            Below::Threads(title, lines) => Some((title, lines)),
+            _ => None,
+        })
+    }
+
+    /// A few words on the race or the stall that it tells.
+    #[doc(hidden)]
+    pub fn title_of_threads(&self) -> Option<&str> {
+        Some(self.threads()?.0)
+    }
+
     /// The steps, each with a reference in place of its [output](Summary::output).
     pub(crate) fn steps_without_output(&self) -> impl Iterator<Item = (SummaryStep<'_>, &str)> {
         self.read_steps().filter_map(|step| match step.below {
             Below::Nothing => Some((step, "")),
             Below::Output(_) => Some((step, " (see above)")),
-            Below::Comparison(_) => None,
+            Below::Comparison(_) | Below::Threads(..) => None,
         })
     }
 
@@ -209,6 +229,10 @@ impl dyn AnyWorld + '_ {
         };
         let without_faults = trace.of_programs.then(|| runs.baseline(is_kept)).flatten();
         let later = without_faults.as_ref().and_then(|_| runs.with_more_time());
+        let strategy = self.scenario().hooks().strategy();
+        let threads = strategy
+            .filter(|_| without_faults.is_some())
+            .and_then(|it| Interleaving::of(trace, (plan, it), &mut runs));
         let needs = match trace.is_crowded() {
             true => needs::by_gravity(self, plan, (trace, &traced.replayed.matched)),
             false => needs::tried(self, plan, &mut runs),
@@ -221,30 +245,32 @@ impl dyn AnyWorld + '_ {
             return Some(Summary { violated, needs, steps, irrelevant, stops, repeats, states });
         }
         let stops = without_faults.iter().flat_map(|it| programs::stops(trace, it)).collect();
-        let has_one_fault = trace.gravities.iter().flatten().count() == 1;
+        // The threads tell all that a comparison could, unless nodes talk.
+        let has_one_fault = trace.gravities.iter().flatten().count() == 1
+            && (threads.is_none() || !trace.messages.is_empty());
         let compared = without_faults
             .as_ref()
             .filter(|_| has_one_fault)
             .and_then(|it| comparison::item(trace, it));
         let baseline = without_faults.or_else(|| {
-            let (needed, _) = closest_passing(plan, &needs)?;
+            let (needed, _) = closest_passing(self, plan, &needs)?;
             runs.baseline(|position| position != needed)
         });
-        let damages = self
-            .scenario()
-            .hooks()
-            .strategy()
-            .filter(|it| it.learns)
-            .map_or(&[][..], |it| &it.damages);
+        let damages = strategy.filter(|it| it.learns).map_or(&[][..], |it| &it.damages);
         let has_stuck_requests =
             damages.contains(&(&failure.property, Damage::Stuck)) && keep_going();
         let waiting = programs::waiting(trace, has_stuck_requests, || self.threads(log.seed, plan));
         Some(Summary {
-            violated: programs::violated(trace).unwrap_or(violated),
-            steps: programs::steps(trace, analysis, baseline.as_ref(), &irrelevant)
-                .into_iter()
-                .chain(compared)
-                .collect(),
+            violated: programs::violated(trace, threads.as_ref()).unwrap_or(violated),
+            steps: programs::steps(
+                trace,
+                analysis,
+                baseline.as_ref(),
+                (&irrelevant, threads.as_ref()),
+            )
+            .into_iter()
+            .chain(compared)
+            .collect(),
             repeats: programs::repeats(trace),
             states: later
                 .into_iter()

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{NodeId, Time};
-use stormglass_simulator::internal::{Gravity, Names, Payload, TransactionCycle};
+use stormglass_simulator::internal::{Gravity, Names, Payload, ThreadNote, TransactionCycle};
 
 use super::actions::Action;
 pub(crate) use super::cause::{Cause, Relation};
@@ -34,6 +34,8 @@ pub(crate) struct Trace {
     pub(crate) gravities: Vec<Option<Gravity>>,
     /// The waits of programs on dead connections at the end, in words.
     pub(crate) dead_connections: Vec<String>,
+    /// The actions of threads around preemptions.
+    pub(crate) threads: Vec<NotedThread>,
     /// The times and sentences of the outages among the entries that are not kept.
     pub(crate) early_outages: Vec<(Time, String)>,
     /// The entries that are kept. The number of the first is `forgotten`.
@@ -53,6 +55,14 @@ pub(crate) struct Trace {
     pub(crate) stopped: Vec<timers::StoppedTimer>,
     pub(crate) end: Time,
     pub(crate) violation: Option<Violated>,
+}
+
+/// An action of a thread, with its node and its time.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) struct NotedThread {
+    pub(crate) node: NodeId,
+    pub(crate) time: Time,
+    pub(crate) note: ThreadNote,
 }
 
 /// A violation as text.

@@ -4,11 +4,14 @@
 
 use std::mem::take;
 
-use stormglass_machine::NodeId;
-use stormglass_simulator::internal::{Activity, FileAccess, FileCall, Names, Payload};
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::internal::{
+    Activity, FileAccess, FileCall, Names, Payload, ThreadAction, ThreadNote,
+};
+use stormglass_simulator::{Deviation, SiteFires};
 
 use super::actions::{Action, Verb, in_program_order};
-use super::entries::{Actor, Entry, EntryKind, Trace};
+use super::entries::{Actor, Entry, EntryKind, NotedThread, Trace};
 use super::words::as_it_is;
 
 /// The input of a step in which a sleep or a timeout ends.
@@ -110,7 +113,19 @@ impl Entry {
     }
 }
 
+impl NotedThread {
+    /// The preemption that it tells, if any.
+    pub(crate) fn deviation(&self) -> Option<Deviation> {
+        let ThreadAction::Stops { site, nth, .. } = &self.note.kind else { return None };
+        Some(Deviation::Site(SiteFires { node: self.node, site: site.clone(), nth: *nth }))
+    }
+}
+
 impl Trace {
+    pub(super) fn add_threads(&mut self, (node, time): (NodeId, Time), notes: Vec<ThreadNote>) {
+        self.threads.extend(notes.into_iter().map(|note| NotedThread { node, time, note }));
+    }
+
     /// Adds the activity to the last step, if that has panicked and so has no effects. `activity` gets its node.
     pub(crate) fn add_last_activity(&mut self, activity: impl FnOnce(NodeId) -> Activity) {
         let (last, names) =
@@ -118,7 +133,10 @@ impl Trace {
         if let Some(entry) = last.and_then(|number| self.get_mut(number))
             && let (Actor::Node(node), []) = (entry.actor, &entry.actions[..])
         {
-            entry.add_activity(activity(NodeId(node)), &names);
+            let (mut activity, time) = (activity(NodeId(node)), entry.time);
+            let threads = take(&mut activity.threads);
+            entry.add_activity(activity, &names);
+            self.add_threads((NodeId(node), time), threads);
         }
     }
 

@@ -319,9 +319,11 @@ impl Recorder {
                 entry.weight = entry.weight.max(Weight::Matters);
             }
             if is_program {
-                let activity = (moment.activity)(node);
+                let mut activity = (moment.activity)(node);
+                let threads = std::mem::take(&mut activity.threads);
                 self.nodes[node.index()].unsynced = activity.unsynced.clone();
                 entry.add_activity(activity, &names);
+                self.trace.add_threads((node, moment.now), threads);
             } else {
                 entry.effects = entry.actions.iter().map(|action| action.text(&names)).collect();
                 entry.summary = summary(effects, &entry.actions, &names);

@@ -13,6 +13,7 @@ pub(crate) mod names;
 pub(crate) mod plain;
 pub(crate) mod program_info;
 mod settings;
+pub(crate) mod thread_notes;
 pub(crate) mod tolerance;
 mod workload;
 

@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex};
 use serde::{Deserialize, Serialize};
 use stormglass_machine::{Machine, NodeId};
 
+use super::thread_notes::ThreadNote;
 use crate::Cluster;
 use crate::steps::Operation;
 
@@ -58,6 +59,8 @@ pub struct Activity {
     pub file_calls: Vec<FileCall>,
     /// The printed lines with their indentation, except empty ones.
     pub printed: Vec<String>,
+    /// The actions of threads around preemptions, if the run has only a few of those.
+    pub threads: Vec<ThreadNote>,
     /// A power failure fills this in as it ends the program.
     pub unsynced: Arc<Mutex<Unsynced>>,
 }

@@ -21,6 +21,7 @@ mod baseline;
 pub mod effort;
 mod few;
 pub(crate) mod guide;
+mod holds;
 mod idle;
 mod limits;
 pub mod places;
@@ -42,7 +43,6 @@ pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::{MILLISECOND, leaves_room, time_in, whole_millis};
 pub use self::timing::LONGEST_EXTENSION;
-use crate::faults::parameters;
 use crate::{Deviation, Settings};
 
 /// The rules by which the seeds of a scenario choose their faults.
@@ -84,9 +84,11 @@ pub struct Strategy {
     pub platform: Range<u32>,
     /// Reads the text that a log has for a fault of the nodes' operating system.
     pub read_site: Option<fn(&str) -> Option<SiteKind>>,
+    /// Turns the text of a hold into that of a thread which only gives way there.
+    pub switch_of_hold: Option<fn(&str) -> Option<String>>,
 }
 
-/// Leaves out `read_site`, whose address differs between processes.
+/// Leaves out the functions, whose addresses differ between processes.
 impl Hash for Strategy {
     fn hash<H: Hasher>(&self, into: &mut H) {
         let Strategy {
@@ -108,6 +110,7 @@ impl Hash for Strategy {
             lists_defects,
             platform,
             read_site: _,
+            switch_of_hold: _,
         } = self;
         (learns, tries_places, workload, has_aims, limits, families, slack, age, extends)
             .hash(into);
@@ -243,16 +246,6 @@ impl Strategy {
     pub fn site_kind(&self, deviation: &Deviation) -> Option<SiteKind> {
         let Deviation::Site(fault) = deviation else { return None };
         self.read_site?(&fault.site)
-    }
-
-    /// The time for which a deviation holds a thread. The only parameter of a hold is its milliseconds.
-    pub fn length_of_hold(&self, deviation: &Deviation) -> Option<Duration> {
-        let (Deviation::Site(fault), SiteKind::Preemption(_)) =
-            (deviation, self.site_kind(deviation)?)
-        else {
-            return None;
-        };
-        Some(Duration::from_millis(parameters(&fault.site).next()?.1))
     }
 
     /// False for the workload and the configuration of a run.

@@ -1,4 +1,4 @@
-//! Replaces a hold by an earlier crash.
+//! Replaces a hold by an earlier crash, or [simplifies](crate::shrink::stalls) it.
 //!
 //! A crash has a fixed time. Many holds only delay the work that it interrupts, and the run passes without them because that
 //! work has ended before the crash.
@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use stormglass_simulator::Deviation;
 
-use super::guesses::List;
-use super::{Removal, without};
+use super::guesses::{Item, List};
+use super::{Removal, plan_of, without};
+use crate::shrink::stalls::simplify_holds;
 
 /// The list whose last crash is earlier by some time. That crash must stay behind the warm-up, and behind the faults that
 /// have ended before it, since the scenario may not tolerate them together.
@@ -38,6 +39,16 @@ impl Removal<'_> {
         };
         all.into_iter().rev().filter_map(replace).count() > 0
     }
+
+    /// Returns true if the list has changed. It must have no anchors.
+    pub(super) fn simplify_holds(&mut self) -> bool {
+        let (failing, best) = (self.failing, (plan_of(&self.best), self.outcome.events));
+        let item = |deviation: &Deviation| Item::new(failing.world, deviation.clone(), None);
+        self.budget.allows(self.attempts)
+            && simplify_holds(failing, best, &mut |plan| {
+                self.adopt(plan.iter().map(item).enumerate().collect(), &mut empty())
+            })
+    }
 }
 
 #[cfg(test)]
@@ -45,7 +56,6 @@ mod tests {
     use stormglass_machine::NodeId;
     use stormglass_simulator::Crash;
 
-    use super::super::guesses::Item;
     use super::*;
     use crate::needs::Severity;
 

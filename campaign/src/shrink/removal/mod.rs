@@ -128,6 +128,9 @@ impl Removal<'_> {
             // The summary needs the last round of these runs, too, and a log has no anchors.
             self.best.values_mut().for_each(|item| item.anchor = None);
             while self.remove_each() || self.replace_holds() {}
+            if self.simplify_holds() {
+                while self.remove_each() {}
+            }
         }
     }
 

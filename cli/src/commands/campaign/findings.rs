@@ -120,6 +120,12 @@ impl Findings {
             let (file, out) = (path_argument(manifest.file()), out_option(&options.out));
             findings.accept = format!("{} accept {file}{out}", session.program);
         }
+        let project = findings.manifest.as_deref().map_or(Path::new("."), folder);
+        for finding in all.iter_mut().filter(|it| !is_explained(it)) {
+            if let Some(found) = failure_of(finding, report) {
+                super::threads::explain(finding, found, &**scenario, project);
+            }
+        }
         Findings { all, ..findings }
     }
 
@@ -174,7 +180,7 @@ impl Findings {
 
     pub(super) fn json(&self) -> Vec<Value> {
         let json = |it: &Finding| {
-            json!({
+            let mut json = json!({
                 "title": it.title,
                 "level": it.level(),
                 "severity": it.harm.damage().name(),
@@ -184,9 +190,14 @@ impl Findings {
                 "line": it.culprit().map(|it| it.line),
                 "log": it.log.as_ref().map(|it| it.to_string_lossy()),
                 "text": output::text(it, &[], output::WIDTH),
-            })
+            });
+            if let Harm::Stall(stall, _) = it.harm {
+                json["stall_ms"] = json!(stall.as_millis() as u64);
+            }
+            json
         };
-        self.all.iter().filter(|_| self.page.is_some()).map(json).collect()
+        let is_listed = |it: &&Finding| self.page.is_some() || !matches!(it.harm, Harm::Other(_));
+        self.all.iter().filter(is_listed).map(json).collect()
     }
 }
 
@@ -197,8 +208,9 @@ pub(super) fn failure_of<'r>(finding: &Finding, report: &'r Report) -> Option<&'
         .find(|it| it.log == finding.log && signature_of(it) == finding.signatures[0])
 }
 
+/// True if the text of a finding replaces the summary of its failure.
 pub(super) fn is_explained(finding: &Finding) -> bool {
-    !matches!(finding.harm, Harm::Other(_))
+    !matches!(finding.harm, Harm::ThreadRace(_) | Harm::Stall(..) | Harm::Other(_))
 }
 
 /// The path of a file from the root of its repository, or else from the working directory.

@@ -45,6 +45,14 @@ pub(super) fn describe(harm: &Harm) -> (&'static str, &'static str) {
             "Read a user's own recent writes from the primary.",
         ),
         Harm::Flaw(flaw) => (describe_flaw(*flaw), flaw.cure().unwrap_or(LOCK)),
+        Harm::ThreadRace(_) => (
+            "A run fails if another thread runs at a certain place.",
+            "Make the steps around that place atomic, or hold a lock across them.",
+        ),
+        Harm::Stall(..) => (
+            "A run fails if a thread stands still for some time.",
+            "Tolerate the stall, or rule it out by a lower `longest_stall` in [faults].",
+        ),
         Harm::Other(_) => (
             "A simulated run violates a property of the test.",
             "Run `stormglass replay` on the replay log of the failure, with `--story` for all its steps.",

@@ -7,6 +7,7 @@ pub(crate) mod library;
 pub(crate) mod loader;
 pub(crate) mod loops;
 mod names;
+pub(crate) mod own;
 pub(crate) mod scan;
 pub(crate) mod sites;
 pub(crate) mod source;

@@ -43,7 +43,7 @@ pub struct Frame {
     pub address: u64,
     /// The file and the line, if there is debug information or a table of Go.
     pub line: Option<(String, u32)>,
-    origin: Origin,
+    pub(super) origin: Origin,
 }
 
 impl Source {
@@ -81,7 +81,7 @@ impl Source {
     }
 
     /// The functions at an address, the inlined ones first.
-    fn frames(&self, address: u64) -> Vec<Frame> {
+    pub(super) fn frames(&self, address: u64) -> Vec<Frame> {
         let frame = |symbol: &str, line| {
             let (function, origin) = name_of(symbol, self.is_shared);
             Frame { function, address, line, origin }

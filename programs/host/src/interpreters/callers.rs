@@ -60,6 +60,17 @@ pub(crate) fn of(space: &mut Space, registers: &Registers, pid: i32) -> Option<V
     }
 }
 
+/// The address of the function with which glibc has started the thread whose id it keeps at an address.
+pub(crate) fn start_of_thread(space: &mut Space, address_of_tid: u64) -> Option<u64> {
+    let exports = Exports::of(space);
+    let memory: &mut dyn Memory = space;
+    // For debuggers, the library describes each field of a thread by its size, its count and its offset.
+    let mut offset = |field| memory.get::<[u32; 3]>(exports.find(field)?).ok().map(|it| it[2]);
+    let (tid, start) =
+        (offset(c"_thread_db_pthread_tid")?, offset(c"_thread_db_pthread_start_routine")?);
+    memory.get(address_of_tid.checked_sub(tid.into())?.checked_add(start.into())?).ok()
+}
+
 /// The line of the call before an address.
 fn line_of_go(space: &Space, address: u64) -> Option<Caller> {
     let (_, elf, address) = space.code_at(address.wrapping_sub(1))?;

@@ -28,6 +28,8 @@ impl Kernel {
         }
         let place =
             if is_after { PreemptionPoint::after(call) } else { PreemptionPoint::before(call) };
-        self.pass_from(thread, place, stack << 32 | u64::from(last_calls))
+        let due = self.pass_from(thread, place, stack << 32 | u64::from(last_calls));
+        self.note_pass(thread, place, due.is_some());
+        due
     }
 }

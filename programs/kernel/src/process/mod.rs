@@ -12,6 +12,7 @@ pub mod preemption;
 pub(crate) mod reasons;
 mod reports;
 pub(crate) mod signals;
+pub mod thread_notes;
 pub(crate) mod threads;
 pub(crate) mod timers;
 mod tracers;

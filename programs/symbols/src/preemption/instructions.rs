@@ -12,7 +12,7 @@ use crate::memory::breakpoints::{INT3, Sample, Wanted, step_over};
 use crate::node::access::{ask, suspend, with};
 use crate::node::guard::Guard;
 use crate::node::state::State;
-use crate::preemption::places::preempt;
+use crate::preemption::places::{offer_stack, preempt};
 use crate::system::paths::OWN_EXECUTABLE;
 use crate::system::switches::is_simulated;
 
@@ -71,7 +71,12 @@ fn pass(address: usize) -> bool {
         }
         !gives_way
     } else {
-        ask(|kernel| kernel.pass(Fiber::thread_id(), place, 0)).into_iter().for_each(preempt);
+        let due = ask(|kernel| {
+            let due = kernel.pass(Fiber::thread_id(), place, 0);
+            offer_stack(kernel);
+            due
+        });
+        due.into_iter().for_each(preempt);
         ask(|kernel| kernel.retires(place))
     };
     if retires {

@@ -2,7 +2,9 @@
 
 use std::ffi::{c_int, c_void};
 
+use stormglass_kernel::Kernel;
 use stormglass_kernel::internal::preemption::Preemption;
+use stormglass_kernel::internal::thread_notes::Stack;
 
 use crate::fibers::fiber::Fiber;
 use crate::memory::breakpoints::Wanted;
@@ -11,6 +13,7 @@ use crate::node::guard::Guard;
 use crate::node::state::OWNER;
 use crate::preemption::spins;
 use crate::system::objects;
+use crate::system::paths::OWN_EXECUTABLE;
 
 /// Number of frames of the C library below the start routine of a thread.
 const START: usize = 2;
@@ -26,9 +29,23 @@ pub(crate) fn pass_call(guard: &Guard, number: u64, is_after: bool) {
 
 #[inline(never)]
 fn count_call(number: u64, is_after: bool) {
-    let due = with(|state| state.kernel.pass_call(Fiber::thread_id(), number, is_after, 0));
+    let due = with(|state| {
+        let due = state.kernel.pass_call(Fiber::thread_id(), number, is_after, 0);
+        offer_stack(&mut state.kernel);
+        due
+    });
     if let Some(preemption) = due.flatten() {
         preempt(preemption);
+    }
+}
+
+/// Gives the kernel the stack of the calling thread, which has just passed a place, if it wants that.
+#[inline]
+pub(crate) fn offer_stack(kernel: &mut Kernel) {
+    if kernel.notes_threads() && kernel.wants_stack(Fiber::thread_id()) {
+        let addresses = stack().into_iter().filter_map(objects::in_file);
+        let code = addresses.map(|address| (OWN_EXECUTABLE.into(), address)).collect();
+        kernel.add_stack(Stack { code, ..Stack::default() });
     }
 }
 

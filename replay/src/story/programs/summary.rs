@@ -8,6 +8,7 @@ use stormglass_simulator::internal::{DEADLOCK, Payload, Stacks};
 
 use super::analysis::Analysis;
 use super::choice::chosen;
+use super::interleaving::Interleaving;
 use super::output::{Passage, unusual};
 use super::words::{describe, losses, pattern, without_output};
 use crate::story::stored::numbered;
@@ -25,7 +26,8 @@ const MOST_STOPS: usize = 2;
 const MOST_THREADS: [usize; 2] = [5, 10];
 
 /// The violation for the user of a manifest. It names the node that fails, and does not repeat its last words.
-pub(crate) fn violated(trace: &Trace) -> Option<String> {
+/// The race or the stall by which a program ends takes the place of that node.
+pub(crate) fn violated(trace: &Trace, threads: Option<&Interleaving>) -> Option<String> {
     let violation = trace.violation.as_ref().filter(|_| trace.of_manifest)?;
     let step = trace.get(violation.at?)?;
     let mut detail = &*violation.detail[0];
@@ -36,20 +38,25 @@ pub(crate) fn violated(trace: &Trace) -> Option<String> {
             detail = rest;
         }
     }
-    Some(format!("{}: {detail}", trace.headline()?))
+    let headline = match threads.zip(violation.panic.as_ref()) {
+        Some((threads, place)) => format!("{} [{place}]", threads.title),
+        None => trace.headline()?,
+    };
+    Some(format!("{headline}: {detail}"))
 }
 
-/// The steps in order of time. Unusual output is an item of several lines.
+/// The steps in order of time. Unusual output is an item of several lines, and so are the threads, which replace the small faults.
 pub(crate) fn steps(
     trace: &Trace,
     analysis: &Analysis,
     baseline: Option<&Trace>,
-    irrelevant: &[usize],
+    (irrelevant, threads): (&[usize], Option<&Interleaving>),
 ) -> Vec<String> {
     let passages = shown_passages(trace, baseline);
     let printing = Vec::from_iter(passages.iter().map(|passage| passage.step));
     let mut chosen = chosen(trace, analysis, irrelevant, &printing);
     chosen.retain(|it| trace.is_server(trace.entry(*it).actor) || !trace.is_of_check(*it));
+    chosen.retain(|it| threads.is_none() || !trace.entry(*it).is_small_fault);
     let mut items = Vec::from_iter(chosen.into_iter().map(|number| {
         let text = match trace.of_manifest || printing.contains(&number) {
             true => without_output(trace, number),
@@ -69,7 +76,8 @@ pub(crate) fn steps(
         (step, format!("{} prints{times}\n{}", trace.entry(step).subject, lines.join("\n")))
     }));
     items.sort_by_key(|(number, _)| *number);
-    items.iter().map(|(number, text)| numbered(trace, *number, text)).collect()
+    let items = items.iter().map(|(number, text)| numbered(trace, *number, text));
+    items.chain(threads.map(|it| it.item(trace))).collect()
 }
 
 /// The most telling passages, without a single line that the violation quotes.

@@ -280,7 +280,9 @@ impl Kernel {
         caller: u64,
     ) -> Option<Preemption> {
         let counts = self.may_preempt() || place == PreemptionPoint::CLOCK && self.traps_clocks();
-        counts.then(|| self.pass_from(thread, place, caller))?
+        let due = counts.then(|| self.pass_from(thread, place, caller))?;
+        self.note_pass(thread, place, due.is_some());
+        due
     }
 
     /// The same for any place. `caller` tells the uses of one place apart.
