@@ -17,6 +17,7 @@ use crate::output::lines_of;
 use crate::places::NotedStep;
 use crate::preemption::names::kind_of;
 use crate::preemption::notes::{Stops, has_few_preemptions};
+use crate::preemption::priorities;
 use crate::program::Shared;
 use crate::running::Running;
 
@@ -220,7 +221,8 @@ fn payload(packet: &Packet) -> Payload {
 fn gravity(site: &str) -> Gravity {
     use Family::*;
     let Some(NamedFault { family, .. }) = NamedFault::read(site) else {
-        return kind_of(site).map_or(Gravity::Error, |kind| Gravity::Noise(kind.to_owned()));
+        let kind = kind_of(site).or(priorities::parse(site).map(|_| "priority"));
+        return kind.map_or(Gravity::Error, |kind| Gravity::Noise(kind.to_owned()));
     };
     match family {
         CONNECTION_RESET | CONNECTION_FORGOTTEN | GRACEFUL_STOP => Gravity::Outage,

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Families, Family};
-use stormglass_machine::{Kind, Time};
+use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::AnyHooks as _;
 use stormglass_simulator::internal::strategy::{Bound, Damage, Limits, NodeFaults, Outage};
 use stormglass_simulator::{
@@ -17,6 +17,7 @@ use stormglass_simulator::{
     span_in_words,
 };
 
+use crate::executable::Code;
 use crate::groups::{Group, nodes_of};
 use crate::output::with_output;
 use crate::running::Running;
@@ -103,6 +104,18 @@ where
     /// The nodes that must end, each with its group.
     pub(crate) fn ending_nodes(&self) -> impl Iterator<Item = (&Group, Node)> {
         nodes_of(&self.servers.groups).filter(|(group, _)| group.time_to_end.is_some())
+    }
+
+    /// The nodes of executables that are the subject of the test and end, or may end in a test without clients.
+    pub(crate) fn jobs(&self) -> impl Iterator<Item = NodeId> {
+        let (knobs, has_clients) = (self.usual_knobs(), !self.client_nodes().is_empty());
+        let servers = self.server_count(*self.nodes().end()) as usize;
+        nodes_of(&self.servers.groups).take(servers).filter_map(move |(group, node)| {
+            let program = group.program(node, 0, &knobs);
+            let ends = program.must_end
+                || !has_clients && program.is_job(node, &self.servers.common.rules);
+            (ends && matches!(program.code, Code::File(_))).then_some(node.id)
+        })
     }
 
     /// Adds both properties, if a node must end.

@@ -125,7 +125,7 @@ where
                 let has_lines = !is_instant && self.has_lines(&program, node, families);
                 let (stops, preemption) = (
                     self.graceful_stops().filter(|_| families.has(Family::GRACEFUL_STOP)),
-                    Some(Limits { has_lines, ..self.preemption(Some(&program), families) }),
+                    Some(Limits { has_lines, ..self.preemption(id, Some(&program), families) }),
                 );
                 (Boot { stops, preemption, ..boot }, Code::of(&program, knobs))
             }
@@ -140,7 +140,7 @@ where
                     launch,
                     prepared.of_clients.clone(),
                 );
-                let preemption = Some(self.preemption(None, families));
+                let preemption = Some(self.preemption(id, None, families));
                 (Boot { preemption, ..boot }, Code::Client(Rc::new(move |desk| client(desk))))
             }
         };
@@ -202,16 +202,18 @@ where
 
     /// `None` stands for a client that is a function. A further thread wakes it for each request, and it shares their
     /// list with the simulation.
-    fn preemption(&self, program: Option<&Executable>, families: Families) -> Limits {
+    fn preemption(&self, id: NodeId, program: Option<&Executable>, families: Families) -> Limits {
         let is_file = program.is_some_and(|it| matches!(it.code, Source::File(_)));
         let holds = [
             families.has(Family::HOLD_AT_CALL),
             families.has(Family::HOLD_IN_CODE) && is_file
                 || self.is_on(HOLD_IN_CODE) && program.is_some(),
         ];
+        let workload = self.strategy().and_then(|it| it.workload.as_ref());
         Limits {
             holds,
             longest_hold: self.servers.common.longest_stall.unwrap_or(Duration::MAX),
+            is_job: is_file && workload.is_some_and(|it| it.jobs.contains(&id)),
             helpers: program.is_none().into(),
             has_lines: false,
             until: self.setup.settings.storm + Scenario::warm_up(self),

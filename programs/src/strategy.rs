@@ -14,7 +14,7 @@ use stormglass_simulator::internal::{AnyHooks as _, Names};
 use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
 
 use crate::last::{CHANGES, EFFECTS};
-use crate::preemption::place_of;
+use crate::preemption::{place_of, priorities};
 use crate::{Program, Programs, must_end};
 
 /// The default number of seeds per start, if a start is expensive.
@@ -135,17 +135,19 @@ where
 
     /// The workload of the searchers, if they have a fault to try.
     fn searched_workload(&self, is_prompt: bool) -> Option<Workload> {
+        let jobs = Vec::from_iter(self.jobs().filter(|_| !self.servers.spares_places));
+        let has_runs = self.tries_places() || !jobs.is_empty();
         let Some(driver) =
             self.driver.as_ref().filter(|it| is_prompt && it.has_optional_requests())
         else {
-            return self.tries_places().then(|| Workload { is_drawn: true, ..Workload::default() });
+            return has_runs.then(|| Workload { is_drawn: true, jobs, ..Workload::default() });
         };
         // The sweep has runs for these families, even if seeds have no fault for places.
         let errors = Family::ALL.iter().filter(|it| it.row().class == Class::Error);
         let is_on = |it: &Family| it.row().switched_by(&self.setup.switches) == Some(true);
         let has_own_runs = !driver.procedures().is_empty() || errors.chain(&SWEPT_ALONE).any(is_on);
-        (self.tries_places() || has_own_runs && !self.servers.spares_places)
-            .then(|| self.typed_workload())
+        (has_runs || has_own_runs && !self.servers.spares_places)
+            .then(|| Workload { jobs, ..self.typed_workload() })
     }
 
     fn damages(&self) -> Vec<(&'static str, Damage)> {
@@ -181,7 +183,8 @@ pub(crate) fn position_of(family: Family) -> u32 {
 
 fn kind_of(site: &str) -> Option<SiteKind> {
     let Some(fault) = NamedFault::read(site) else {
-        return place_of(site).map(SiteKind::Preemption);
+        let priority = priorities::parse(site).map(|_| SiteKind::Noise);
+        return place_of(site).map(SiteKind::Preemption).or(priority);
     };
     match fault.family {
         Family::GRACEFUL_STOP | Family::KILLED_WORKER => Some(SiteKind::Stop),

@@ -21,10 +21,16 @@ pub use self::{
     results::{Made, Results},
     scheduler::{Progress, Rules, Run, Scheduler, Tried, Work},
     searcher::{Cell, Claim, Coverage, Hazard, NewSearcher, Proposal, Row, Searcher, Target},
+    sweep::schedules::Places,
     system::{Depth, System},
 };
 
 /// The searchers of each campaign.
 #[doc(hidden)]
-pub const SEARCHERS: &[NewSearcher] =
-    &[sweep::searcher, sweep::discovery::searcher, sweep::holds::searcher, sweep::stress::searcher];
+pub const SEARCHERS: &[NewSearcher] = &[
+    sweep::searcher,
+    sweep::discovery::searcher,
+    sweep::holds::searcher,
+    sweep::stress::searcher,
+    sweep::schedules::searcher,
+];

@@ -389,6 +389,7 @@ impl Scheduler {
                 discovered,
                 held,
                 stress_tests,
+                places,
                 claims,
                 gaps,
             } = it.searcher.coverage();
@@ -397,6 +398,7 @@ impl Scheduler {
             all.coverage.discovered += discovered;
             all.coverage.held += held;
             all.coverage.stress_tests += stress_tests;
+            all.coverage.places = all.coverage.places.max(places);
             claims
                 .iter()
                 .for_each(|it| all.unsettled.entry(it.request).or_default()[0] += it.to_come);

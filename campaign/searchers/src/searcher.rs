@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_simulator::internal::execution::{End, Observed, RunSpec};
 use stormglass_simulator::internal::steps::{Repetition, StepFault, Way};
 
-use crate::System;
+use crate::{Places, System};
 
 /// Creates a searcher, unless it has nothing to do for a system.
 pub type NewSearcher = fn(&System) -> Option<Box<dyn Searcher>>;
@@ -156,6 +156,9 @@ pub struct Coverage {
     /// Number of the stress tests that have a result.
     #[serde(default)]
     pub stress_tests: u64,
+    /// The places at which threads can be switched.
+    #[serde(default)]
+    pub places: Places,
     /// The types of requests whose sweep is reduced.
     pub claims: Vec<Claim>,
     /// The places at which it has given up, as names of the counters of [gaps](stormglass_simulator::GapKind).

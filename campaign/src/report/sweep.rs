@@ -82,6 +82,9 @@ impl Report {
                  faults failed, or had too many steps or too little time",
                 counted(unlisted, "run")
             ),
+            (_, 0, 0) if self.of_sweep(SweptPart::PLACES[0]).total > 0 => {
+                writeln!(out, "  sweep: {runs}")
+            }
             (_, 0, 0) => writeln!(out, "  sweep: no step of {owner} can have a fault"),
             (_, 0, _) => writeln!(out, "  sweep: the steps of {owner} are not listed yet"),
             (.., 0) => writeln!(
@@ -112,6 +115,24 @@ impl Report {
                 "    these runs include {tests}, with random requests, operators and faults"
             )?;
         }
-        Ok(())
+        self.write_places(out)
+    }
+
+    /// The line of the sweep of schedules.
+    fn write_places(&self, out: &mut Formatter<'_>) -> fmt::Result {
+        let [passed, tried, shared, tried_shared] =
+            SweptPart::PLACES.map(|name| self.of_sweep(name).total);
+        let places = counted(passed, "place");
+        match (passed, shared) {
+            (0, _) => Ok(()),
+            (_, 1..) if tried < passed => writeln!(
+                out,
+                "    threads were switched at {tried} of the {places} that they pass, and at {tried_shared} of the \
+                 {shared} that may touch shared data"
+            ),
+            _ => {
+                writeln!(out, "    threads were switched at {tried} of the {places} that they pass")
+            }
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::as_list;
-use stormglass_searchers::{Claim, Depth, Progress, Results, Tried};
+use stormglass_searchers::{Claim, Depth, Places, Progress, Results, Tried};
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Signature, Tally};
 
@@ -61,6 +61,9 @@ impl SweptPart {
     pub(crate) const HELD: &str = "steps for holds";
     /// The figure of the stress tests.
     pub(crate) const STRESS_TESTS: &str = "stress tests";
+    /// The figures of the sweep of schedules.
+    pub(crate) const PLACES: [&str; 4] =
+        ["places for switches", "tried places", "shared places", "tried shared places"];
     /// The further figures of a reduced sweep.
     pub(crate) const OF_REDUCTION: [&str; 3] = ["probes", "omitted runs", "milliseconds left"];
     /// The figures of each of its types of requests. The name of the type follows `of`.
@@ -124,7 +127,13 @@ impl SweptPart {
             (Self::HELD, it.coverage.held),
             (Self::STRESS_TESTS, it.coverage.stress_tests),
         ];
-        let sampled = sampled.into_iter().filter(|it| it.1 > 0).map(|it| (it.0.to_owned(), it.1));
+        let Places { passed, tried, shared } = it.coverage.places;
+        let places = Self::PLACES.into_iter().zip([passed, tried, shared[0], shared[1]]);
+        let sampled = sampled
+            .into_iter()
+            .chain(places)
+            .filter(|it| it.1 > 0)
+            .map(|it| (it.0.to_owned(), it.1));
         let missed = self.missed.iter().map(|it| (format!("{}{it}", Self::MISSED), 1));
         let figures = figures.chain(sampled).chain(missed).chain(self.figures_of_reduction());
         let figures =

@@ -109,5 +109,6 @@ pub mod internal {
     pub use crate::fault_family::Point;
     pub use crate::hash::{Fnv, hash_of, hash_of_name, mix};
     pub use crate::numbers::{Numbers, is_number, without_numbers};
+    pub use crate::sites::survey::{Passed, Touch};
     pub use crate::sites::{Account, FiredPoint, SearchState};
 }

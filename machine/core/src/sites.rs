@@ -1,6 +1,7 @@
 mod focus;
 mod places;
 mod search;
+pub(crate) mod survey;
 
 use alloc::boxed::Box;
 use alloc::collections::{BTreeMap, BTreeSet};

@@ -38,6 +38,7 @@ mod slices;
 mod snapshots;
 mod spins;
 mod stub;
+mod survey;
 mod thread;
 mod thread_notes;
 mod trace;
@@ -58,6 +59,7 @@ pub mod internal {
         sites::{SiteName, Sites},
         source::{Frame, Source},
     };
+    pub use crate::interpreters::has_interpreter;
     pub use crate::interpreters::lines::{Line, LineName};
     pub use crate::interpreters::tracer::Untraced;
     pub use crate::probe::{Interception, probe};

@@ -7,9 +7,11 @@ use stormglass_kernel::internal::preemption::PreemptionPoint;
 
 use crate::End;
 use crate::interpreters::tracer;
+use crate::memory::Space;
 use crate::processes::{Next, Processes};
 use crate::processor::steps::Stepper;
 use crate::protocol::{PC, SP, Trap};
+use crate::survey::Watch;
 use crate::thread::Thread;
 
 /// The stacks of threads and goroutines lie at multiples of this, so equal callers have equal remainders.
@@ -46,6 +48,7 @@ impl Processes {
         let due = self.kernel.pass_call(thread.id, call, is_after, depth_of(thread));
         self.offer_stack(thread);
         due.map(|preemption| self.kernel.preempt(preemption, Vec::new())).is_some()
+            || is_after && self.kernel.yields_to_priority(thread.id)
     }
 
     /// Runs the code of a thread, across the breakpoints at which it is not preempted.
@@ -53,6 +56,9 @@ impl Processes {
         if let Some(choose) = self.kernel.breakpoints() {
             thread.space.borrow_mut().plant(choose);
             thread.space.borrow_mut().count_lines();
+            if self.kernel.surveys() {
+                thread.space.borrow_mut().resume_breakpoints(thread.id, &self.kernel);
+            }
         }
         if self.kernel.traps_clocks() {
             thread.space.borrow_mut().plant_clocks();
@@ -62,7 +68,11 @@ impl Processes {
             if let Some(trap) = self.leave_breakpoint(thread)? {
                 return Ok(Stop::Trapped(trap));
             }
-            let Some(trap) = self.execute(thread)? else { return Ok(Stop::Spins) };
+            let trap = self.execute(thread)?;
+            if let Some(argument) = thread.argument.take() {
+                argument.conclude(&mut thread.space.borrow_mut(), &mut self.kernel);
+            }
+            let Some(trap) = trap else { return Ok(Stop::Spins) };
             if tracer::is_request(&thread.registers) && trap.signal == SIGSYS {
                 match self.answer_tracer(thread) {
                     Some(Next::Runs) => continue,
@@ -102,21 +112,55 @@ impl Processes {
         // The handler of a signal may have begun instead.
         let passed = thread.breakpoint.take().filter(|it| *it == thread.registers.general[PC]);
         let Some(address) = passed else { return Ok(None) };
-        let space = &mut *thread.space.borrow_mut();
-        if space
-            .breakpoint_at(address)
-            .is_none_or(|place| place != PreemptionPoint::PAUSE && self.kernel.retires(place))
-        {
+        let space = thread.space.clone();
+        let space = &mut *space.borrow_mut();
+        let place = space.breakpoint_at(address);
+        if let Some(place) = place.filter(|_| self.kernel.surveys()) {
+            return self.examine(space, thread, (address, place));
+        }
+        if place.is_none_or(|place| place != PreemptionPoint::PAUSE && self.kernel.retires(place)) {
             space.remove_breakpoint(address);
             return Ok(None);
         }
         space.set_breakpoint(address, false);
-        let mut trap = None;
-        // A timer of real time may end a step before its instruction. The thread must not pass the breakpoint again.
-        while trap.is_none() && thread.registers.general[PC] == address {
-            trap = Stepper::default().step(space, &mut thread.registers)?;
-        }
+        let trap = step_over(space, thread, address)?;
         space.set_breakpoint(address, true);
         Ok(trap)
     }
+
+    /// The same in a survey, which also learns the memory that the instruction uses.
+    #[cold]
+    fn examine(
+        &mut self,
+        space: &mut Space,
+        thread: &mut Thread,
+        (address, place): (u64, PreemptionPoint),
+    ) -> Result<Option<Trap>, End> {
+        space.set_breakpoint(address, false);
+        let operand = Stepper::default().operand(space, &thread.registers);
+        let watch = operand.and_then(|it| Watch::new((space, thread), place, it, true));
+        let trap = step_over(space, thread, address)?;
+        watch.into_iter().for_each(|it| it.conclude(space, &mut self.kernel));
+        // An instruction without an operand has its breakpoint because a call follows.
+        let [argument, ..] = thread.registers.arguments();
+        thread.argument = Watch::new((space, thread), place, argument, operand.is_none());
+        if self.kernel.retires(place) {
+            space.remove_breakpoint(address);
+        } else if self.kernel.examines(place, thread.id) {
+            space.set_breakpoint(address, true);
+        } else {
+            space.suspend_breakpoint(address);
+        }
+        Ok(trap)
+    }
+}
+
+/// Runs the instruction at an address, whose breakpoint is off. Returns its own trap.
+fn step_over(space: &mut Space, thread: &mut Thread, address: u64) -> Result<Option<Trap>, End> {
+    let mut trap = None;
+    // A timer of real time may end a step before its instruction. The thread must not pass the breakpoint again.
+    while trap.is_none() && thread.registers.general[PC] == address {
+        trap = Stepper::default().step(space, &mut thread.registers)?;
+    }
+    Ok(trap)
 }

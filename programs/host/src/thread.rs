@@ -11,6 +11,7 @@ use crate::memory::{Fetched, Space};
 use crate::mutexes::Turns;
 use crate::protocol::{ARGUMENTS, Registers};
 use crate::slices::Slices;
+use crate::survey::Watch;
 
 impl Registers {
     /// The arguments of a system call.
@@ -45,6 +46,8 @@ pub(crate) struct Thread {
     /// The address of the breakpoint that it has passed, until it runs that instruction.
     pub(crate) breakpoint: Option<u64>,
     pub(crate) tracing: Tracing,
+    /// The argument of the call that it may make before its next trap, in a survey.
+    pub(crate) argument: Option<Watch>,
 }
 
 impl Thread {
@@ -69,6 +72,7 @@ impl Thread {
             slices: Slices::FIRST,
             breakpoint: None,
             tracing: Tracing::default(),
+            argument: None,
         }
     }
 }

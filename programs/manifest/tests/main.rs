@@ -54,6 +54,7 @@ mod races;
 mod reading;
 mod reduced;
 mod sanitizers;
+mod schedules;
 mod scope;
 mod sdks;
 mod servers;

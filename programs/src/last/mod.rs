@@ -213,7 +213,7 @@ where
         Time::ZERO + self.setup.settings.storm + Scenario::warm_up(self) + self.time_to_start()
     }
 
-    fn client_nodes(&self) -> Range<u32> {
+    pub(crate) fn client_nodes(&self) -> Range<u32> {
         let Receivers::After { servers, clients } = self.workload.receivers else { return 0..0 };
         servers..servers + clients
     }
@@ -257,6 +257,7 @@ where
                 .and_then(|it| Some(it.variations(self.studied()?)))
                 .unwrap_or_default(),
             is_drawn: false,
+            jobs: Vec::new(),
             keys_of_transactions: self
                 .last
                 .as_ref()

@@ -2,6 +2,8 @@
 
 pub(crate) mod names;
 pub(crate) mod notes;
+pub(crate) mod priorities;
+mod schedules;
 mod tables;
 
 use std::collections::BTreeSet;
@@ -54,6 +56,8 @@ pub(crate) struct Limits {
     pub(crate) helpers: usize,
     /// The lines of its Python code are places.
     pub(crate) has_lines: bool,
+    /// It is one of the [jobs](stormglass_simulator::internal::strategy::Workload::jobs).
+    pub(crate) is_job: bool,
 }
 
 impl Limits {
@@ -111,14 +115,13 @@ impl Preemptor {
                     Plan { rules, at_calls: None, ..self.drawn(seed, sites) }
                 }
                 (None, Some(seed)) => self.drawn(seed, sites),
+                (None, None) if let Some(plan) = self.swept(sites) => plan,
                 (None, None) => Plan { rules: self.scheduled(sites), ..self.listed(sites, named) },
             };
             let longest_hold = Some(self.limits.longest_hold).filter(|it| *it < Duration::MAX);
             let mut plan = Plan { helpers: self.limits.helpers, longest_hold, ..plan };
             plan.listed.extend(named);
-            let is_random = plan.at_calls.or(plan.in_code).is_some() || !plan.rules.is_empty();
-            let is_empty = plan.listed.is_empty() && !is_random && !plan.notes_callers;
-            self.planned = Some((seed, (!is_empty).then(|| Arc::new(plan))));
+            self.planned = Some((seed, (!plan.is_empty()).then(|| Arc::new(plan))));
         }
         if let Some((_, Some(plan))) = &self.planned {
             // In the extension of a seed, a hold only gives way, as its logs expect. Only a run of the sweep lasts longer.
@@ -135,6 +138,10 @@ impl Preemptor {
     pub(crate) fn end(&mut self, kernel: &mut Kernel, sites: &mut Sites) {
         if !std::mem::take(&mut self.is_active) {
             return;
+        }
+        while self.report_priority(kernel, sites) {}
+        if kernel.surveys() {
+            self.list_places(kernel, sites);
         }
         let passed = kernel.end_preemptions(sites.passes(self.node));
         for (kind, passes) in passed.into_iter().enumerate().filter(|(_, passes)| *passes > 0) {
@@ -155,7 +162,9 @@ impl Preemptor {
         sites: &mut Sites,
         stops: &mut notes::Stops,
     ) -> bool {
-        let Some(preempted) = kernel.take_preempted() else { return false };
+        let Some(preempted) = kernel.take_preempted() else {
+            return self.report_priority(kernel, sites);
+        };
         let (nth, hold) = (preempted.preemption.nth, preempted.preemption.hold);
         let kind = usize::from(preempted.preemption.place.call().is_none());
         let family = FAMILIES[kind][usize::from(hold.is_some())];
@@ -180,7 +189,7 @@ impl Preemptor {
     fn hold_at_step(&self, sites: &mut Sites) -> Option<Hold> {
         let fault = tracker(sites).filter(|it| it.counts_calls())?.hold(self.node);
         let (kind, pass) = match fault.map(|it| it.way) {
-            Some(Way::HoldInCode { place, nth }) => (1, (PreemptionPoint::in_code(place), nth)),
+            Some(Way::HoldInCode { place, nth }) => (1, (PreemptionPoint::of_key(place), nth)),
             Some(Way::HoldBefore { call, nth }) => (0, (PreemptionPoint::before(call.into()), nth)),
             _ => (0, (PreemptionPoint::before(0), u32::MAX)),
         };
@@ -200,6 +209,7 @@ impl Preemptor {
         let is_hold_in_code = |((place, _), hold): (&(PreemptionPoint, u32), &Option<u64>)| {
             place.call().is_none() && hold.is_some()
         };
+        plan.priorities = priorities::listed(sites.listed(self.node));
         plan.holds_in_code = self.limits.holds[1] || plan.listed.iter().any(is_hold_in_code);
         let places = plan.listed.keys().map(|(place, _)| *place);
         let mut places: BTreeSet<_> = places.filter(|place| place.call().is_none()).collect();
@@ -228,6 +238,7 @@ impl Preemptor {
             }
             Holds::AtStarts { one_in } => Some(Rule::AtStarts(odds(one_in))),
             Holds::AtSyncs { at, lasts } => may_stall.then(|| Rule::AtSyncs(at..at + lasts)),
+            Holds::Surveyed | Holds::AtPlace(_) | Holds::ByPriorities => None,
         };
         aims.holds.iter().filter(|(node, _)| *node == self.node).filter_map(rule).collect()
     }
@@ -272,7 +283,8 @@ impl Preemptor {
         let in_code = odds(1, rng, one_in);
         let breakpoints = in_code.map(|_| self.sample(2 << rarity, rng));
         let holds_in_code = self.limits.holds[1];
-        Plan { at_calls, in_code, breakpoints, holds_in_code, ..Plan::default() }
+        let priorities = self.draw_priorities(seed, sites).filter(|_| rng.below(2) == 0);
+        Plan { at_calls, in_code, breakpoints, holds_in_code, priorities, ..Plan::default() }
     }
 
     /// Most seeds favour the program's own code. Inlining also moves that into the functions of runtimes.

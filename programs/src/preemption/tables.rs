@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use serde_bytes::ByteBuf;
-use stormglass_host::internal::{Library, Sites};
+use stormglass_host::internal::{Library, Sites, has_interpreter};
 use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
@@ -60,6 +60,12 @@ impl Tables {
         let mut sample = sites.sample(random, one_in);
         sample.extend(sites.pauses());
         sample
+    }
+
+    /// The breakpoints of a survey in a file. The many places of an interpreter would displace those of its program.
+    pub(super) fn surveyed(&self, path: &Path) -> Vec<Breakpoint> {
+        let is_swept = Library::open(path).is_none_or(|it| it.is_swept()) && !has_interpreter(path);
+        if is_swept { self.of(path).all().collect() } else { Vec::new() }
     }
 
     /// The [locks](Sites::locks) of an executable. Those of libraries would slow each listing of a server's steps.

@@ -202,10 +202,9 @@ impl<S: Scenario> Executor for TypedWorld<'_, S> {
     fn execute(&self, spec: &Spec<'_>, view: &View) -> Executed {
         let is_expensive = || self.scenario().hooks().is_expensive();
         if *view == View::Search && *spec == Spec::of_seed(spec.seed) && !is_expensive() {
-            return Executed {
-                observed: Observed::of(self.search(spec.seed)),
-                seen: Seen::Nothing,
-            };
+            let observed = Observed::of(self.search(spec.seed));
+            let cost = self.world.borrow().work();
+            return Executed { observed: Observed { cost, ..observed }, seen: Seen::Nothing };
         }
         TypedRun::new(&self.world, None).finish(spec, view).expect("a new run has each view")
     }

@@ -5,6 +5,7 @@ use std::ops::Range;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
+use stormglass_machine::internal::Passed;
 
 use crate::decisions::anchors::Anchors;
 use crate::steps::Step;
@@ -25,6 +26,9 @@ pub struct Observed<P = String> {
     pub steps: Vec<Step>,
     /// It has had more steps than a list can hold.
     pub has_further_steps: bool,
+    /// The places at which its threads could have been preempted, if it [lists](super::Holds::Surveyed) them.
+    #[serde(default)]
+    pub places: Vec<Passed>,
     /// The times of the first requests of its fault phase, if it names its steps. One without an answer has no end.
     pub requests: Vec<Range<Duration>>,
     /// Number of the faults at steps that have had an effect.
@@ -52,6 +56,7 @@ impl<P> Observed<P> {
             anchors,
             steps,
             has_further_steps: false,
+            places: Vec::new(),
             requests,
             faults: 0,
             scope,
@@ -69,6 +74,7 @@ impl<P> Observed<P> {
             anchors: self.anchors,
             steps: self.steps,
             has_further_steps: self.has_further_steps,
+            places: self.places,
             requests: self.requests,
             faults: self.faults,
             scope: self.scope,

@@ -33,7 +33,7 @@ pub struct Schedule {
     pub holds: Vec<(NodeId, Holds)>,
 }
 
-/// The system calls at which a [`Schedule`] holds the threads of a node.
+/// The places at which a [`Schedule`] holds the threads of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Holds {
     /// Slow motion: the nth pass of a caller has the chance `1 / (n * one_in)`.
@@ -55,6 +55,27 @@ pub enum Holds {
         /// Its length.
         lasts: Duration,
     },
+    /// No thread is held. The run lists the [places](super::Observed::places) at which one could be.
+    Surveyed,
+    /// Threads are preempted at one of these places.
+    AtPlace(Preemptions),
+    /// New threads get random priorities.
+    ByPriorities,
+}
+
+/// The preemptions of a [`Schedule`] at one place. Passes at which no other thread could act do not count.
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub struct Preemptions {
+    /// The key of the place.
+    pub place: u64,
+    /// The number of the only thread that is preempted.
+    pub thread: Option<u32>,
+    /// One in so many passes is preempted.
+    pub one_in: u32,
+    /// Most preemptions.
+    pub times: u32,
+    /// The length of a hold. Several holds have random lengths up to that. With 0, the threads give way.
+    pub milliseconds: u32,
 }
 
 /// A fault of a [`Schedule`].

@@ -202,7 +202,7 @@ impl<S: Scenario> World<'_, S> {
     }
 
     /// The work of the run so far: see [`Observed::cost`].
-    pub(super) fn work(&self) -> u64 {
+    pub fn work(&self) -> u64 {
         self.scenario.hooks().program_info().map_or(self.events, |it| (it.work)(&self.cluster))
     }
 
@@ -221,6 +221,9 @@ impl<S: Scenario> World<'_, S> {
                     let (steps, is_whole) = tracker.take_steps();
                     (observed.steps, observed.has_further_steps) = (steps, !is_whole);
                     (observed.faults, observed.requests) = (*tries, self.times_of_requests());
+                }
+                if let Some(aims) = drawn.aims() {
+                    observed.places = std::mem::take(&mut aims.passed).into_values().collect();
                 }
                 self.return_sites(&mut drawn);
                 // A probe has made no final checks.

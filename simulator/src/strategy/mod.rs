@@ -126,6 +126,8 @@ pub struct Workload {
     pub requests: Vec<String>,
     /// A run needs the requests that its seed draws, since no types describe them.
     pub is_drawn: bool,
+    /// The nodes whose executables work by themselves, and end. They get a sweep of schedules.
+    pub jobs: Vec<NodeId>,
     /// Number of the clients. Each has one request in flight.
     pub clients: u32,
     /// Number of the requests that all clients can have in flight.

@@ -13,6 +13,7 @@
 //! | `discovery` | a second searcher, for the steps that only seeds reach |
 //! | `holds` | a third searcher, which holds threads at locks, clocks and files while other work goes on |
 //! | `stress` | a fourth searcher, whose runs crowd a store with random requests, operators and faults |
+//! | `schedules` | a fifth searcher, which switches the threads of a job at each place that they pass |
 //! | `roles` | the stores, the writers and the members of clusters among the nodes |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths and sequels of the faults of one step |
@@ -26,6 +27,7 @@ mod lists;
 mod procedures;
 mod reduced;
 mod roles;
+pub(crate) mod schedules;
 pub(crate) mod stress;
 mod trial;
 mod waves;

@@ -49,10 +49,8 @@ impl Library {
     /// True if a seed with this random number samples its sites. Half of the seeds sample no library. The others
     /// take a large library less often, so its share of their time does not grow with its size.
     pub fn is_drawn(&self, random: u64) -> bool {
-        let code = self.elf.of_kind(libc::PT_LOAD).filter(|it| it.flags & libc::PF_X != 0);
-        let size = code.map(|segment| segment.file_size).max().unwrap_or(0);
         let rarity = || if self.has_symbols() { 1 } else { RARITY_OF_STRIPPED };
-        let one_in = || size.div_ceil(SMALL).max(1) * rarity();
+        let one_in = || self.size().div_ceil(SMALL).max(1) * rarity();
         mix(random).is_multiple_of(2)
             && mix(random ^ hash_of_name(&self.name)).is_multiple_of(one_in())
     }
@@ -61,6 +59,17 @@ impl Library {
     pub fn has_symbols_or_locks(&self) -> bool {
         let has_locks = || imported_locks(&self.elf).is_some_and(|locks| !locks.is_empty());
         (self.has_symbols() || has_locks()) && !is_c_library(&self.elf)
+    }
+
+    /// True if a sweep lists its places. Decoding a larger library would take longer than many runs.
+    pub fn is_swept(&self) -> bool {
+        self.size() <= if self.has_symbols() { SMALL * RARITY_OF_STRIPPED } else { SMALL }
+    }
+
+    /// Number of the bytes of its code.
+    fn size(&self) -> u64 {
+        let code = self.elf.of_kind(libc::PT_LOAD).filter(|it| it.flags & libc::PF_X != 0);
+        code.map(|segment| segment.file_size).max().unwrap_or(0)
     }
 
     fn has_symbols(&self) -> bool {

@@ -100,6 +100,17 @@ impl Sites {
         sample
     }
 
+    /// The breakpoints of all sites.
+    pub fn all(&self) -> impl Iterator<Item = Breakpoint> {
+        (PROGRAM..=ATOMIC).flat_map(|class| self.range(class, 0..u64::MAX)).map(breakpoint)
+    }
+
+    /// True if a place is a lock or an atomic operation, and true if it lies in a runtime. `None` if the file lacks it.
+    pub fn class_of(&self, place: PreemptionPoint) -> Option<(bool, bool)> {
+        let numbers = Numbers::of(self.of_place(place).next()?);
+        Some((numbers.class == ATOMIC, numbers.is_in_runtime))
+    }
+
     /// The breakpoints at the locks and the atomic operations of the program, without those of its runtime.
     pub fn locks(&self) -> impl Iterator<Item = Breakpoint> {
         let atomic = self.range(ATOMIC, 0..u64::MAX).iter();

@@ -19,7 +19,7 @@ const MOST_TRAPS: u32 = 500;
 const MOST_OUTPUT: u64 = 1 << 16;
 
 /// The files of a process that have code, each with the distance of its relocation.
-pub(super) struct Exports(Vec<(Elf, u64)>);
+pub(super) struct Exports(pub(super) Vec<(Elf, u64)>);
 
 impl Exports {
     pub(super) fn of(space: &Space) -> Exports {

@@ -10,9 +10,12 @@ mod guest;
 pub(crate) mod lines;
 pub(crate) mod tracer;
 
+use std::path::Path;
+
 use stormglass_decoders::stacks::with_line_breaks;
 
 use self::guest::{Exports, Guest, RETURN};
+use crate::code::elf::{Content, Elf};
 use crate::memory::Space;
 use crate::protocol::Registers;
 
@@ -34,6 +37,13 @@ pub(crate) struct Stack {
 pub(crate) enum Interpreter {
     Python { lock: u64, clear_error: u64, run: u64 },
     V8 { isolate: u64, interrupt: u64, print: u64, stream: u64 },
+}
+
+/// True if a file has the code of an interpreter, or of a virtual machine for Java.
+pub fn has_interpreter(path: &Path) -> bool {
+    let Some(elf) = Content::open(path).and_then(Elf::parse) else { return false };
+    let exports = Exports(vec![(elf, 0)]);
+    Interpreter::among(&exports).is_some() || exports.find(c"JNI_CreateJavaVM").is_some()
 }
 
 impl Interpreter {

@@ -14,6 +14,7 @@ use super::{PAGE, Region, Space};
 use crate::code::elf::{Content, Elf};
 use crate::processor::code::BREAKPOINT;
 use crate::protocol::{Unit, VDSO, VDSO_SYMBOLS};
+use crate::survey::Suspended;
 
 const UNIT: usize = size_of::<Unit>();
 /// Number of units on each side of a copied breakpoint that are compared with the files.
@@ -38,6 +39,7 @@ pub(crate) struct Planted {
     chosen: BTreeMap<Rc<Path>, Rc<[Breakpoint]>>,
     /// The clocks have got their breakpoints.
     has_clocks: bool,
+    pub(crate) suspended: Suspended,
 }
 
 impl Planted {

@@ -39,6 +39,7 @@ impl Kernel {
         let process = thread.process;
         let id = self.threads.create(thread);
         self.threads[id].is_new = self.preemptions.is_active();
+        self.prioritize(id);
         self.processes[process].threads.push(id);
         self.check_threads();
         id

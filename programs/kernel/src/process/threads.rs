@@ -8,6 +8,7 @@ use stormglass_machine::Time;
 
 use super::endings::LastOutput;
 use super::pace::Pace;
+use super::preemption::Priority;
 use super::reasons::{KIND, Key, Reason, key_of};
 use super::{FIRST_PID, ProcessId};
 use crate::descriptors::ObjectId;
@@ -101,6 +102,7 @@ pub(crate) struct Thread {
     pub(crate) is_new: bool,
     /// It belongs to the simulation, and not to the program.
     pub(crate) is_helper: bool,
+    pub(crate) priority: Priority,
 
     /// The blocked signals.
     pub(crate) mask: u64,
@@ -137,7 +139,13 @@ impl Thread {
 
     /// Forgets all addresses of the old program.
     pub(super) fn begin_program(&mut self, tid: i32, name: [u8; 16]) {
-        *self = Thread { tid, name, used: self.used, ..self.child(self.process) };
+        *self = Thread {
+            tid,
+            name,
+            used: self.used,
+            priority: self.priority,
+            ..self.child(self.process)
+        };
     }
 
     /// True if it is in a wait that a signal can end.
@@ -193,14 +201,45 @@ pub(crate) struct Threads {
     first: Option<ThreadId>,
     /// No thread runs before this time.
     pub(crate) late_until: Option<Time>,
+    /// A thread has got a priority.
+    pub(super) has_priorities: bool,
 }
 
 impl Threads {
     pub(super) fn create(&mut self, thread: Thread) -> ThreadId {
         let id = ThreadId(self.all.len() as u32);
         self.all.push(Thread { tid: FIRST_PID + id.0 as i32, ..thread });
-        self.runnable.push_back(id);
+        self.enqueue(id);
         id
+    }
+
+    /// Lets a thread run after those that can run, except for those with a lower priority.
+    #[inline(always)]
+    fn enqueue(&mut self, thread: ThreadId) {
+        match self.has_priorities {
+            true => self.insert_by_priority(thread, Priority::ge),
+            false => self.runnable.push_back(thread),
+        }
+    }
+
+    /// Lets a thread run after the last thread whose priority `precedes` its own.
+    #[inline(never)]
+    fn insert_by_priority(&mut self, thread: ThreadId, precedes: fn(&Priority, &Priority) -> bool) {
+        let own = self[thread].priority;
+        let last = self.runnable.iter().rposition(|other| precedes(&self[*other].priority, &own));
+        self.runnable.insert(last.map_or(0, |last| last + 1), thread);
+    }
+
+    /// Lets the running thread continue after the threads with a higher priority.
+    pub(super) fn continue_before_equals(&mut self, thread: ThreadId) {
+        self.insert_by_priority(thread, Priority::gt);
+    }
+
+    /// Changes the priority of a thread that can run.
+    pub(super) fn set_priority(&mut self, thread: ThreadId, priority: Priority) {
+        (self[thread].priority, self.has_priorities) = (priority, true);
+        self.runnable.retain(|other| *other != thread);
+        self.enqueue(thread);
     }
 
     pub(super) fn end(&mut self, thread: ThreadId) {
@@ -268,7 +307,7 @@ impl Threads {
     pub(super) fn resume(&mut self, thread: ThreadId) {
         if self.dequeue(thread) {
             (self[thread].has_timed_out, self[thread].was_interrupted) = (false, false);
-            self.runnable.push_back(thread);
+            self.enqueue(thread);
         }
     }
 

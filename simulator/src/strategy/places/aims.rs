@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
-use stormglass_machine::internal::SearchState;
+use stormglass_machine::internal::{Passed, SearchState};
 use stormglass_machine::{NodeId, Rng, Sites};
 
 use crate::execution::Holds;
@@ -40,6 +40,8 @@ pub struct Aims {
     pub tracker: Option<Tracker>,
     /// The holds of its schedule.
     pub holds: Vec<(NodeId, Holds)>,
+    /// The places that its [survey](Holds::Surveyed) has seen, by their nodes and keys.
+    pub passed: BTreeMap<(NodeId, u64), Passed>,
     /// The faults that each node may get, of [`Harm::all`].
     allowed: Vec<(NodeId, Harm)>,
 }
@@ -64,6 +66,7 @@ impl Aims {
             follows_test: false,
             tracker: None,
             holds: Vec::new(),
+            passed: BTreeMap::new(),
             allowed,
         }
     }

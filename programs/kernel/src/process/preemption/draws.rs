@@ -82,7 +82,7 @@ impl Kernel {
     }
 
     /// True if no other thread could act during a hold of the running one.
-    fn runs_alone(&self) -> bool {
+    pub(super) fn runs_alone(&self) -> bool {
         self.threads.next().is_none() && !self.threads.has_waiting() && self.files.sharing.is_none()
     }
 
@@ -122,7 +122,7 @@ impl Kernel {
     }
 
     /// False after the time in which threads can be held.
-    fn may_hold(&self) -> bool {
+    pub(super) fn may_hold(&self) -> bool {
         self.time() < self.preemptions.until
     }
 

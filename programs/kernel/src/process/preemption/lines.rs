@@ -33,11 +33,6 @@ impl PreemptionPoint {
     pub fn is_line(self) -> bool {
         self == PreemptionPoint::line(self.0)
     }
-
-    /// The instruction or line with this [key](PreemptionPoint::key).
-    pub fn in_code(key: u64) -> PreemptionPoint {
-        Some(PreemptionPoint(key)).filter(|place| place.is_line()).unwrap_or(Self::instruction(key))
-    }
 }
 
 impl Kernel {

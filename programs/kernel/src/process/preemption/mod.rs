@@ -7,6 +7,9 @@
 mod budget;
 mod draws;
 mod lines;
+mod priorities;
+mod survey;
+mod switches;
 
 use std::collections::BTreeMap;
 use std::mem::{swap, take};
@@ -22,6 +25,11 @@ use self::budget::Budgets;
 use self::draws::Pass;
 pub use self::draws::{Odds, Rule};
 pub use self::lines::WaitAtLine;
+pub(crate) use self::priorities::Priority;
+pub use self::priorities::{HIGHEST_PRIORITY, Priorities, Prioritized};
+pub use self::survey::Access;
+use self::survey::Survey;
+pub use self::switches::Switch;
 use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 
@@ -52,6 +60,14 @@ impl PreemptionPoint {
 
     /// Any reading of a clock through the vDSO. Its passes also count in a node with one thread.
     pub const CLOCK: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION + 1);
+
+    /// The creation of a thread. It only counts the threads that may get a priority.
+    const CREATION: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION + 2);
+
+    /// The place with a [key](PreemptionPoint::key).
+    pub fn of_key(key: u64) -> PreemptionPoint {
+        PreemptionPoint(key)
+    }
 
     /// The place before the system call with this number.
     pub fn before(call: u64) -> PreemptionPoint {
@@ -132,6 +148,31 @@ pub struct Plan {
     pub traps_clocks: bool,
     /// The kernel [notes](Kernel::take_callers) the callers that pass breakpoints.
     pub notes_callers: bool,
+    /// Those of the sweep of schedules.
+    pub switches: BTreeMap<PreemptionPoint, Switch>,
+    /// The kernel [lists](Kernel::take_passed) the places that threads pass.
+    pub surveys: bool,
+    /// `None` if all threads have the same priority.
+    pub priorities: Option<Priorities>,
+}
+
+impl Plan {
+    /// True if it neither changes nor examines a run.
+    pub fn is_empty(&self) -> bool {
+        self.at_calls.or(self.in_code).is_none()
+            && self.priorities.is_none()
+            && !self.notes_callers
+            && !self.counts_calls()
+    }
+
+    /// True if calls are places, even in a node with one thread.
+    #[inline]
+    fn counts_calls(&self) -> bool {
+        !self.rules.is_empty()
+            || !self.listed.is_empty()
+            || !self.switches.is_empty()
+            || self.surveys
+    }
 }
 
 /// For each instruction and caller, the number of the instruction's passes before the first one from that caller.
@@ -184,6 +225,12 @@ pub(crate) struct Preemptions {
     in_code: [Option<ThreadId>; 2],
     unreported: Option<Preempted>,
     callers: Callers,
+    /// Number of the preemptions by each of the [switches](Plan::switches).
+    switched: BTreeMap<PreemptionPoint, u32>,
+    survey: Survey,
+    /// The priorities that the simulation has not taken yet, and true if all threads wait for that.
+    prioritized: Vec<Prioritized>,
+    awaits_report: bool,
 }
 
 impl Preemptions {
@@ -267,7 +314,7 @@ impl Kernel {
     pub fn may_preempt_at_calls(&self) -> bool {
         self.preemptions.plan.as_ref().is_some_and(|plan| {
             let is_random = plan.at_calls.is_some() && self.may_preempt();
-            is_random || !plan.rules.is_empty() || !plan.listed.is_empty()
+            is_random || plan.counts_calls()
         })
     }
 
@@ -306,17 +353,23 @@ impl Kernel {
         if is_code && plan.notes_callers {
             self.preemptions.callers.entry((place, caller)).or_insert(nth);
         }
+        if plan.surveys {
+            if !place.is_alone() {
+                self.survey_pass(thread, place);
+            }
+            return None;
+        }
+        let pass = Pass { thread, place, nth, caller };
+        if let Some(switch) = plan.switches.get(&place) {
+            return self.draw_switch(*switch, pass);
+        }
         let hold = match if is_code { plan.in_code } else { plan.at_calls } {
             Some(odds) => self.draw(odds, place, nth)?,
             None if plan.rules.is_empty() => {
-                return Some(Preemption {
-                    thread,
-                    place,
-                    nth,
-                    hold: *plan.listed.get(&(place, nth))?,
-                });
+                let hold = *plan.listed.get(&(place, nth))?;
+                return Some(Preemption { thread, place, nth, hold });
             }
-            None => Some(self.draw_by_rules(Pass { thread, place, nth, caller })?),
+            None => Some(self.draw_by_rules(pass)?),
         };
         self.within_budget(Preemption { thread, place, nth, hold })
     }
@@ -333,16 +386,18 @@ impl Kernel {
     /// True if no further pass of an instruction is preempted. The caller must then remove its breakpoint.
     #[doc(hidden)]
     pub fn retires(&mut self, place: PreemptionPoint) -> bool {
-        let state = &mut self.preemptions;
+        let state = &self.preemptions;
         let Some(plan) = &state.plan else { return true };
-        let next = state.passes.entry(place.0).or_default();
-        let is_needed = match plan.in_code {
-            Some(odds) => *next < 2 * odds.one_in && state.count < MOST,
-            None if plan.notes_callers => *next < MOST_NOTED,
-            None => plan.listed.range((place, *next)..=(place, RETIRED)).next().is_some(),
+        let next = state.passes.get(&place.0).copied().unwrap_or(0);
+        let is_needed = match (plan.in_code, plan.switches.get(&place)) {
+            (Some(odds), _) => next < 2 * odds.one_in && state.count < MOST,
+            (_, Some(switch)) => self.switches_again(*switch, (place, next)),
+            _ if plan.surveys => state.survey.examines(place),
+            _ if plan.notes_callers => next < MOST_NOTED,
+            _ => plan.listed.range((place, next)..=(place, RETIRED)).next().is_some(),
         };
         if !is_needed {
-            *next = RETIRED;
+            self.preemptions.passes.insert(place.0, RETIRED);
         }
         !is_needed
     }

@@ -1,0 +1,89 @@
+//! Tells the kernel's survey which memory the instructions at breakpoints use.
+//!
+//! An instruction has written its operand if the value there has changed. A function without breakpoints, such as
+//! `pthread_mutex_lock` or `free`, is judged in the same way by its first argument. So no decoder needs to know the effects of
+//! instructions, and no list names the functions of locks.
+
+use std::collections::BTreeMap;
+
+use stormglass_kernel::calls::Memory;
+use stormglass_kernel::internal::preemption::{Access, PreemptionPoint};
+use stormglass_kernel::{Kernel, ThreadId};
+
+use crate::memory::Space;
+use crate::protocol::SP;
+use crate::thread::Thread;
+
+/// The addresses around the stack pointer that count as the thread's own stack: so many below it, and so many above.
+const OWN_STACK: (u64, u64) = (256, 16 << 10);
+
+/// An address that a thread may use next, with its value before that.
+#[derive(Clone, Copy)]
+pub(crate) struct Watch {
+    address: u64,
+    value: [u8; 8],
+    access: Access,
+    /// The address counts as used even if its value stays the same.
+    is_read: bool,
+}
+
+impl Watch {
+    /// `None` if no thread can change the memory at the address.
+    pub(crate) fn new(
+        (space, thread): (&mut Space, &Thread),
+        place: PreemptionPoint,
+        address: u64,
+        is_read: bool,
+    ) -> Option<Watch> {
+        space.regions.at(address).filter(|region| region.protection & libc::PROT_WRITE != 0)?;
+        let lowest = thread.registers.general[SP].wrapping_sub(OWN_STACK.0);
+        let is_local = address.wrapping_sub(lowest) < OWN_STACK.1;
+        let access = Access { place, thread: thread.id, is_write: false, is_local };
+        Some(Watch { address, value: value_at(space, address), access, is_read })
+    }
+
+    /// Notes the access, after the thread has run.
+    pub(crate) fn conclude(self, space: &mut Space, kernel: &mut Kernel) {
+        let Some(is_shared) = space.regions.at(self.address).map(|it| it.is_shared) else { return };
+        let is_write = value_at(space, self.address) != self.value;
+        match is_shared {
+            _ if !is_write && !self.is_read => {}
+            true => kernel.note_shared_mapping(self.access.place),
+            false => kernel.note_access(self.address, Access { is_write, ..self.access }),
+        }
+    }
+}
+
+/// The bytes from an address on, as far as they lie in its page.
+fn value_at(space: &mut Space, address: u64) -> [u8; 8] {
+    let (mut value, in_page) = ([0; 8], crate::memory::PAGE - address % crate::memory::PAGE);
+    // An unreadable value stays zeros.
+    let _ = space.read(address, &mut value[..in_page.min(8) as usize]);
+    value
+}
+
+/// The breakpoints that do not trap, since one thread has passed them often enough. They return for other threads.
+#[derive(Clone, Default)]
+pub(crate) struct Suspended {
+    /// Their addresses, in the order of their suspensions.
+    addresses: Vec<u64>,
+    /// Number of those that each thread has seen.
+    seen: BTreeMap<ThreadId, usize>,
+}
+
+impl Space {
+    pub(crate) fn suspend_breakpoint(&mut self, address: u64) {
+        self.planted.suspended.addresses.push(address);
+    }
+
+    /// Lets those suspended breakpoints trap again at which the survey wants to see a thread.
+    pub(crate) fn resume_breakpoints(&mut self, thread: ThreadId, kernel: &Kernel) {
+        let end = self.planted.suspended.addresses.len();
+        for position in self.planted.suspended.seen.insert(thread, end).unwrap_or(0)..end {
+            let address = self.planted.suspended.addresses[position];
+            if self.breakpoint_at(address).is_some_and(|place| kernel.examines(place, thread)) {
+                self.set_breakpoint(address, true);
+            }
+        }
+    }
+}
