@@ -155,10 +155,11 @@ fn arguments_and_variables_stay_text_in_the_printed_manifest() {
 
 #[test]
 fn a_failure_without_faults_is_compared_with_a_native_run() {
-    let project = Project::of(&[]);
+    let project = Project::of(&[("secrets", "OF_FILE=a-long-secret")]);
     for (command, natively) in [
         ("false", "fails".into()),
         ("printenv OF_USER", "passes".into()),
+        ("--env-file secrets printenv OF_FILE OF_USER", "passes".into()),
         ("--no-native-run false", Value::Null),
     ] {
         let ran = project.run(&format!("test -j1 --json {command}"));
@@ -318,7 +319,7 @@ def test_racy():
 "#;
 
 const PYTEST: &str = r#"
-import pytest
+import os, pytest
 
 @pytest.mark.parametrize("text", ["{index} ::'\"[", "filtered"])
 def test_text(text): assert text != "filtered"
@@ -327,6 +328,8 @@ def test_text(text): assert text != "filtered"
 def test_path(path): pass
 
 def test_skips(): pytest.skip("not today")
+
+def test_exits(): os._exit(0)
 "#;
 
 const PYTHON: &str = "/usr/bin/python3";
@@ -355,10 +358,13 @@ fn pytest_lists_and_filters_and_each_test_continues_after_the_imports() {
         ("test_race.py::test_racy", "failed"),
         ("tests/test_more.py::test_text[{index} ::'\"[]", "passed"),
         ("tests/test_more.py::test_skips", "skipped"),
+        ("tests/test_more.py::test_exits", "passed"),
     ];
     assert_statuses(&ran, &expected);
     let tests = by_name(&ran);
     assert_eq!(tests["tests/test_more.py::test_skips"]["reason"], "not today");
+    let exits_early = |name: &str| tests[name]["gaps"].to_string().contains("an early exit");
+    assert!(exits_early("tests/test_more.py::test_exits") && !exits_early(&with_path), "{ran:?}");
     let test = &tests["test_race.py::test_racy"];
     project.assert_replays(test);
     let log = project.path(test["failures"][0]["log"].as_str().expect("it has a log"));

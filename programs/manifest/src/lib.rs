@@ -76,6 +76,7 @@ pub mod internal {
     pub use crate::findings::Explained;
     pub use crate::flows::view::{FlowView, StepView};
     pub use crate::images::{Pinned, configure_images, image_store};
+    pub use crate::read::env_file::variables_of;
     pub use crate::read::{tables_of, without_placeholders};
     pub use crate::transcript::{Concurrency, Transcript};
 }

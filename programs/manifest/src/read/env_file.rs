@@ -4,7 +4,7 @@
 //! real environment.
 
 use std::io::Read as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use stormglass_decoders::secrets::add_secret;
 
@@ -22,6 +22,17 @@ pub(crate) fn read(file: &Path, variables: &mut Variables) -> Result<(), Error> 
     // Unlike Compose, the dotenv libraries take a carriage return for the end of a line.
     let text = if text.contains('\n') { text } else { text.replace('\r', "\n") };
     read_with(file, &text, |text, room| Ok(assignment(text, variables, room)?))
+}
+
+/// The variables of these files, in their order.
+///
+/// # Errors
+///
+/// If a file cannot be read, or has a line that is no variable.
+pub fn variables_of(files: &[PathBuf]) -> Result<Vec<(String, String)>, Error> {
+    let mut variables = Vec::new();
+    files.iter().try_for_each(|file| read(file, &mut variables))?;
+    Ok(variables)
 }
 
 /// The text of a file of variables.

@@ -28,7 +28,7 @@ pub(super) struct Case {
     pub(super) working_folder: PathBuf,
     pub(super) words: Vec<String>,
     pub(super) env: BTreeMap<String, String>,
-    /// The variables that its runner adds, and that may be secret. One of its files has them, too.
+    /// The variables that may be secret: those of `--env-file`, and some that its runner adds. Its files have them, too.
     pub(super) secrets: BTreeMap<String, String>,
     /// Files with the variables that no log may contain.
     pub(super) env_files: Vec<PathBuf>,
@@ -55,8 +55,15 @@ pub(super) enum Harness {
 pub(super) struct Skips {
     /// The reason, if that is the whole test.
     pub(super) whole: Option<String>,
-    /// The names of its skipped subtests.
+    /// Its skipped parts, such as the names of subtests.
     pub(super) parts: Vec<String>,
+}
+
+impl Skips {
+    /// Notes that the program has exited before its harness could report a result.
+    pub(super) fn add_early_exit(&mut self) {
+        self.parts.push("the code after an early exit".to_owned());
+    }
 }
 
 impl Case {

@@ -152,5 +152,10 @@ fn names(listing: &str) -> Vec<String> {
 pub(super) fn skips(output: &str) -> Skips {
     let totals = output.lines().rfind(|line| line.starts_with("test result: "));
     let is_skipped = totals.is_some_and(|line| line.contains(" 0 passed;"));
-    Skips { whole: is_skipped.then(|| "its harness has not run it".to_owned()), ..Skips::default() }
+    let whole = is_skipped.then(|| "its harness has not run it".to_owned());
+    let mut skips = Skips { whole, ..Skips::default() };
+    if totals.is_none() {
+        skips.add_early_exit();
+    }
+    skips
 }

@@ -62,6 +62,7 @@ fn add_tests(suite: &mut Suite, record: &Record, invocation: &Invocation) -> Res
     let case_with = |name: String, flags: &[String]| Case {
         project: project.to_owned(),
         env: invocation.arguments.env.iter().cloned().collect(),
+        secrets: invocation.secrets.clone(),
         ..Case::new(name, [std::slice::from_ref(&program), flags, &kept].concat(), folder)
     };
     let value = |wanted| arguments.iter().filter_map(|it| flag(it)).rfind(|it| it.0 == wanted);

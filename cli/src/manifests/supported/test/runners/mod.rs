@@ -5,11 +5,13 @@ mod go;
 pub(super) mod python;
 mod recorder;
 
+use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use stormglass_campaign::internal::{Limit, phase};
 use stormglass_campaign::quoted;
+use stormglass_manifest::internal::variables_of;
 
 use super::case::{Case, Harness, Skips, Suite};
 use crate::arguments::Test;
@@ -45,6 +47,8 @@ const PASSED_ON: [&str; 22] = [
 struct Invocation<'i> {
     arguments: &'i Test,
     working_folder: PathBuf,
+    /// The variables of `--env-file`.
+    secrets: BTreeMap<String, String>,
     /// A private folder that exists until all tests have ended.
     scratch: &'i Path,
     limit: Limit,
@@ -78,7 +82,8 @@ pub(super) fn list(arguments: &Test, scratch: &Path, limit: Limit) -> Result<Sui
     };
     let env_files: Vec<_> = arguments.env_file.iter().map(real).collect::<Result<_, _>>()?;
     let mounts: Vec<_> = arguments.mount.iter().map(real).collect::<Result<_, _>>()?;
-    let invocation = Invocation { arguments, working_folder, scratch, limit };
+    let secrets = BTreeMap::from_iter(variables_of(&env_files)?);
+    let invocation = Invocation { arguments, working_folder, secrets, scratch, limit };
     phase::begin("builds and lists the tests");
     let mut suite = of_runner(&invocation)?;
     if suite.cases.is_empty() && suite.ignored.is_empty() {
@@ -93,6 +98,7 @@ pub(super) fn list(arguments: &Test, scratch: &Path, limit: Limit) -> Result<Sui
         for (name, value) in passed_on {
             case.env.entry(name.to_owned()).or_insert(value);
         }
+        case.secrets.extend(invocation.secrets.clone());
         case.env_files.extend(env_files.iter().cloned());
         case.mounts.extend(mounts.iter().cloned());
     }
@@ -118,6 +124,7 @@ pub(super) fn skips(harness: &Harness, output: &str) -> Skips {
         Harness::Unknown => Skips::default(),
         Harness::Libtest => cargo::skips(output),
         Harness::Go(test) => go::skips(test, output),
-        Harness::Python(_) | Harness::Pytest(_) => python::skips(output),
+        Harness::Python(_) => python::skips(output),
+        Harness::Pytest(_) => python::skips_of_pytest(output),
     }
 }

@@ -21,6 +21,7 @@ pub(crate) const PLUGIN: (&str, &str) =
 pub(crate) const MARK: &str = "stormglass: the imports are done";
 const SKIPPED: &str = "stormglass: skipped: ";
 const SKIPPED_PART: &str = "stormglass: skipped part: ";
+const FINISHED: &str = "stormglass: pytest has finished";
 
 /// The status of pytest if it has selected no test.
 const NO_TESTS: i32 = 5;
@@ -74,6 +75,7 @@ pub(super) fn list(invocation: &Invocation) -> Result<Suite, Problem> {
 /// The tests of a command whose arguments for pytest begin at this position.
 pub(super) fn list_pytest(invocation: &Invocation, position: usize) -> Result<Suite, Problem> {
     let (folder, mut whole) = (install(invocation)?, invocation.case());
+    whole.secrets.clone_from(&invocation.secrets);
     whole.mounts.extend(search_path(&whole));
     let path = python_path(&whole).into_iter().chain([case::text(&folder)]);
     whole.env.insert("PYTHONPATH".to_owned(), Vec::from_iter(path).join(":"));
@@ -133,4 +135,12 @@ pub(super) fn skips(output: &str) -> Skips {
     let after = |start| output.lines().filter_map(move |line| line.strip_prefix(start));
     let whole = after(SKIPPED).next().map(str::to_owned);
     Skips { whole, parts: after(SKIPPED_PART).map(str::to_owned).collect() }
+}
+
+pub(super) fn skips_of_pytest(output: &str) -> Skips {
+    let mut skips = skips(output);
+    if !output.lines().any(|line| line == FINISHED) {
+        skips.add_early_exit();
+    }
+    skips
 }

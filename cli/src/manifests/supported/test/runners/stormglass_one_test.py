@@ -86,3 +86,5 @@ def pytest_sessionfinish(session: pytest.Session) -> None:
         say("skipped: " + skipped[0].longrepr[2].replace("Skipped: ", "", 1))
     else:
         say("skipped: " + ("it is expected to fail" if skipped else "pytest has not run it"))
+    if session.exitstatus == pytest.ExitCode.OK:
+        say("pytest has finished")
