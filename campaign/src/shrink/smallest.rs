@@ -11,6 +11,7 @@ use stormglass_machine::Rng;
 use stormglass_replay::internal::Clues;
 use stormglass_replay::most_events;
 use stormglass_shrinker::Budget;
+use stormglass_simulator::internal::strategy::Strategy;
 use stormglass_simulator::{Deviation, Outcome, Signature};
 
 use super::candidates::Failing;
@@ -85,7 +86,7 @@ pub(crate) fn smallest_run(
         return shrink(first, budget, observer);
     }
     let patience = (PATIENCE_EVENTS / events.max(1)).clamp(LEAST_PATIENCE, MOST_PATIENCE);
-    let tally = Tally { observer, attempts: Cell::new(0), fewest: Cell::new(first.plan.len()) };
+    let tally = Tally::new(observer, world.scenario().hooks().strategy(), &first.plan);
     let is_patient = || match tally.is_small() {
         true => budget.allows(0),
         false => runs.is_below(50) && budget.half().at_most(patience).allows(tally.attempts.get()),
@@ -117,12 +118,36 @@ pub(crate) fn smallest_run(
 struct Tally<'o> {
     observer: &'o dyn Observer,
     attempts: Cell<u64>,
-    fewest: Cell<usize>,
+    strategy: Option<&'o Strategy>,
+    /// Number of the deviations of the smallest run, and true if that run is small enough.
+    fewest: Cell<(usize, bool)>,
 }
 
-impl Tally<'_> {
+/// True for a list that is small enough. The preemptions of many threads at one place count once.
+fn is_small(list: &[Deviation], strategy: Option<&Strategy>) -> bool {
+    let mut distinct = Vec::new();
+    list.iter().all(|deviation| {
+        let is_alike =
+            |other: &&Deviation| strategy.is_some_and(|it| it.are_alike(deviation, other));
+        if !distinct.iter().any(is_alike) {
+            distinct.push(deviation);
+        }
+        distinct.len() <= SMALL
+    })
+}
+
+impl<'o> Tally<'o> {
+    fn new(
+        observer: &'o dyn Observer,
+        strategy: Option<&'o Strategy>,
+        first: &[Deviation],
+    ) -> Self {
+        let fewest = Cell::new((first.len(), is_small(first, strategy)));
+        Tally { observer, attempts: Cell::new(0), strategy, fewest }
+    }
+
     fn is_small(&self) -> bool {
-        self.fewest.get() <= SMALL
+        self.fewest.get().1
     }
 }
 
@@ -137,8 +162,8 @@ impl Observer for Tally<'_> {
     }
 
     fn better(&self, seed: u64, deviations: &[Deviation]) {
-        if deviations.len() <= self.fewest.get() {
-            self.fewest.set(deviations.len());
+        if deviations.len() <= self.fewest.get().0 {
+            self.fewest.set((deviations.len(), is_small(deviations, self.strategy)));
             self.observer.better(seed, deviations);
         }
     }
