@@ -136,7 +136,7 @@ impl Step {
         let (threads_of_harness, has_snapshot) = match (&self.case.harness, before_mark) {
             // Its main thread only waits for that of the test.
             (Harness::Libtest, _) => (1, false),
-            (Harness::Pytest(_), Some(imports)) => (imports.threads, true),
+            (Harness::Pytest(_), Some(_)) => (0, true),
             // An import of a script may be the test itself, which must not run in the warm-up.
             (Harness::Python(_), Some(imports)) => (0, imports == Concurrency::default()),
             _ => (0, false),
