@@ -343,7 +343,7 @@ impl Executable {
     }
 
     /// If true, threads can be preempted at each line of Python code outside of the standard library. That slows the
-    /// interpreter while it has several threads. It is true by default for a node that
+    /// interpreter while it has several threads. It is true by default for a test or a job, such as a node that
     /// [must end](crate::Programs::must_end).
     pub fn python_lines(mut self, are_places: bool) -> Self {
         self.python_lines = Some(are_places);

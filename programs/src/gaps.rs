@@ -49,7 +49,7 @@ where
     }
 }
 
-/// Raises a gap if lines of a node's Python code should have been places, and were none.
+/// Raises a gap if the tracer could not preempt a node's threads at lines of Python.
 fn count_untraced(group: &str, running: &Running, counters: &mut Counters) {
     let Running::Executable(processes) = running else { return };
     let (reason, remedy) = match processes.untraced() {

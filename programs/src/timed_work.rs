@@ -14,7 +14,7 @@ impl Executable {
     /// If true, time passes while the program works. No two readings of a clock are equal, and a thread of an executable
     /// file that works in a loop until another one acts loses the processor. Runs stay deterministic.
     ///
-    /// It is true by default for a node that [must end](crate::Programs::must_end).
+    /// It is true by default for a test or a job, such as a node that [must end](crate::Programs::must_end).
     pub fn work_takes_time(mut self, takes_time: bool) -> Self {
         self.work_takes_time = Some(takes_time);
         self

@@ -41,7 +41,7 @@ impl Processes {
         if counts_loops { self.run_slice(thread) } else { self.run_to_trap(thread) }
     }
 
-    /// The same, and the breakpoint of a loop is a trap like any other.
+    /// Like [`execute`](Self::execute), but the breakpoint of a loop is a trap like any other.
     pub(crate) fn run_to_trap(&mut self, thread: &mut Thread) -> Result<Option<Trap>, End> {
         // The vDSO always grants its free readings, so a thread that has none begins after them.
         let skipped = FREE_READINGS - self.free_readings();

@@ -2,7 +2,7 @@
 //!
 //! A real timer cannot do that: it would stop a loop that counts its rounds in another round each time. So the
 //! [loops that may wait](crate::code::loops) count their passes, and a slice is a number of passes. A loop that only
-//! looks like such a loop loses nothing: it takes time in proportion to its work, as on a real processor.
+//! looks like such a loop takes the same time for each pass, which may be much more than on a real processor.
 
 use std::path::Path;
 use std::time::Duration;

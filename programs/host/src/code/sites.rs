@@ -2,7 +2,7 @@
 //!
 //! Such a *site* is an atomic instruction, another access to memory that threads may share, or one that
 //! prepares a call. It is named by its function, its position among the sites there, and their number. So a log
-//! outlives changes of other functions. In a [library](super::library), the name of that belongs to it, too.
+//! outlives changes of other functions. In a [library](super::library), the library's name is a part of the site's name.
 
 use std::ops::Range;
 use std::path::Path;

@@ -31,7 +31,7 @@ static TRACER: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/tracer"));
 /// Most bytes of a text in a request.
 const LONGEST_TEXT: usize = 4096;
 
-/// The reason for which lines of Python were no places.
+/// The reason why threads could not be preempted at lines of Python.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Untraced {
     /// A thread had another trace function, before Python 3.12.
@@ -95,7 +95,7 @@ impl Processes {
         self.traces_lines = true;
     }
 
-    /// The last reason for which lines were no places after all.
+    /// The latest reason why threads could not be preempted at lines.
     #[doc(hidden)]
     pub fn untraced(&self) -> Option<Untraced> {
         self.untraced

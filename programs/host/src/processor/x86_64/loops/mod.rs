@@ -58,7 +58,7 @@ struct Loop {
 }
 
 /// True for a call after which a thread, a signal or a process may end a loop.
-fn brings_company(call: Sysno, [first, _, protection, flags, ..]: [u64; 6]) -> bool {
+fn enables_waiting(call: Sysno, [first, _, protection, flags, ..]: [u64; 6]) -> bool {
     match call {
         Sysno::clone => first as i32 & CLONE_THREAD != 0,
         Sysno::mmap => flags as i32 & MAP_SHARED != 0 && protection as i32 & PROT_WRITE != 0,
@@ -81,7 +81,7 @@ impl Space {
         arguments: [u64; 6],
         find: fn(&Path) -> Vec<u8>,
     ) {
-        if !brings_company(call, arguments) {
+        if !enables_waiting(call, arguments) {
             return;
         }
         // The loops of a script are not in the code of its interpreter, whose own ones would only cost time.
@@ -153,7 +153,7 @@ impl Space {
         self.code.loops.counted.entry(address).and_modify(|kept| kept.calls = 0);
     }
 
-    /// Removes the breakpoint at an address, until the process gets further company.
+    /// Removes the breakpoint at an address, until the next call that [enables waiting](enables_waiting).
     pub(crate) fn retire_loop(&mut self, address: u64) {
         self.remove_counters();
         if let Some(Loop { branch, .. }) = self.code.loops.counted.remove(&address) {
