@@ -1,4 +1,5 @@
 //! The faults of connections within a node.
+#![allow(clippy::disallowed_methods, reason = "the programs run in virtual time")]
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::{Shutdown, TcpListener, TcpStream};
