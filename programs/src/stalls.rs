@@ -33,9 +33,9 @@ where
     A: Clone + Hash + Debug + 'static,
     C: Checker<Program<Q, A>>,
 {
-    /// Sets the longest time for which a search holds a thread or stalls a disk. Use it for programs with timeouts that a
-    /// healthy computer always meets. With any bound, a search pauses no whole node. With zero, threads only give way to
-    /// each other. Replay logs keep their stalls.
+    /// Sets the longest time for which a search holds a thread, pauses a node or stalls a disk. Use it for programs with
+    /// timeouts that a healthy computer always meets. With zero, threads only give way to each other. Replay logs keep
+    /// their stalls.
     ///
     /// Successive holds of one thread share this time, and a thread is held for at most a tenth of a longer time.
     #[must_use]

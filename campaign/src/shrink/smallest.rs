@@ -5,13 +5,14 @@
 //! failure, and smaller worlds. It only removes deviations from each that fails, which takes few runs.
 
 use std::cell::Cell;
+use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::Rng;
 use stormglass_replay::internal::Clues;
 use stormglass_replay::most_events;
 use stormglass_shrinker::Budget;
-use stormglass_simulator::internal::strategy::Strategy;
+use stormglass_simulator::internal::strategy::{SiteKind, Strategy};
 use stormglass_simulator::{Deviation, Outcome, Signature};
 
 use super::candidates::Failing;
@@ -125,15 +126,12 @@ struct Tally<'o> {
 
 /// True for a list that is small enough. The preemptions of many threads at one place count once.
 fn is_small(list: &[Deviation], strategy: Option<&Strategy>) -> bool {
-    let mut distinct = Vec::new();
-    list.iter().all(|deviation| {
-        let is_alike =
-            |other: &&Deviation| strategy.is_some_and(|it| it.are_alike(deviation, other));
-        if !distinct.iter().any(is_alike) {
-            distinct.push(deviation);
-        }
-        distinct.len() <= SMALL
-    })
+    let place_of = |deviation| match strategy?.site_kind(deviation)? {
+        SiteKind::Preemption(place) => Some(place),
+        _ => None,
+    };
+    let places = Vec::from_iter(list.iter().filter_map(place_of));
+    list.len() - places.len() + BTreeSet::from_iter(places).len() <= SMALL
 }
 
 impl<'o> Tally<'o> {

@@ -10,7 +10,7 @@ use stormglass_kernel::calls::Memory;
 use stormglass_kernel::internal::preemption::{Access, PreemptionPoint};
 use stormglass_kernel::{Kernel, ThreadId};
 
-use crate::memory::Space;
+use crate::memory::{PAGE, Space};
 use crate::protocol::SP;
 use crate::thread::Thread;
 
@@ -21,7 +21,6 @@ const OWN_STACK: (u64, u64) = (256, 16 << 10);
 #[derive(Clone, Copy)]
 pub(crate) struct Watch {
     address: u64,
-    value: [u8; 8],
     access: Access,
     /// The address counts as used even if its value stays the same.
     is_read: bool,
@@ -38,28 +37,33 @@ impl Watch {
         space.regions.at(address).filter(|region| region.protection & libc::PROT_WRITE != 0)?;
         let lowest = thread.registers.general[SP].wrapping_sub(OWN_STACK.0);
         let is_local = address.wrapping_sub(lowest) < OWN_STACK.1;
-        let access = Access { place, thread: thread.id, is_write: false, is_local };
-        Some(Watch { address, value: value_at(space, address), access, is_read })
+        let values = [value_at(space, address); 2];
+        Some(Watch {
+            address,
+            access: Access { place, thread: thread.id, values, is_local },
+            is_read,
+        })
     }
 
     /// Notes the access, after the thread has run.
     pub(crate) fn conclude(self, space: &mut Space, kernel: &mut Kernel) {
         let Some(is_shared) = space.regions.at(self.address).map(|it| it.is_shared) else { return };
-        let is_write = value_at(space, self.address) != self.value;
+        let values @ [before, after] = [self.access.values[0], value_at(space, self.address)];
         match is_shared {
-            _ if !is_write && !self.is_read => {}
+            _ if before == after && !self.is_read => {}
             true => kernel.note_shared_mapping(self.access.place),
-            false => kernel.note_access(self.address, Access { is_write, ..self.access }),
+            false => kernel.note_access(self.address, Access { values, ..self.access }),
         }
     }
 }
 
-/// The bytes from an address on, as far as they lie in its page.
-fn value_at(space: &mut Space, address: u64) -> [u8; 8] {
-    let (mut value, in_page) = ([0; 8], crate::memory::PAGE - address % crate::memory::PAGE);
+/// The four bytes from an address on, as far as they lie in its page. More would often include a neighbour, and most changes of a
+/// longer value also change these.
+fn value_at(space: &mut Space, address: u64) -> u64 {
+    let (mut value, in_page) = ([0; 8], PAGE - address % PAGE);
     // An unreadable value stays zeros.
-    let _ = space.read(address, &mut value[..in_page.min(8) as usize]);
-    value
+    let _ = space.read(address, &mut value[..in_page.min(4) as usize]);
+    u64::from_le_bytes(value)
 }
 
 /// The breakpoints that do not trap, since one thread has passed them often enough. They return for other threads.

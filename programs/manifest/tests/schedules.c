@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <pthread.h>
 #include <stddef.h>
+#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
@@ -59,10 +60,19 @@ static void *check_open(void *unused) {
     return unused;
 }
 
+// Only the C library writes the text.
+static void *label(void *letter) {
+    static char shared[8];
+    char own[8], *text = is_correct ? own : shared;
+    sscanf(letter, "%c", text + 1);
+    assert(((volatile char *)text)[1] == *(char *)letter);
+    return NULL;
+}
+
 // Starts so many equal threads and a last one, and waits for all.
 static void run(int equals, void *(*first)(void *), void *(*last)(void *)) {
     pthread_t threads[equals + 1];
-    for (int nth = 0; nth <= equals; nth++) pthread_create(&threads[nth], NULL, nth < equals ? first : last, NULL);
+    for (int nth = 0; nth <= equals; nth++) pthread_create(&threads[nth], NULL, nth < equals ? first : last, nth ? "b" : "a");
     for (int nth = 0; nth <= equals; nth++) pthread_join(threads[nth], NULL);
 }
 
@@ -92,5 +102,6 @@ int main(int count_of_arguments, char **arguments) {
     if (!strcmp(arguments[1], "crowd")) run(6, publish, use_rate);
     if (!strcmp(arguments[1], "branch")) run(1, close_shop, serve);
     if (!strcmp(arguments[1], "order")) run(1, close_shop, check_open);
+    if (!strcmp(arguments[1], "text")) run(1, label, label);
     if (!strcmp(arguments[1], "mapping")) share();
 }

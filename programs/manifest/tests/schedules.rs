@@ -62,6 +62,11 @@ fn all_equal_threads_wait_at_one_place() {
 }
 
 #[test]
+fn two_reads_are_shared_if_a_library_has_written_between_them() {
+    assert_found("text", 5, 1, " in label");
+}
+
+#[test]
 fn processes_race_in_a_shared_mapping() {
     assert_found("mapping", 12, 1, "is held for");
 }
@@ -76,7 +81,7 @@ fn a_further_survey_reaches_the_branch_of_another_order() {
 #[test]
 #[ignore = "slow"]
 fn correct_programs_pass_and_the_report_counts_their_places() {
-    for race in ["lock", "loop", "crowd", "branch", "mapping"] {
+    for race in ["lock", "loop", "crowd", "branch", "text", "mapping"] {
         let (report, log) = campaign(&project(&format!("{race} correct"), ALL), 1, 80);
         assert_eq!(log, None, "{report}");
         assert!(report.to_string().contains("threads were switched at "), "{report}");

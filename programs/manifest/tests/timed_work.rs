@@ -124,4 +124,12 @@ mod loops {
         }
         project.built("cc -pthread -O1 -DNDEBUG", "loops.c").assert_passes(24);
     }
+
+    #[test]
+    #[ignore = "slow"]
+    fn no_priority_starves_the_thread_for_which_a_loop_waits() {
+        let project =
+            project("exec ./program", "must_end = true", "faults.only = ['thread order']");
+        project.built("rustc -O", "loops.rs").assert_passes(24);
+    }
 }

@@ -103,6 +103,8 @@ pub(crate) struct Thread {
     /// It belongs to the simulation, and not to the program.
     pub(crate) is_helper: bool,
     pub(crate) priority: Priority,
+    /// Its last preemption was at an instruction or a line.
+    pub(crate) was_preempted_in_code: bool,
 
     /// The blocked signals.
     pub(crate) mask: u64,
@@ -270,9 +272,12 @@ impl Threads {
         self.waiting.0.iter().map(|(_, thread)| *thread)
     }
 
-    /// Lets the thread that runs go to the end of the queue.
+    /// Lets the thread that runs go to the end of the queue. It may wait for any other thread, so it loses its priority.
     pub(crate) fn give_way(&mut self, thread: ThreadId) {
         if !self[thread].has_ended {
+            if self.has_priorities {
+                self[thread].priority = Priority::LOWEST;
+            }
             self.runnable.push_back(thread);
         }
     }

@@ -33,6 +33,8 @@ const WAVE: usize = 48;
 const BEFORE_MIXES: usize = 12;
 /// Most surveys. Their numbers are their seeds, so they share a start.
 const SURVEYS: u64 = 16;
+/// After the nth survey, at least n times so many other runs follow.
+const RUNS_BETWEEN_SURVEYS: usize = 4;
 /// Each place that is not private adds so many mixes to the search.
 const MIXES_PER_PLACE: usize = 32;
 /// The results of a search stay in its ledger, so it must end.
@@ -68,9 +70,11 @@ struct Schedules {
     /// The schedule of a run without faults.
     plain: Schedule,
     jobs: Vec<NodeId>,
-    /// Number of the proposed surveys, and the digests of their results.
+    /// Number of the proposed surveys, and the digests of their shared places. An equal order needs no further runs.
     surveys: u64,
     orders: BTreeSet<u64>,
+    /// Number of the other runs that precede the next one, since a survey is expensive.
+    next_survey_after: usize,
     /// The places that they have listed, and those of them that were tried.
     places: BTreeMap<Key, Passed>,
     tried: BTreeSet<Key>,
@@ -105,6 +109,7 @@ impl Schedules {
         (self.shared.is_empty() && number < SURVEYS && (number == 0 || has_threads))
             .then_some(())?;
         self.surveys += 1;
+        self.next_survey_after = self.proposed + RUNS_BETWEEN_SURVEYS * self.surveys as usize;
         let spec = self.spec(number, self.jobs.iter().map(|it| (*it, Holds::Surveyed)).collect());
         Some((Proposal::new(spec, None), Purpose::Survey(number)))
     }
@@ -139,17 +144,17 @@ impl Schedules {
         })
     }
 
-    /// Plans the runs for the places of a survey, unless an earlier one has seen the same.
-    fn add_survey(&mut self, survey: u64, places: &[Passed]) {
-        let order = places.iter().map(|it| (it.node, it.place, it.position, &it.threads));
-        if !self.orders.insert(hash_of(Vec::from_iter(order))) {
-            return;
-        }
-        let places = order::ranked(places);
+    /// Plans the runs for the places of a survey, and removes those that need none.
+    fn add_survey(&mut self, survey: u64, listed: &mut Vec<Passed>) {
+        let is_new = |it: &Passed| !self.places.contains_key(&(it.node, it.place));
+        listed.retain(|it| it.touch < Touch::Private || is_new(it));
+        let places = order::ranked(listed);
         let shared = &places[..places.partition_point(|it| it.touch <= Touch::Shared)];
-        self.shared = order::attempts(survey, shared, order::first_kinds).into();
-        let is_new = |it: &&Passed| !self.places.contains_key(&(it.node, it.place));
-        let new = Vec::from_iter(places.iter().filter(is_new).cloned());
+        let order = shared.iter().map(|it| (it.node, it.place, it.position, &it.threads));
+        if self.orders.insert(hash_of(Vec::from_iter(order))) {
+            self.shared = order::attempts(survey, shared, order::first_kinds).into();
+        }
+        let new = Vec::from_iter(places.iter().filter(|it| is_new(it)).cloned());
         self.others.extend(order::further_attempts(survey, &new));
         for place in places {
             let known = self.places.entry((place.node, place.place)).or_insert(place.clone());
@@ -164,12 +169,10 @@ impl Schedules {
 impl Searcher for Schedules {
     fn propose(&mut self) -> Vec<Proposal> {
         let mut runs = Vec::new();
-        while runs.len() < WAVE {
-            if let Some(survey) = self.next_survey() {
-                runs.push(survey);
-                break;
-            }
-            let Some(run) = self.next_run() else { break };
+        while runs.len() < WAVE && !matches!(runs.last(), Some((_, Purpose::Survey(_)))) {
+            let survey = (self.proposed >= self.next_survey_after).then(|| self.next_survey());
+            let run = survey.flatten().or_else(|| self.next_run()).or_else(|| self.next_survey());
+            let Some(run) = run else { break };
             runs.push(run);
         }
         self.wave = runs.iter().map(|(_, purpose)| *purpose).collect();
@@ -179,7 +182,7 @@ impl Searcher for Schedules {
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         match self.wave[position] {
             Purpose::Survey(_) if has_failed => observed.places.clear(),
-            Purpose::Survey(number) => self.add_survey(number, &observed.places),
+            Purpose::Survey(number) => self.add_survey(number, &mut observed.places),
             Purpose::Place(place) => _ = self.tried.insert(place),
             Purpose::Mix => {}
         }

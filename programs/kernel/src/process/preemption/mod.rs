@@ -431,6 +431,7 @@ impl Kernel {
         if hold.is_some() {
             state.yields = 0;
         }
+        self.threads[preemption.thread].was_preempted_in_code = preemption.place.call().is_none();
         self.threads.wait(preemption.thread, Reason::Preempted, until);
         self.threads.is_held = true;
     }
@@ -481,7 +482,11 @@ impl Kernel {
     #[doc(hidden)]
     pub fn is_preempted_in_code(&self) -> bool {
         let mut threads = self.threads.waiting_for(Reason::Preempted);
-        threads.any(|thread| self.preemptions.in_code.contains(&Some(thread)))
+        // The logs of releases whose work took no time expect that only the last preemption of each kind counts.
+        threads.any(|thread| match self.times_work() {
+            true => self.threads[thread].was_preempted_in_code,
+            false => self.preemptions.in_code.contains(&Some(thread)),
+        })
     }
 
     /// Lets all other threads go ahead of one that waits in a loop without calls. Returns false if none can run.

@@ -1,7 +1,7 @@
 //! Priorities of threads, as in PCT (Burckhardt and others, ASPLOS 2010).
 //!
 //! Of the threads that can run, one with the highest priority does. A thread that gives way waits for all others, so such
-//! preemptions are the points at which PCT lowers a priority. A thread that yields or polls still lets the others go first.
+//! preemptions are the points at which PCT lowers a priority. A thread that yields gets the lowest priority, so it starves no other one.
 
 use std::collections::BTreeMap;
 
@@ -29,6 +29,10 @@ pub enum Priorities {
 /// The priority of a thread.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Priority(u8);
+
+impl Priority {
+    pub(crate) const LOWEST: Priority = Priority(0);
+}
 
 impl Default for Priority {
     fn default() -> Self {

@@ -27,10 +27,21 @@ pub struct Access {
     pub place: PreemptionPoint,
     /// Its thread.
     pub thread: ThreadId,
-    /// The value at the address has changed.
-    pub is_write: bool,
+    /// The value at the address before the access, and after it.
+    pub values: [u64; 2],
     /// The address lies on the stack of the thread. A later thread may get the same stack.
     pub is_local: bool,
+}
+
+impl Access {
+    fn is_write(self) -> bool {
+        self.values[0] != self.values[1]
+    }
+
+    /// True if both differ at most in their values.
+    fn resembles(self, other: Access) -> bool {
+        Access { values: other.values, ..self } == other && self.is_write() == other.is_write()
+    }
 }
 
 #[derive(Default)]
@@ -66,8 +77,10 @@ impl Survey {
         let index = later.thread.0 as usize;
         let precedes_creation =
             index >= created && self.creators.get(index) == Some(&earlier.thread);
+        // Code without breakpoints, such as `memcpy`, may have written between two reads.
+        let has_changed = earlier.is_write() || later.is_write() || earlier.values != later.values;
         earlier.thread != later.thread
-            && (earlier.is_write || later.is_write)
+            && has_changed
             && !(earlier.is_local && later.is_local)
             && !precedes_creation
     }
@@ -139,8 +152,8 @@ impl Kernel {
         }
         // A crowd of equal threads must leave room for the accesses of other places.
         let equals = known.iter().filter(|(other, _)| other.place == access.place).count();
-        match known.iter().position(|(other, _)| *other == access) {
-            Some(same) => known[same].1 = created,
+        match known.iter().position(|(other, _)| other.resembles(access)) {
+            Some(same) => known[same] = (access, created),
             None if equals < MOST_THREADS && known.len() < MOST_ACCESSES => {
                 known.push((access, created));
             }
