@@ -123,10 +123,16 @@ impl Project {
     /// The report of a whole sweep and of seed 0, up to the first failure. Checks that its log replays.
     #[track_caller]
     fn swept(&self) -> Report {
+        self.swept_at_most(u64::MAX)
+    }
+
+    /// The same with a limit of the runs. A job has thousands of schedules.
+    #[track_caller]
+    fn swept_at_most(&self, swept_runs: u64) -> Report {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
         let out = self.0.path().join("logs");
         let options = Options { out, fail_fast: true, shrink_attempts: 10, ..Options::new(0..1) };
-        let extras = Extras { swept_runs: u64::MAX, ..Extras::default() };
+        let extras = Extras { swept_runs, ..Extras::default() };
         let report = scenario.campaign_with(&options, extras);
         for failure in &report.failures {
             let log = failure.log.as_ref().unwrap_or_else(|| panic!("{report}"));

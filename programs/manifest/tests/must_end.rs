@@ -100,8 +100,8 @@ fn no_seed_and_no_sweep_kills_or_restarts_it() {
     assert!(project(script, "allow_exit = [0]", faults).failure(24).is_some());
     let spared = project(script, KEY, faults);
     spared.assert_passes(24);
-    let report = spared.swept();
-    assert!(report.passed, "{report}");
+    let report = spared.swept_at_most(60);
+    assert!(report.passed && report.scope().sweep.is_some_and(|it| it.complete), "{report}");
 }
 
 #[test]

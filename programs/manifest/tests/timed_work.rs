@@ -130,6 +130,6 @@ mod loops {
     fn no_priority_starves_the_thread_for_which_a_loop_waits() {
         let project =
             project("exec ./program", "must_end = true", "faults.only = ['thread order']");
-        project.built("rustc -O", "loops.rs").assert_passes(24);
+        project.built("rustc --edition=2024 -O", "loops.rs").assert_passes(24);
     }
 }

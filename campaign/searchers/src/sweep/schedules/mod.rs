@@ -35,8 +35,8 @@ const BEFORE_MIXES: usize = 12;
 const SURVEYS: u64 = 16;
 /// After the nth survey, at least n times so many other runs follow.
 const RUNS_BETWEEN_SURVEYS: usize = 4;
-/// Each place that is not private adds so many mixes to the search.
-const MIXES_PER_PLACE: usize = 32;
+/// Each shared place adds so many mixes to the search. Any other place that is not private adds one.
+const MIXES_PER_PLACE: usize = 64;
 /// The results of a search stay in its ledger, so it must end.
 const MOST_MIXES: usize = 10_000;
 /// The cost of some hundred runs of a small program, in which the sweep finds most races.
@@ -97,6 +97,10 @@ pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
 }
 
 impl Schedules {
+    fn shared_places(&self) -> &[Passed] {
+        &self.ranked[..self.ranked.partition_point(|it| it.touch <= Touch::Shared)]
+    }
+
     /// A run that equals a survey until its first preemption.
     fn spec(&self, survey: u64, mut holds: Vec<(NodeId, Holds)>) -> RunSpec {
         holds.extend(self.jobs.iter().filter(|_| survey > 0).map(|it| (*it, Holds::ByPriorities)));
@@ -115,7 +119,8 @@ impl Schedules {
     }
 
     fn next_mix(&mut self) -> Option<(Proposal, Purpose)> {
-        (self.mixes < MOST_MIXES.min(MIXES_PER_PLACE * self.ranked.len())).then_some(())?;
+        let most = MIXES_PER_PLACE * self.shared_places().len() + self.ranked.len();
+        (self.mixes < most.min(MOST_MIXES)).then_some(())?;
         self.mixes += 1;
         let spec = mixes::draw(&self.plain, &self.ranked, self.mixes as u64);
         let target = self.targets.add("threads are preempted at several places");
@@ -189,7 +194,7 @@ impl Searcher for Schedules {
     }
 
     fn coverage(&self) -> Coverage {
-        let shared = &self.ranked[..self.ranked.partition_point(|it| it.touch <= Touch::Shared)];
+        let shared = self.shared_places();
         let tried = shared.iter().filter(|it| self.tried.contains(&(it.node, it.place)));
         let places = Places {
             passed: self.places.len() as u64,
