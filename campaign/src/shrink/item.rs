@@ -6,6 +6,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 use stormglass_replay::AnyWorld;
 use stormglass_shrinker::Item;
+use stormglass_simulator::internal::strategy::SiteKind;
 use stormglass_simulator::simpler::{fewer, shorter};
 use stormglass_simulator::{ClientLink, Deviation, Tuned};
 
@@ -26,6 +27,7 @@ impl Hash for DeviationItem<'_> {
 const VARIANT: u64 = 1 << 32;
 const NODE: u64 = 2 << 32;
 const CLIENT: u64 = 3 << 32;
+const PLACE: u64 = 4 << 32;
 
 impl Item for DeviationItem<'_> {
     fn is_stepwise(&self) -> bool {
@@ -39,6 +41,12 @@ impl Item for DeviationItem<'_> {
         | Deviation::ClientLink(ClientLink { client, .. }) = &self.deviation
         {
             labels.push(CLIENT | u64::from(*client));
+        }
+        let strategy = self.world.scenario().hooks().strategy();
+        if let Some(SiteKind::Preemption(place)) =
+            strategy.and_then(|it| it.site_kind(&self.deviation))
+        {
+            labels.push(PLACE | (place ^ place >> 32) & u64::from(u32::MAX));
         }
         let effect = self.deviation.changed_effect();
         let ends = effect.into_iter().flat_map(|effect| [Some(effect.node), effect.to]);

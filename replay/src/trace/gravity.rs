@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use stormglass_simulator::internal::Gravity;
+use stormglass_simulator::internal::strategy::SiteKind;
 use stormglass_simulator::{Deviation, Impact};
 
 use super::entries::Trace;
@@ -12,6 +13,8 @@ use crate::text::plural::counted;
 pub(crate) const MOST_UNCROWDED: usize = 16;
 /// So few small faults are no noise, even in a crowded run.
 const FEW: usize = 4;
+/// So many preemptions at one place are named by that place.
+const CROWD: usize = 8;
 
 /// False for the workload and the configuration of a run.
 pub fn is_fault<R>(deviation: &Deviation<R>) -> bool {
@@ -19,14 +22,31 @@ pub fn is_fault<R>(deviation: &Deviation<R>) -> bool {
     !matches!(deviation, Request { .. } | Nodes { .. } | Knob(_) | KnownFailure(_) | Beyond)
 }
 
-/// The gravity of each deviation that is a fault. `of_site` knows the faults inside of programs.
+/// The gravity of each deviation that is a fault. `of_site` and `read_site` know the faults inside of programs.
 pub(super) fn of_plan(
     plan: &[Deviation<()>],
     of_site: fn(&str) -> Gravity,
+    read_site: Option<fn(&str) -> Option<SiteKind>>,
 ) -> Vec<Option<Gravity>> {
+    let place_of = |site: &str| match read_site?(site)? {
+        SiteKind::Preemption(place) => Some(place),
+        _ => None,
+    };
+    let mut places = BTreeMap::<u64, Vec<&str>>::new();
+    for deviation in plan {
+        if let Deviation::Site(fault) = deviation
+            && let Some(place) = place_of(&fault.site)
+        {
+            places.entry(place).or_default().push(&fault.site);
+        }
+    }
+    let crowd_of = |site: &str| {
+        let first = places.get(&place_of(site)?).filter(|all| all.len() >= CROWD)?[0];
+        Some(Gravity::Noise(format!("like \"{}\"", first.replace(['{', '}'], ""))))
+    };
     let noise = |name: &str| Gravity::Noise(name.to_owned());
     let gravity = |deviation: &Deviation<()>| match deviation {
-        Deviation::Site(fault) => of_site(&fault.site),
+        Deviation::Site(fault) => crowd_of(&fault.site).unwrap_or_else(|| of_site(&fault.site)),
         Deviation::Message(_) => noise("late or lost packet"),
         Deviation::Timer(_) => noise("late timer"),
         Deviation::Flush(_) | Deviation::SlowDisk(_) => noise("slow disk"),
@@ -85,5 +105,26 @@ impl Trace {
         counts.sort_by_key(|(_, count)| std::cmp::Reverse(*count));
         let kinds = Vec::from_iter(counts.iter().map(|(kind, count)| format!("{count} × {kind}")));
         (!kinds.is_empty()).then(|| format!("{all}: {}", kinds.join(", ")))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_machine::NodeId;
+    use stormglass_simulator::SiteFires;
+
+    use super::*;
+
+    #[test]
+    fn only_a_crowd_is_named_by_its_place() {
+        let hold = |function: &str, nth| {
+            let site = format!("held for {{{}}} ms in {function}", nth + 1);
+            Deviation::Site(SiteFires { node: NodeId(0), site, nth })
+        };
+        let plan = Vec::from_iter((0..8).map(|nth| hold("pay", nth)).chain([hold("refund", 0)]));
+        let place = |site: &str| Some(SiteKind::Preemption(site.ends_with("pay").into()));
+        let gravities = of_plan(&plan, |_| Gravity::Noise("hold".to_owned()), Some(place));
+        let kinds = ["like \"held for 1 ms in pay\"", "hold"];
+        assert!(gravities[7..] == kinds.map(|it| Some(Gravity::Noise(it.to_owned()))));
     }
 }

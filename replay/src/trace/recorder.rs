@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, Kind as _, NodeId, RequestId, Time};
 use stormglass_simulator::internal::execution::Start;
+use stormglass_simulator::internal::strategy::SiteKind;
 use stormglass_simulator::internal::{Gravity, Payload, Unsynced};
 use stormglass_simulator::{Deviation, Event, Failure, Scenario, Settings, bounds_events};
 
@@ -44,6 +45,7 @@ pub(crate) struct Recorder {
     heal: Time,
     /// The gravity of a fault inside of a program, by its description.
     gravity_of_site: fn(&str) -> Gravity,
+    read_site: Option<fn(&str) -> Option<SiteKind>>,
     trace: Trace,
     nodes: Vec<Node>,
     flights: Flights,
@@ -112,7 +114,9 @@ impl Recorder {
             Recorder::with_settings(&scenario.settings(), deviations, late, has_clients);
         if let Some(info) = scenario.hooks().program_info() {
             (recorder.trace.of_programs, recorder.trace.of_manifest) = (true, info.is_of_manifest);
-            recorder.trace.gravities = gravity::of_plan(&recorder.deviations, info.gravity);
+            recorder.read_site = scenario.hooks().strategy().and_then(|it| it.read_site);
+            recorder.trace.gravities =
+                gravity::of_plan(&recorder.deviations, info.gravity, recorder.read_site);
             recorder.gravity_of_site = info.gravity;
         }
         recorder.trace.names = scenario.hooks().node_names();
@@ -133,6 +137,7 @@ impl Recorder {
             deviations,
             late,
             gravity_of_site: |_| Gravity::Error,
+            read_site: None,
             trace: Trace::new(settings.latency),
             nodes: Vec::new(),
             flights: Flights::default(),
@@ -147,7 +152,8 @@ impl Recorder {
     pub(crate) fn continue_as(&mut self, plan: &[Deviation]) {
         self.deviations = plan.iter().map(Deviation::without_request).collect();
         self.heal = self.heal + Deviation::extension(plan);
-        self.trace.gravities = gravity::of_plan(&self.deviations, self.gravity_of_site);
+        self.trace.gravities =
+            gravity::of_plan(&self.deviations, self.gravity_of_site, self.read_site);
         for (position, _) in &mut self.open {
             *position = position.and_then(|nth| Start::positions_in(plan).nth(nth));
         }

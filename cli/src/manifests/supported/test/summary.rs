@@ -168,7 +168,7 @@ impl Summary {
             name: test.name.clone(),
             status: match test.status {
                 Status::Passed => junit::Status::Passed,
-                Status::Skipped | Status::NotRun => junit::Status::Skipped,
+                Status::Skipped => junit::Status::Skipped,
                 _ => junit::Status::Failed,
             },
             message: Some(test.failures.first().map_or(test.line(), |it| it.signature.clone())),
