@@ -1,6 +1,6 @@
 //! `test`: runs existing tests without a manifest.
 //!
-//! 1. The [`runners`] build and list the tests on this computer. Each test becomes a [`Case`](case::Case).
+//! 1. The [`runners`] build and list the tests on this computer. Each test becomes a [`Case`].
 //! 2. Each test is *surveyed* by one run without faults. That shows whether it skips itself, whether faults could
 //!    change its run, and how long it takes.
 //! 3. The tests that faults could change get a generated [`manifest`], and an ordinary campaign.
