@@ -67,6 +67,7 @@
 //! | feature | adds |
 //! |---|---|
 //! | `cli` (default) | the modules `cli` and `incident`: the command for your scenarios; tests do without it |
+//! | `test` | `process`, and `#[stormglass::test]` with `host` and `inject_faults` |
 //! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes |
 //! | `proptest` | `checkers::strategy`: requests from the strategies of proptest |
 //! | `upgrades` | the module `upgrades`: clusters of several releases |
@@ -91,6 +92,9 @@ compile_error!(
     "unmodified programs run in the simulator only on Linux with glibc, for x86-64 or ARM64"
 );
 
+#[cfg(feature = "test")]
+#[doc(inline)]
+pub use process::{host, inject_faults};
 pub use stormglass_campaign::check;
 pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
 #[cfg(feature = "process")]
@@ -114,6 +118,39 @@ pub use {
 #[cfg(feature = "cli")]
 #[doc(inline)]
 pub use {stormglass_cli as cli, stormglass_incident as incident};
+
+/// Runs a test in the simulator, with other orders and delays for each seed. It replaces `#[tokio::test]`, or `#[test]`
+/// for threads.
+///
+/// ```no_run
+/// #[stormglass::test]
+/// async fn the_value_arrives() {
+///     let (sender, receiver) = tokio::sync::oneshot::channel();
+///     tokio::spawn(async { sender.send(7) });
+///     assert_eq!(receiver.await, Ok(7));
+/// }
+/// ```
+///
+/// The body must end, and may return a `Result`. Its sockets, files, clocks and random numbers are simulated, so a sleep
+/// takes no real time. It can start a [`host`], and can [`inject_faults`]. A failure is shrunk and logged as with
+/// [`check`], whose variables work, too.
+///
+/// | argument | meaning |
+/// |---|---|
+/// | `seeds = 0..1000` | The seeds. The default is 256, or down to 16 if a run is slow. |
+/// | `with = \|it\| it.allow_panic("closed")` | A function that changes the test's `Programs`. |
+/// | `flavor`, `worker_threads`, `start_paused` | As for `#[tokio::test]`. |
+///
+/// `#[should_panic]` and `#[ignore]` keep their meaning. Except on x86-64 Linux with glibc, the test is ignored.
+#[cfg(feature = "test")]
+#[doc(inline)]
+pub use stormglass_derive::simulated_test as test;
+
+/// Items for the expansion of the attribute. They may change in any release.
+#[cfg(all(feature = "test", target_os = "linux", target_env = "gnu", target_arch = "x86_64"))]
+#[doc(hidden)]
+#[path = "attribute.rs"]
+pub mod internal;
 
 /// The parts of a [`Scenario`]: requests, knobs, redundancy, and the description of its machines.
 pub mod scenarios {

@@ -214,6 +214,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     (
         "stormglass",
         &[
+            "stormglass-derive",
             "stormglass-machine",
             "stormglass-history",
             "stormglass-simulator",

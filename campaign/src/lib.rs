@@ -127,6 +127,7 @@ pub mod internal {
     pub use stormglass_simulator::internal::{Excuse, unlisted};
 
     pub use crate::build::extend_build;
+    pub use crate::check::delegates_runs;
     pub use crate::fresh::FreshSeeds;
     pub use crate::limit::Limit;
     pub use crate::needs::{strip_need, with_need_of};

@@ -26,7 +26,10 @@ pub(crate) struct Common {
     pub(crate) limits: NodeLimits,
     pub(crate) idle_timeout: Option<Duration>,
     pub(crate) longest_stall: Option<Duration>,
+    /// The longest delay of a packet, or of its end.
+    pub(crate) longest_delay: Option<Duration>,
     pub(crate) has_loopback_faults: bool,
+    pub(crate) divides_small_writes: bool,
     /// The folders whose files may be damaged, each with its node.
     pub(crate) damaged: Vec<(NodeId, PathBuf)>,
     pub(crate) shows_calls: bool,
@@ -47,6 +50,8 @@ pub(crate) struct Boot {
     pub(crate) inner_commands: Vec<Launch>,
     /// Only a driver starts its first process.
     pub(crate) is_spare: bool,
+    /// See [`Executable::is_directed`](crate::Executable::is_directed).
+    pub(crate) is_directed: bool,
     /// Its files before the changes that its disk has kept.
     pub(crate) layout: Layout,
     /// A start may lose the files outside of its volumes.
@@ -89,6 +94,7 @@ impl Boot {
             launch,
             inner_commands: Vec::new(),
             is_spare: false,
+            is_directed: false,
             layout,
             is_recreated: false,
             rewritten: Given::new(),
@@ -114,6 +120,7 @@ impl Boot {
             .with_faults(self.families)
             .with_idle_timeout(self.common.idle_timeout)
             .with_loopback_faults(self.common.has_loopback_faults)
+            .with_divided_small_writes(self.common.divides_small_writes)
             .with_crash_model(self.common.crash_model)
             .with_names(self.names.hosts.clone())
             .with_zone(self.names.zone.clone())

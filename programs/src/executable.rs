@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
 
+use serde::{Deserialize, Serialize};
 use stormglass_kernel::NodeLimits;
 use stormglass_kernel::internal::Owners;
 use stormglass_symbols::internal::{import, last_published};
@@ -34,7 +35,9 @@ use crate::temporary::Temporary;
 ///
 /// The node can read the system folders of this computer, such as `/usr`, and the folder of the test's package.
 /// It writes only to its simulated disk.
-#[derive(Clone, Debug, Hash)]
+///
+/// Its serialised form only passes it between the processes of one test, and is no stable format.
+#[derive(Clone, Debug, Hash, Serialize, Deserialize)]
 #[must_use]
 pub struct Executable {
     pub(crate) code: Code,
@@ -56,14 +59,19 @@ pub struct Executable {
     /// Real programs that the node sees at their own paths, besides those of its commands.
     pub(crate) installed: Vec<PathBuf>,
     /// `None` for those of a test in Rust.
+    #[serde(skip)]
     pub(crate) installations: Option<Arc<Installations>>,
+    #[serde(skip)]
     pub(crate) temporary: Temporary,
     pub(crate) root: Option<PathBuf>,
+    #[serde(skip)]
     pub(crate) owners: Arc<Owners>,
     pub(crate) user: Option<String>,
+    #[serde(skip)]
     pub(crate) default_home: Option<&'static str>,
     pub(crate) has_sdk_library: bool,
     /// The certificate that each of its bundles of roots ends with.
+    #[serde(skip)]
     pub(crate) further_root: Option<&'static str>,
     pub(crate) is_of_antithesis: bool,
     /// The commands of the preparation.
@@ -80,15 +88,19 @@ pub struct Executable {
     /// `None` if that depends on the kind of its node.
     pub(crate) work_takes_time: Option<bool>,
     /// `None` if it has those of the scenario.
+    #[serde(skip)]
     pub(crate) rules: Option<Rules>,
     /// It has a [`Duty`](crate::internal::Duty).
     pub(crate) is_driven: bool,
     pub(crate) inner_commands: Vec<Vec<OsString>>,
     pub(crate) is_spare: bool,
+    /// It is the body of a test, which starts at once, or a host that the body starts.
+    pub(crate) is_directed: bool,
 }
 
 /// The code of a program.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(into = "WrittenCode", from = "WrittenCode")]
 pub(crate) enum Code {
     /// An executable file, by name or path.
     File(PathBuf),
@@ -98,6 +110,41 @@ pub(crate) enum Code {
     None,
     /// The node has no process, and stands for the outside world.
     Outside(Arc<dyn crate::outside::ServicePlan>),
+}
+
+/// A [`Code`] on its way to another process. A function stays behind.
+#[derive(Serialize, Deserialize)]
+enum WrittenCode {
+    File(PathBuf),
+    Function,
+    None,
+}
+
+impl From<Code> for WrittenCode {
+    fn from(code: Code) -> Self {
+        match code {
+            Code::File(path) => WrittenCode::File(path),
+            Code::Function(_) => WrittenCode::Function,
+            Code::None | Code::Outside(_) => WrittenCode::None,
+        }
+    }
+}
+
+impl From<WrittenCode> for Code {
+    fn from(code: WrittenCode) -> Self {
+        match code {
+            WrittenCode::File(path) => Code::File(path),
+            WrittenCode::Function => Code::absent_function(),
+            WrittenCode::None => Code::None,
+        }
+    }
+}
+
+impl Code {
+    /// Stands for a function that exists only within a run.
+    pub(crate) fn absent_function() -> Code {
+        Code::Function(Arc::new(|| panic!("the function of this program is in another process")))
+    }
 }
 
 impl fmt::Debug for Code {
@@ -188,6 +235,7 @@ impl Executable {
             is_driven: false,
             inner_commands: Vec::new(),
             is_spare: false,
+            is_directed: false,
         }
     }
 
@@ -361,7 +409,7 @@ fn owned(words: impl IntoIterator<Item: AsRef<OsStr>>) -> impl Iterator<Item = O
 }
 
 /// Ends the process of the calling node.
-fn exit(code: ExitCode) -> ! {
+pub(crate) fn exit(code: ExitCode) -> ! {
     let status = (0..=u8::MAX).find(|status| ExitCode::from(*status) == code);
     std::process::exit(status.map_or(1, i32::from))
 }

@@ -8,11 +8,12 @@ use stormglass_machine::{Kind, NodeId, Rng, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
 use stormglass_simulator::internal::{
-    AnyHooks, Hooks, KeptRuns, LastRequests, Names, Pacing, ProgramInfo, Sharing, Witness,
+    Act, AnyHooks, Hooks, KeptRuns, LastRequests, Names, Pacing, ProgramInfo, Sharing, Witness,
 };
 use stormglass_simulator::{Checker, Cluster, Failure, LoggedRequest, Scenario, Violation, World};
 
 use crate::groups::nodes_of;
+use crate::program::Shared;
 use crate::{Program, Programs, must_end};
 
 /// Difference between the clocks of successive nodes. It also shows in whole microseconds.
@@ -90,6 +91,15 @@ where
         })
     }
 
+    #[inline]
+    fn has_acts(&self) -> bool {
+        self.servers.directed.is_some()
+    }
+
+    fn affordable_seeds(&self) -> Option<u64> {
+        self.servers.directed?.affordable_seeds
+    }
+
     fn node_names(&self) -> Names {
         let nodes = nodes_of(&self.servers.groups);
         let hosts = nodes.map(|(_, node)| node.is_named().then(|| node.name()));
@@ -127,6 +137,11 @@ where
     #[inline]
     fn pacing(&self) -> Option<&dyn Pacing<Program<Q, A>, C>> {
         self.driver.as_ref()?.pacing()
+    }
+
+    #[inline]
+    fn next_act(&self, cluster: &Cluster<Program<Q, A>>) -> Option<Act> {
+        self.servers.directed.and_then(|_| cluster.common::<Shared>().board.next_act())
     }
 
     fn known_defect(

@@ -71,6 +71,7 @@ mod startup;
 mod stop;
 mod strategy;
 mod temporary;
+mod testing;
 mod timed_work;
 mod topology;
 mod volumes;
@@ -91,6 +92,7 @@ pub use published::Published;
 pub use stormglass_kernel::files::Files;
 pub use stormglass_kernel::{Classifier, CrashModel, NodeLimits, faults};
 pub use stormglass_symbols::{fault, publish};
+pub use testing::{FaultPhase, Host, HostProgram, host, inject_faults};
 pub use volumes::Volume;
 
 /// Items that only the other crates of Stormglass use. They may change in any release.
@@ -117,6 +119,7 @@ pub mod internal {
     pub use crate::program::replacement::{Disk, Replacement};
     pub use crate::scenario::families_of;
     pub use crate::stop::signal_named;
+    pub use crate::testing::{Body, BoxedBody, Runtime, Test};
     pub use crate::wiretap::{Undecoded, undecoded_connections};
 
     /// The features of this computer, for `stormglass doctor`.

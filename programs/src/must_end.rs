@@ -20,6 +20,7 @@ use stormglass_simulator::{
 use crate::executable::Code;
 use crate::groups::{Group, nodes_of};
 use crate::output::with_output;
+use crate::program::Shared;
 use crate::running::Running;
 use crate::{Node, Program, Programs};
 
@@ -180,13 +181,15 @@ where
     ) -> Result<Option<Time>, Violation> {
         let waited = world.time_in_recovery().unwrap_or_default();
         let most_events = self.setup.settings.max_events;
+        let least_events = self.servers.directed.map_or(0, |it| it.least_events);
+        let is_cheap = world.events() < least_events && waited < LONGEST_SPAN / 2;
         let mut next = None;
         for (group, program) in self.unended(world) {
             let limit = group.time_to_end.unwrap_or_default();
             if program.is_inert {
                 return Err(hang(group, program, "cannot end, since no thread can continue", ""));
             }
-            let remedy = if waited >= limit {
+            let remedy = if waited >= limit && !is_cheap {
                 more_time(group, program, limit)
             } else if world.events() >= most_events - most_events / PARTS_OF_EVENTS {
                 format!(
@@ -194,7 +197,8 @@ where
                     world.events()
                 )
             } else {
-                let pause = POLL.max(waited / SLOWDOWN).min(limit - waited);
+                let rest = limit.checked_sub(waited).filter(|rest| !rest.is_zero());
+                let pause = POLL.max(waited / SLOWDOWN).min(rest.unwrap_or(Duration::MAX));
                 next = Some(pause.min(next.unwrap_or(pause)));
                 continue;
             };
@@ -206,6 +210,13 @@ where
 
     /// Raises a gap for each node that must end, and has done so before the first fault could occur.
     pub(crate) fn count_early_ends(&self, world: &World<'_, Self>, counters: &mut Counters) {
+        if self.has_acts()
+            && world.common::<Shared>().board.has_missed_faults(Scenario::warm_up(self))
+        {
+            let text = "some runs have met none of the faults of `inject_faults`";
+            let remedy = "call it in each run, for a longer time, and wait until it is over";
+            counters.raise(GapKind::Unfaulted.of(text, remedy));
+        }
         for (group, node) in self.ending_nodes() {
             if world.get(node.id).is_some_and(|program| program.has_ended_in_warm_up) {
                 let text = format!("{} has ended before the faults began", group.name);
@@ -222,7 +233,9 @@ where
             Some(driver) => driver.has_judged(world.ghost()),
             None => {
                 let mut names = self.checks.properties.iter().map(|property| property.name());
-                self.client.is_some() || names.any(|name| ![SUCCEED, IN_TIME].contains(&name))
+                self.client.is_some()
+                    || self.has_acts()
+                    || names.any(|name| ![SUCCEED, IN_TIME].contains(&name))
             }
         };
         if is_judged || world.time_in_recovery().is_none() || world.outcome().failure.is_some() {

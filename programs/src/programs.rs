@@ -27,6 +27,7 @@ use crate::preparation::{Measurements, Prepared, Unprepared};
 use crate::published::Kept;
 use crate::strategy::{Derived, Wishes};
 use crate::temporary::Temporary;
+use crate::testing::Directed;
 use crate::{Aim, Executable, NoRequest, Node, Program};
 
 /// A cluster whose nodes run programs: async functions, or any [`Executable`].
@@ -78,6 +79,8 @@ pub(crate) struct Servers {
     pub(crate) least_recovery: Duration,
     pub(crate) avoids_snapshots: bool,
     pub(crate) seeds_per_start: Option<u32>,
+    /// Set if the first node runs the body of a test.
+    pub(crate) directed: Option<Directed>,
     pub(crate) wishes: Wishes,
     pub(crate) derived: Derived,
 }

@@ -213,7 +213,8 @@ where
         Limits {
             holds,
             longest_hold: self.servers.common.longest_stall.unwrap_or(Duration::MAX),
-            is_job: is_file && workload.is_some_and(|it| it.jobs.contains(&id)),
+            is_job: is_file && workload.is_some_and(|it| it.jobs.contains(&id))
+                || program.is_some_and(|it| it.is_directed && it.must_end),
             helpers: program.is_none().into(),
             has_lines: false,
             until: self.setup.settings.storm + Scenario::warm_up(self),
@@ -298,6 +299,9 @@ where
                 duty.show(cluster.history(), cluster, matches!(input, Input::Request { .. }));
             }
         }
+        if self.servers.directed.is_some() {
+            cluster.common::<Shared>().board.observe(cluster, event);
+        }
         checker.observe(cluster, event);
         if let Some(driver) = &self.driver {
             driver.observe(checker, self.time_to_start(), cluster, event);
@@ -370,7 +374,11 @@ where
     }
 
     fn step_limit(&self) -> Duration {
-        if self.has_executables() { STEP_LIMIT } else { USUAL_STEP_LIMIT }
+        match self.servers.directed {
+            _ if self.has_executables() => STEP_LIMIT,
+            Some(_) => crate::testing::STEP_LIMIT,
+            None => USUAL_STEP_LIMIT,
+        }
     }
 
     /// Programs have statics, which a new run must find as the first one did.

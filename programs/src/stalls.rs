@@ -14,8 +14,16 @@ use crate::{Program, Programs};
 /// The families whose parameter is the length of a stall, each with its most milliseconds.
 const STALLS: [(Family, u64); 2] = [(Family::LATE_WAKE, 200), (Family::SLOW_SYNC, 100)];
 
-/// The point whose stalls a search draws up to `longest`. `None` if even the shortest is too long. A list keeps its lengths.
-pub(crate) fn bounded(point: &Point, longest: Duration, sites: &Sites) -> Option<Point> {
+/// The point whose stalls and delays a search draws up to the longest ones. `None` if even the shortest is too long. A list keeps its lengths.
+pub(crate) fn bounded(
+    point: &Point,
+    (longest, delay): (Duration, Option<Duration>),
+    sites: &Sites,
+) -> Option<Point> {
+    let is_delay = !sites.is_listed() && Family::SLOW_SEGMENT.row().point.shares_family(point);
+    if let Some(delay) = delay.filter(|_| is_delay) {
+        return Some(point.at_most(1, delay.as_millis() as u64));
+    }
     let most = longest.as_millis() as u64;
     let exceeds =
         |(family, usual): &(Family, u64)| family.row().point.shares_family(point) && *usual > most;

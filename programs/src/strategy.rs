@@ -101,6 +101,7 @@ where
         }
         self.spare_ending_nodes(&mut limits);
         limits.longest_stall = self.servers.common.longest_stall;
+        limits.longest_delay = self.servers.common.longest_delay;
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();

@@ -10,7 +10,7 @@ use stormglass_machine::NodeId;
 use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 
-#[derive(Clone, Debug, Default, Hash)]
+#[derive(Clone, Debug, Default, Hash, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Topology {
     pub(crate) aliases: Vec<String>,
     unlisted: Vec<String>,

@@ -167,6 +167,7 @@ pub mod internal {
     };
     pub use crate::scenario::thread_notes::{SourceLine, ThreadAction, ThreadNote};
     pub use crate::scenario::{USUAL_STEP_LIMIT, measurements};
+    pub use crate::world::acts::Act;
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
     pub use crate::world::pacing::{Admission, Pacing, Sequel};

@@ -81,6 +81,17 @@ pub fn check<S: Scenario>(scenario: &S, seeds: Range<u64>) {
     check_seeds(Tested::new(scenario), seeds);
 }
 
+/// True if [`check`] would leave all runs of a scenario with an isolation to other processes.
+pub fn delegates_runs() -> bool {
+    task().is_none() && !is_debugged() && Launch::of_test(0).is_some()
+}
+
+/// True if a log is replayed for a debugger. One that follows the first child then comes to the run.
+fn is_debugged() -> bool {
+    let is_replay = matches!(environment::chosen(), Ok(Some(Chosen::Log(_))));
+    is_replay && (environment::wants_debugger() || debugger::is_attached())
+}
+
 /// [`check`] without types.
 #[track_caller]
 fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
@@ -91,14 +102,13 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     if harness::has_open_line() {
         capture();
     }
-    // A debugger that follows the first child then comes to the run.
     let is_replay = matches!(environment::chosen(), Ok(Some(Chosen::Log(_))));
     let mut rehearsal = None;
     let mut fails_and_prints = || {
         rehearsal = Rehearsal::of(scenario, &this_test(), &seeds, nth);
         rehearsal.as_ref().is_some_and(|rehearsal| rehearsal.fails_and_prints)
     };
-    let elsewhere = if is_replay && (environment::wants_debugger() || debugger::is_attached()) {
+    let elsewhere = if is_debugged() {
         None
     } else if scenario.isolation().is_some() {
         run_elsewhere(scenario, &seeds, nth, Shown::Errors)
@@ -171,6 +181,9 @@ pub(crate) fn run_check(
         Some(Chosen::Seeds(seeds)) => (seeds, check.replay_committed()?),
         _ => (seeds, check.replay_committed()?),
     };
+    if let Some(most) = scenario.hooks().affordable_seeds().filter(|_| has_own_seeds) {
+        seeds.end = seeds.end.min(seeds.start + most);
+    }
     if seeds.is_empty() {
         return Err(format!("a check of the seeds {seeds:?} would run none"));
     }

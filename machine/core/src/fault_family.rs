@@ -189,6 +189,14 @@ impl Point {
         point
     }
 
+    /// The same point, whose parameter at a position is drawn only up to a value.
+    #[must_use]
+    pub fn at_most(&self, position: usize, value: u64) -> Point {
+        let mut point = *self;
+        point.highest[position] = point.highest[position].min(value).max(point.lowest[position]);
+        point
+    }
+
     /// True if both have the same switch.
     pub fn shares_family(&self, other: &Point) -> bool {
         self.family == other.family

@@ -13,7 +13,7 @@ use crate::Kernel;
 /// # use stormglass_kernel::NodeLimits;
 /// let large = NodeLimits::default().memory(8 << 30).threads(10_000);
 /// ```
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[must_use]
 pub struct NodeLimits {
     pub(crate) memory: u64,

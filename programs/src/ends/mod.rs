@@ -6,7 +6,7 @@ mod processes;
 pub(crate) mod rules;
 mod sanitizers;
 
-use std::collections::VecDeque;
+use std::collections::{BTreeSet, VecDeque};
 
 use stormglass_decoders::secrets::masked;
 use stormglass_kernel::Kernel;
@@ -56,6 +56,8 @@ pub(crate) struct Ends {
     verdicts: VecDeque<Verdict>,
     /// The last panic, if it was tolerated.
     tolerated: Option<Panic>,
+    /// The places of all tolerated panics.
+    pub(crate) tolerated_places: BTreeSet<String>,
     /// The reason for which a panic of this step was tolerated.
     reason_of_step: Option<&'static str>,
     /// The kernel's report on the end of the first process.

@@ -37,6 +37,7 @@ impl Ends {
         self.tolerated = reason.map(|_| panic.clone());
         let Some(reason) = reason else { return false };
         self.reason_of_step = Some(reason);
+        self.tolerated_places.insert(panic.place.clone());
         self.count(panic.place.clone(), reason, gist(&panic.message));
         true
     }

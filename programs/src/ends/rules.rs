@@ -19,6 +19,10 @@ pub(super) const ANY_PROGRAM: &str = "*";
 pub struct Rules {
     /// The table of a manifest that has these rules, such as `nodes.db`.
     pub table: Option<String>,
+    /// They are those of `#[stormglass::test]`.
+    pub is_of_attribute: bool,
+    /// A node that must end may have any panic that it survives.
+    pub allows_panics_of_jobs: bool,
     /// Parts of the messages of allowed panics.
     pub messages: Vec<String>,
     /// Parts of their places.
@@ -62,7 +66,8 @@ impl Rules {
     }
 
     pub(super) fn allows(&self, panic: &Panic) -> bool {
-        self.messages.iter().any(|part| panic.message.contains(part))
+        self.must_end && self.allows_panics_of_jobs
+            || self.messages.iter().any(|part| panic.message.contains(part))
             || self.places.iter().any(|part| has_whole_parts(&panic.place, part))
     }
 
@@ -77,6 +82,9 @@ impl Rules {
                 format!("`{}` in {table}", in_manifest.replace(" = ", ": "))
             }
             Some(table) => format!("`{in_manifest}` in [{table}]"),
+            None if self.is_of_attribute => {
+                format!("`#[stormglass::test(with = |it| it{in_rust})]`")
+            }
             None => format!("`{in_rust}`"),
         }
     }

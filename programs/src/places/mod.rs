@@ -85,6 +85,8 @@ pub(crate) struct Places {
     pub(crate) tap: Tap,
     /// The bound of the stalls that a search chooses.
     pub(crate) longest_stall: Option<Duration>,
+    /// The same for the end of a segment. It counts only beside a longest stall.
+    pub(crate) longest_delay: Option<Duration>,
 }
 
 /// A fault at one of the actions of an input.
@@ -166,7 +168,8 @@ impl Places {
 
     /// The point whose stalls keep their bound. `None` if it has no such stall.
     fn bounded<M: Machine>(&self, point: &Point, env: &mut Env<'_, M>) -> Option<Point> {
-        self.longest_stall.map_or(Some(*point), |longest| bounded(point, longest, env.sites()?))
+        let Some(longest) = self.longest_stall else { return Some(*point) };
+        bounded(point, (longest, self.longest_delay), env.sites()?)
     }
 
     /// Asks for a fault at which the search does not aim.

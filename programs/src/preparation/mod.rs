@@ -294,6 +294,7 @@ impl Prepared {
         (boot.stop_signal, boot.ports) = (program.stop_signal, program.declared_ports());
         boot.common.rules.restarts = program.restarts;
         boot.common.rules.must_end = program.must_end;
+        boot.is_directed = program.is_directed;
         boot.times_work = program.times_work(node, &common.rules);
         boot.is_recreated = programs[0].disks.is_recreated();
         boot.common.limits = program.limits.unwrap_or(common.limits);
@@ -308,7 +309,7 @@ impl Prepared {
     ) -> Result<(Rehearsal, Vec<Layout>), Unprepared> {
         let (mut actors, mut layouts) = (BTreeMap::new(), Vec::new());
         let studies = |node: &Node| stage.study.is_some_and(|it| it.node() == node.id);
-        let takes_part = |program: &Executable| !program.is_driven && !program.starts_late();
+        let takes_part = |it: &Executable| !it.is_driven && !it.is_directed && !it.starts_late();
         for (node, programs) in all.iter().filter(|(node, it)| takes_part(&it[0]) || studies(node))
         {
             let boot = self.boot((*node, stage.nodes), &programs[0], programs, stage.common)?;

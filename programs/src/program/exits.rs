@@ -1,5 +1,6 @@
 //! The ends of a node's first process: its stop signal, and the exits after which it restarts or stays down.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_machine::Time;
@@ -13,6 +14,16 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     #[doc(hidden)]
     pub fn exit_status(&self) -> Option<i32> {
         self.end.as_ref()?.status()
+    }
+
+    /// The places of the panics after which it has gone on.
+    pub(crate) fn tolerated_panics(&self) -> BTreeSet<String> {
+        self.ends.borrow().tolerated_places.clone()
+    }
+
+    /// True if its function has had a second thread.
+    pub(crate) fn has_created_threads(&self) -> bool {
+        self.running.as_ref().is_some_and(|it| it.peek_kernel().created_threads() > 1)
     }
 
     /// Lets it start without a process. A crash loses the state of a program, so its driver remembers the exit.
@@ -89,7 +100,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.volumes.get().inspect(|_| kernel.sync());
         kernel.kill();
         self.boot.startup.end();
-        self.has_ended_in_warm_up = self.elapsed.get() < self.boot.warm_up;
+        self.has_ended_in_warm_up =
+            self.elapsed.get() < self.boot.warm_up && !self.boot.is_directed;
         self.end = Some(end);
         true
     }

@@ -41,6 +41,7 @@ use crate::places::Places;
 use crate::preemption::Preemptor;
 use crate::running::{End, Running, file_name};
 use crate::stop::Stop;
+use crate::testing::board::Board;
 use crate::{Executable, deadlock, executable};
 
 /// An executable starts after a random time up to this one, since some seed their random numbers from the clock.
@@ -64,6 +65,10 @@ pub struct Program<Q, A> {
     /// The files that its disk has kept.
     files: Option<Files>,
     volumes: OnceCell<SharedVolumes>,
+    /// That of its test, if a body directs it.
+    board: OnceCell<Board>,
+    /// Number of the names that its kernel has from the board.
+    added_names: usize,
     desk: Rc<Desk<Q, A>>,
     /// The time for which the timer is set.
     armed: Option<Time>,
@@ -139,6 +144,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             running: None,
             files: None,
             volumes: OnceCell::new(),
+            board: OnceCell::new(),
+            added_names: 0,
             desk: Desk::new().into(),
             armed: None,
             stop: Stop::None(Time::ZERO),
@@ -221,6 +228,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     pub(crate) fn with_places(self, mut places: Places, is_tapped: bool) -> Self {
         places.tap.is_always_on = is_tapped;
         places.longest_stall = self.boot.common.longest_stall;
+        places.longest_delay = self.boot.common.longest_delay;
         Program { places, ..self }
     }
 
@@ -315,7 +323,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         };
         let workers = self.boot.common.workers.filter(|_| matches!(self.code, Code::Server(_)));
         let must_end = self.rules().must_end.then_some(MustEnd);
+        let board = self.board.get().cloned();
         let mut process = Process::new(kernel, move || {
+            board.into_iter().for_each(publish);
             workers.into_iter().for_each(publish);
             must_end.into_iter().for_each(publish);
             #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]

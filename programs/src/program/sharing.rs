@@ -8,6 +8,7 @@ use stormglass_machine::{Effect, Env, Machine};
 use super::Program;
 use crate::lookups::Lookups;
 use crate::running::Running;
+use crate::testing::board::Board;
 use crate::wiretap::Wiretap;
 
 /// The state of a run that all its programs share.
@@ -16,6 +17,7 @@ pub(crate) struct Shared {
     pub(crate) volumes: SharedVolumes,
     pub(crate) wiretap: Wiretap,
     pub(crate) lookups: Lookups,
+    pub(crate) board: Board,
 }
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
@@ -23,6 +25,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     pub(crate) fn join(&self, shared: &Shared) {
         if self.boot.layout.shares_volumes() {
             self.volumes.get_or_init(|| shared.volumes.clone());
+        }
+        if self.boot.is_directed {
+            self.board.get_or_init(|| shared.board.clone());
         }
         self.places.tap.join(&shared.wiretap);
         if self.places.tap.is_always_on {

@@ -36,7 +36,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         env: &mut Env<'_, M>,
     ) -> bool {
         // Only the warm-up has an order, and no node crashes in it.
-        if is_first && !self.elapsed.get().is_zero() && self.operated.replacement.is_none() {
+        let is_restart = is_first && !self.elapsed.get().is_zero();
+        if is_restart && self.operated.replacement.is_none() && !self.boot.is_directed {
             let status = self.earlier_exit.get().or(self.startup().runs_once.then_some(0));
             self.end = status.map(End::Exited);
             self.boot.startup.finish();

@@ -81,6 +81,9 @@ where
         if !self.boot.names.moving.is_empty() {
             kernel.set_moves(self.moves.get_mut());
         }
+        if let Some(board) = self.board.get() {
+            board.add_names(kernel, &mut self.added_names);
+        }
         if let Some(nodes) = self.operated.withdrawn.get_mut() {
             kernel.set_withdrawn(nodes);
         }

@@ -29,7 +29,19 @@ const EXPOSED_WITHIN: Duration = Duration::from_secs(10);
 /// Time for each try of a hook.
 const HOOK_WITHIN: Duration = Duration::from_secs(50);
 
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(
+    Clone,
+    Copy,
+    Debug,
+    Default,
+    PartialEq,
+    Eq,
+    PartialOrd,
+    Ord,
+    Hash,
+    serde::Serialize,
+    serde::Deserialize,
+)]
 pub(crate) enum Progress {
     Waiting,
     Started,

@@ -12,7 +12,7 @@ use crate::executable::Code;
 use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 
-#[derive(Clone, Debug, Default, Hash)]
+#[derive(Clone, Debug, Default, Hash, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Options {
     pub(super) url: Option<String>,
     pub(crate) command: Option<Vec<OsString>>,
@@ -174,12 +174,13 @@ impl Executable {
 
     /// True if it starts only with the faults. A test that ran within the warm-up would meet none.
     pub(crate) fn starts_late(&self) -> bool {
-        self.must_end && !self.has_conditions()
+        self.must_end && !self.has_conditions() && !self.is_directed
     }
 
     /// True if requests and faults wait for it.
     pub(crate) fn is_awaited(&self) -> bool {
         !self.is_driven
+            && !self.is_directed
             && !self.starts_late()
             && (self.has_conditions()
                 || !self.startup.dependencies.is_empty()

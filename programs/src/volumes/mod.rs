@@ -18,7 +18,7 @@ use crate::Executable;
 ///     .volume("/tmp", Volume::tmpfs().size(64 << 20))
 ///     .read_only(true);
 /// ```
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 #[must_use]
 pub struct Volume {
     source: Source,
@@ -31,7 +31,7 @@ pub struct Volume {
     mode: u32,
 }
 
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, serde::Serialize, serde::Deserialize)]
 enum Source {
     Named(String),
     Anonymous,
@@ -107,7 +107,7 @@ impl Volume {
 }
 
 /// The options of a node that concern its mounts.
-#[derive(Clone, Debug, Default, Hash)]
+#[derive(Clone, Debug, Default, Hash, serde::Serialize, serde::Deserialize)]
 pub(crate) struct Options {
     volumes: Vec<(PathBuf, Volume)>,
     is_read_only: bool,

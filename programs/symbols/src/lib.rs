@@ -55,15 +55,15 @@ pub use system::paths::{new_files, portable_path};
 #[doc(hidden)]
 pub mod internal {
     #[cfg(target_arch = "aarch64")]
-    pub use crate::aarch64::{import, repeat};
+    pub use crate::aarch64::{export, import, repeat};
     pub use crate::copies::fork::fork_until;
     pub use crate::copies::fork_server::{Connection, ForkServer, Listener};
     #[cfg(target_arch = "x86_64")]
     pub use crate::copies::rewind::repeat;
     pub use crate::copies::snapshot::{Orders, Release, Server, Side, end_copies, serve, split};
     #[cfg(target_arch = "x86_64")]
-    pub use crate::node::references::import;
-    pub use crate::process::{is_stopping, last_published};
+    pub use crate::node::references::{export, import};
+    pub use crate::process::{is_stopping, last_published, uninterrupted};
     pub use crate::system::forked::has_other_threads;
     pub use crate::system::paths::OWN_EXECUTABLE;
     pub use crate::system::temporary::temporary_folders;

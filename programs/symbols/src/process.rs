@@ -23,6 +23,7 @@ use crate::node::references;
 use crate::node::state::{State, Work};
 use crate::system::forked;
 use crate::system::forked::TURN;
+use crate::system::switches::is_simulated;
 
 /// A running program with its threads, on a simulated operating system.
 ///
@@ -55,6 +56,11 @@ pub fn fault<const N: usize>(family: &FaultFamily<N>) -> Option<[u64; N]> {
 /// The last value of this type that the calling program has [published](publish).
 pub fn last_published<T: Any + Clone>() -> Option<T> {
     with(|state| state.published.get(&TypeId::of::<T>())?.downcast_ref().cloned())?
+}
+
+/// Calls a function during which no other thread runs. It must not wait, and its calls reach the real system.
+pub fn uninterrupted<T>(work: impl FnOnce() -> T) -> T {
+    if is_simulated() { with(|_| work()).expect("the thread is simulated") } else { work() }
 }
 
 /// True if the node of the calling program is in a graceful stop.

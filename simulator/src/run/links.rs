@@ -46,6 +46,9 @@ impl<S: Scenario> Run<'_, '_, S> {
             true => self.decisions.message(from, to, message.kind()),
             false => Fate::Dull,
         };
+        if self.is_cut_by_act(from, to) {
+            return self.cut_off((from, to), message, arrives);
+        }
         match matches!(fate, Fate::Dull) && !self.cluster.network.may_impair(from, to) {
             true => {
                 self.world.cluster.queue.append(arrives, QueuedEvent::Message { from, to, message })

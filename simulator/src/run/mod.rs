@@ -16,6 +16,7 @@ use crate::world::node::{Armed, node_rng};
 use crate::world::queued::QueuedEvent;
 use crate::{Attempt, Event, Watch, World};
 
+mod acts;
 mod aim;
 mod anchors;
 mod clients;
@@ -284,6 +285,9 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         if self.cluster.stays_down(node) || self.cluster.nodes[node.index()].boot != boot {
             return false;
         }
+        if self.is_kept_from_start(node) {
+            return false;
+        }
         self.power_returns(node);
         let world = &mut *self.world;
         let slot = &mut world.cluster.nodes[node.index()];
@@ -368,6 +372,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         }
         self.pace();
         self.world.check(node);
+        self.follow_acts();
     }
 
     /// Records the buggify points that fired in a step.

@@ -9,6 +9,7 @@ use super::isolation::Sharing;
 use super::names::Names;
 use super::program_info::ProgramInfo;
 use crate::strategy::{Baseline, Learner, Profile, Strategy};
+use crate::world::acts::Act;
 use crate::world::clients::last::LastRequests;
 use crate::world::pacing::Pacing;
 use crate::{Cluster, Failure, Scenario, Violation, Watch, World};
@@ -78,6 +79,17 @@ pub trait AnyHooks {
         false
     }
 
+    /// True if its first node runs a test whose [acts](Hooks::next_act) start the other nodes.
+    #[inline(always)]
+    fn has_acts(&self) -> bool {
+        false
+    }
+
+    /// The most seeds that a test runs, unless the user chooses them.
+    fn affordable_seeds(&self) -> Option<u64> {
+        None
+    }
+
     /// The names of its nodes and clients.
     fn node_names(&self) -> Names {
         Names::default()
@@ -142,6 +154,12 @@ pub trait Hooks<S: Scenario>: AnyHooks {
     /// The rules by which its requests wait and its faults pause, if it has any.
     #[inline(always)]
     fn pacing(&self) -> Option<&dyn Pacing<S::Machine, S::Ghost>> {
+        None
+    }
+
+    /// The next act for which a step has asked.
+    #[inline(always)]
+    fn next_act(&self, _cluster: &Cluster<S::Machine>) -> Option<Act> {
         None
     }
 

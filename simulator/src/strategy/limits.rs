@@ -84,6 +84,8 @@ pub struct Limits {
     pub bounds: Vec<Bound>,
     /// The longest pause of a node, and the longest delay of a timer or a flush.
     pub longest_stall: Option<Duration>,
+    /// The longest random delay of a message.
+    pub longest_delay: Option<Duration>,
 }
 
 impl Limits {

@@ -13,6 +13,7 @@ use crate::faults::{DiskState, Episode, Onset};
 use crate::scenario::knob::Knobs;
 use crate::strategy::Outage;
 use crate::strategy::timing::Timing;
+use crate::world::acts::Acted;
 use crate::world::clients::{Clients, Driver};
 use crate::world::network::Network;
 use crate::world::node::Node;
@@ -31,6 +32,7 @@ pub struct Cluster<M: Machine> {
     pub(crate) time_to_start: Duration,
     pub(crate) timing: Timing,
     pub(crate) paced: Paced,
+    pub(crate) acted: Acted<M::Message>,
     /// The latest outages with their ends, if the scenario has a strategy.
     pub(crate) outages: Vec<(NodeId, Outage, Time)>,
     pub(crate) nodes: Vec<Node<M>>,
@@ -76,6 +78,7 @@ impl<M: Machine> Cluster<M> {
             heal: Time::MAX,
             timing: Timing::default(),
             paced: Paced::default(),
+            acted: Acted::new(),
             outages: Vec::new(),
             nodes: Vec::new(),
             queue: EventQueue::new(),
@@ -98,6 +101,7 @@ impl<M: Machine> Cluster<M> {
         self.now = Time::ZERO;
         self.heal = heal;
         self.paced = Paced::default();
+        self.acted = Acted::new();
         self.outages.clear();
         self.queue.clear();
         self.network.mend();
@@ -255,6 +259,12 @@ impl<M: Machine> Cluster<M> {
         self.network.impair(&self.plan, position, count);
     }
 
+    /// The end of the fault phase.
+    #[doc(hidden)]
+    pub fn end_of_faults(&self) -> Time {
+        self.heal
+    }
+
     /// True during the fault phase.
     pub(crate) fn in_fault_phase(&self) -> bool {
         self.now < self.heal
@@ -313,7 +323,8 @@ impl<M: Machine> Cluster<M> {
 
     /// True if the link from one node to the other is not cut, or only for one plane.
     pub fn is_linked(&self, from: NodeId, to: NodeId) -> bool {
-        from == to || !self.network.is_cut(&self.plan, from, to, self.count())
+        let is_cut = self.network.is_cut(&self.plan, from, to, self.count());
+        from == to || !is_cut && !self.acted.cut.contains(&(from, to))
     }
 
     /// True if the link from one node to the other is slow or throttled.

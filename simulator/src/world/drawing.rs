@@ -52,7 +52,10 @@ impl<S: Scenario> World<'_, S> {
         let faults = aim.as_ref().map(|it| it.random_faults(&self.settings.faults));
         let faults = faults.unwrap_or_else(|| self.settings.faults.clone());
         let settings = Settings { faults, ..self.settings };
-        let odds = self.draw_plan(spec, &settings, &mut kind);
+        let mut odds = self.draw_plan(spec, &settings, &mut kind);
+        if let Some(longest) = hooks.strategy().and_then(|it| it.limits.longest_delay) {
+            odds.longest = odds.longest.min(longest);
+        }
         self.complete_plan(spec, shared);
         let faults = if is_random(kind) { &settings.faults } else { &Faults::NONE };
         let links = match &self.cluster.clients.clients {

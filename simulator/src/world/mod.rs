@@ -1,5 +1,6 @@
 //! The state of a simulated cluster, and the ways to run it.
 
+pub(crate) mod acts;
 pub mod any;
 mod beginning;
 pub(crate) mod checkpoints;

@@ -1,4 +1,4 @@
-//! `#[derive(Kind)]` for messages, requests and timers, and `#[flawed_by(…)]` for planted bugs.
+//! `#[derive(Kind)]` for messages, requests and timers, `#[flawed_by(…)]` for planted bugs, and `#[stormglass::test]`.
 //!
 //! ```
 //! use stormglass_machine::Kind;
@@ -17,6 +17,7 @@
 
 mod flawed;
 mod kind;
+mod test;
 
 use syn::{DeriveInput, Error, parse_macro_input};
 
@@ -45,4 +46,14 @@ pub fn flawed_by(
     method: proc_macro::TokenStream,
 ) -> proc_macro::TokenStream {
     flawed::expand(bugs.into(), method.into()).unwrap_or_else(Error::into_compile_error).into()
+}
+
+/// The crate `stormglass` exports this attribute under the name `test`.
+#[proc_macro_attribute]
+pub fn simulated_test(
+    arguments: proc_macro::TokenStream,
+    function: proc_macro::TokenStream,
+) -> proc_macro::TokenStream {
+    let test = test::expand(arguments.into(), function.into());
+    test.unwrap_or_else(Error::into_compile_error).into()
 }

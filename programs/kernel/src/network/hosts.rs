@@ -81,6 +81,12 @@ impl Kernel {
         self
     }
 
+    /// Gives a node a further name, while programs run.
+    #[doc(hidden)]
+    pub fn add_name(&mut self, name: &str, node: NodeId) {
+        self.network.names.insert(0, (name.to_owned(), node));
+    }
+
     /// The canonical host name of a node, or else `node 3`.
     pub(super) fn name_of_node(&self, node: NodeId) -> String {
         let named = self.network.names.iter().find(|(_, named)| *named == node);

@@ -47,9 +47,9 @@ impl Division {
         }
     }
 
-    /// Cuts the later parts off the bytes of a TCP write, and returns them, the last part first.
-    fn cut(self, bytes: &mut Vec<u8>) -> Option<Vec<Vec<u8>>> {
-        let first = self.first_part(bytes.len()).max(UNDIVIDED);
+    /// Cuts the later parts off the bytes of a TCP write, and returns them, the last part first. At least `undivided` bytes stay.
+    fn cut(self, bytes: &mut Vec<u8>, undivided: usize) -> Option<Vec<Vec<u8>>> {
+        let first = self.first_part(bytes.len()).max(undivided);
         let rest = (first < bytes.len()).then(|| bytes.split_off(first))?;
         Some(match self {
             Division::Parts { .. } => rest.chunks(first).rev().map(<[u8]>::to_vec).collect(),
@@ -78,6 +78,19 @@ impl Kernel {
     pub fn with_loopback_faults(mut self, on: bool) -> Self {
         self.network.has_loopback_faults = on;
         self
+    }
+
+    /// Lets those faults also divide the TCP writes that Linux keeps whole on one computer, as a network may.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_divided_small_writes(mut self, on: bool) -> Self {
+        self.network.divides_small_writes = on;
+        self
+    }
+
+    /// Number of the first bytes of a TCP write that no fault divides.
+    fn undivided(&self) -> usize {
+        if self.network.divides_small_writes { 1 } else { UNDIVIDED }
     }
 
     /// True if a program has used a TCP connection within the node since the warm-up, and no fault reaches its data.
@@ -148,6 +161,9 @@ impl Kernel {
         }
         if length <= UNDIVIDED {
             let slow = ask(&loopback::SLOW_WRITE).map(Division::slow_end);
+            if length > self.undivided() {
+                self.stream(id).output.division = ask(&loopback::SPLIT).map(|_| Division::Halves);
+            }
             return slow.map_or(Answer::Proceeds, |division| division.as_pause(0));
         }
         let split = ask(&loopback::SPLIT).map(|_| Division::Halves);
@@ -167,7 +183,7 @@ impl Kernel {
         let (connection, kind) = (stream.connection, stream.names.to.data);
         let late = stream.output.division.take().and_then(|division| {
             self.other_side(id).filter(|receiver| self.stream(*receiver).is_next(nth))?;
-            Some((self.time() + division.delay(), division.cut(&mut bytes)?))
+            Some((self.time() + division.delay(), division.cut(&mut bytes, self.undivided())?))
         });
         self.transmit(id, Segment::Data { connection, nth, bytes }, kind);
         // A receiver that is shut down has reset the connection.

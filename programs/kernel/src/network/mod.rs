@@ -71,6 +71,8 @@ pub(crate) struct Network {
     has_inner_traffic: bool,
     /// Faults may split and delay the data of connections within the node.
     pub(crate) has_loopback_faults: bool,
+    /// Those faults divide TCP writes of any length.
+    divides_small_writes: bool,
 }
 
 impl Network {
@@ -93,6 +95,7 @@ impl Network {
             idle_timeout: None,
             has_inner_traffic: false,
             has_loopback_faults: false,
+            divides_small_writes: false,
         }
     }
 
@@ -106,6 +109,7 @@ impl Network {
             idle_timeout: self.idle_timeout,
             has_inner_traffic: self.has_inner_traffic,
             has_loopback_faults: self.has_loopback_faults,
+            divides_small_writes: self.divides_small_writes,
             ..Network::new()
         }
     }

@@ -38,7 +38,9 @@ pub(super) fn surroundings(stage: &Stage<'_>) -> Key {
         // These concern faults, texts for people, or functions.
         idle_timeout: _,
         longest_stall: _,
+        longest_delay: _,
         has_loopback_faults: _,
+        divides_small_writes: _,
         damaged: _,
         classifiers: _,
         shows_calls: _,
@@ -77,6 +79,7 @@ pub(super) fn boot(boot: Boot) -> Key {
         names: _,
         common: _,
         is_spare: _,
+        is_directed: _,
         is_recreated: _,
         stop_signal: _,
         ports: _,

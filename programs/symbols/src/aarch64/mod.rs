@@ -38,3 +38,6 @@ pub fn repeat(work: &mut dyn FnMut() -> bool) {
 pub fn import<F>(function: &std::sync::Arc<F>) -> &F {
     function
 }
+
+/// Leaves the value as it is, for the same reason.
+pub fn export<T>(_: &mut T) {}

@@ -28,6 +28,11 @@ pub fn last_published<T: Any + Clone>() -> Option<T> {
     None
 }
 
+/// Calls the function.
+pub fn uninterrupted<T>(work: impl FnOnce() -> T) -> T {
+    work()
+}
+
 /// Always false outside of a function that is a node.
 pub fn is_stopping() -> bool {
     false

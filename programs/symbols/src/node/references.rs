@@ -5,7 +5,7 @@ use crate::node::access::with;
 use crate::system::objects;
 
 /// Redirects the references of a value that the calling node gives to the simulation.
-pub(crate) fn export<T>(value: &mut T) {
+pub fn export<T>(value: &mut T) {
     with(|state| {
         if state.has_own_statics {
             let target = |address| state.statics.inner_mirror().place_of(address);

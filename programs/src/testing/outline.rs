@@ -1,0 +1,131 @@
+//! Learns the hosts and the phases of a test from runs without faults.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use rustix::time::{ClockId, clock_gettime};
+use serde::{Deserialize, Serialize};
+use stormglass_kernel::faults::GIVE_WAY_IN_CODE;
+use stormglass_machine::NodeId;
+use stormglass_simulator::internal::strategy::Baseline;
+use stormglass_simulator::{Cluster, Event, Scenario, Watch, World};
+
+use super::{Directed, STEP_LIMIT, Test};
+use crate::preparation::{Steps, elsewhere};
+use crate::program::Shared;
+use crate::{Executable, NoRequest, Program};
+
+/// A body that has used up its time hangs only after so many events. So an idle test may last for months.
+const EVENTS_OF_HANG: u64 = 100_000;
+
+/// A run that lacks a node is repeated with so many spare nodes for each known host.
+const SPARES_PER_HOST: u32 = 8;
+
+/// The seeds of a test that names none cost about so much, if each costs as much as the run without faults.
+const TIME_OF_SEEDS: Duration = Duration::from_secs(5);
+const FEWEST_SEEDS: u64 = 16;
+
+/// The behaviour of a test without faults.
+#[derive(Default, Serialize, Deserialize)]
+pub(super) struct Outline {
+    /// Its hosts in the order of their starts. One that is more than a function has its options.
+    pub(super) hosts: Vec<(String, Option<Executable>)>,
+    /// The time at which it asks for faults, and their duration.
+    pub(super) fault_phase: Option<(Duration, Duration)>,
+    /// The time at which it ends. Zero if it hangs.
+    pub(super) duration: Duration,
+    pub(super) events: u64,
+    pub(super) has_threads: bool,
+    /// The places of the panics that it survives. They belong to the test, which may expect a `JoinError`.
+    pub(super) panics: BTreeSet<String>,
+    /// The real time of its run.
+    cost: Duration,
+    /// The run has ended at a host for which it had no node.
+    is_partial: bool,
+}
+
+impl Outline {
+    /// Runs a test until it has all its hosts. If a run cannot be made, the seeds report the reason.
+    pub(super) fn of(test: Test) -> Outline {
+        let mut outline = Outline::default();
+        while let Some(next) = outline.next(test) {
+            outline = next;
+            if !outline.is_partial {
+                break;
+            }
+        }
+        outline
+    }
+
+    /// The result of a run with these hosts.
+    fn next(&self, test: Test) -> Option<Outline> {
+        let spares = SPARES_PER_HOST * self.hosts.len() as u32;
+        let mut programs = test.cluster(self, spares).switch(GIVE_WAY_IN_CODE.off());
+        programs.servers.common.rules.allows_panics_of_jobs = true;
+        programs.servers.directed =
+            Some(Directed { least_events: EVENTS_OF_HANG, affordable_seeds: None });
+        let programs = (test.with)(programs).learned_plan(false);
+        programs.prepare().ok()?;
+        let run = |steps: &mut Steps<'_>| {
+            // Never dropped, since programs may run long destructors.
+            let world = Box::leak(Box::new(World::new(&programs)));
+            let began = processor_time();
+            world.execute(&Baseline::spec(), Some(&mut Limited { steps, renewed: None }));
+            let cost = processor_time() - began;
+            stormglass_host::end_all();
+            let has_passed = world.outcome().failure.is_none();
+            let body = world.get(NodeId(0)).filter(|_| has_passed);
+            Ok(world.common::<Shared>().board.with(|notes| {
+                let added = notes.added.iter().map(|(name, _)| (name.clone(), None));
+                let hosts = self.hosts.iter().cloned().chain(added).chain(notes.missing.clone());
+                Outline {
+                    hosts: hosts.collect(),
+                    fault_phase: notes.fault_phase,
+                    duration: notes.end.unwrap_or_else(|| notes.now * u32::from(!hangs(world))),
+                    events: world.events(),
+                    has_threads: notes.has_threads,
+                    panics: body.map(Program::tolerated_panics).unwrap_or_default(),
+                    cost,
+                    is_partial: notes.missing.is_some(),
+                }
+            }))
+        };
+        elsewhere(programs.mix(), "makes the run without faults".to_owned(), run).ok()
+    }
+
+    /// A power of two, so that the number seldom depends on the load of the computer.
+    pub(super) fn affordable_seeds(&self) -> u64 {
+        let fitting = TIME_OF_SEEDS.as_nanos() / self.cost.as_nanos().max(1);
+        1 << fitting.clamp(FEWEST_SEEDS.into(), Test::MOST_SEEDS.into()).ilog2()
+    }
+}
+
+fn hangs(world: &World<'_, crate::Programs>) -> bool {
+    world.outcome().failure.is_some_and(|failure| failure.property == crate::must_end::IN_TIME)
+}
+
+fn processor_time() -> Duration {
+    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+}
+
+/// Ends the process if a step never returns.
+struct Limited<'l, 's> {
+    steps: &'l mut Steps<'s>,
+    /// The processor time at which the limit was set.
+    renewed: Option<Duration>,
+}
+
+impl Watch<Program<NoRequest, ()>> for Limited<'_, '_> {
+    fn event(
+        &mut self,
+        _: &Cluster<Program<NoRequest, ()>>,
+        event: Event<'_, Program<NoRequest, ()>>,
+    ) {
+        let Event::Input { node, .. } = event else { return };
+        let now = processor_time();
+        if self.renewed.is_none_or(|renewed| now - renewed > Duration::from_secs(1)) {
+            self.steps.begin(node.to_string(), STEP_LIMIT / 2);
+            self.renewed = Some(now);
+        }
+    }
+}
