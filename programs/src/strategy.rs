@@ -36,6 +36,7 @@ pub(crate) struct Wishes {
     learns: Option<bool>,
     limits: Limits,
     extends: bool,
+    pub(crate) is_dense: bool,
 }
 
 /// The values that follow from the options, each computed at its first use.
@@ -110,6 +111,7 @@ where
             learns,
             workload: learns.then(|| self.searched_workload(is_prompt)).flatten(),
             tries_places: self.tries_places(),
+            is_dense: wishes.is_dense,
             has_aims: !self.servers.aims.is_empty(),
             limits,
             families: Family::ALL.iter().map(themed).collect(),

@@ -54,6 +54,8 @@ pub struct Sites {
     is_closed: bool,
     /// Only choices fire and count.
     is_paused: bool,
+    /// See [`Sites::draw_densely`].
+    favours_first_calls: bool,
     /// The next aimed point fires, although the run follows a list.
     is_forced: bool,
     /// See [`passes`](Sites::passes).
@@ -167,6 +169,14 @@ impl Sites {
         self.begin(Rule::Drawn(seed));
     }
 
+    /// Like [`draw`](Sites::draw), for runs that may have few calls. The nth call of an active point fires in at least one
+    /// of 2n runs, which adds only a few firings to a long run.
+    #[doc(hidden)]
+    pub fn draw_densely(&mut self, seed: u64) {
+        self.draw(seed);
+        self.favours_first_calls = true;
+    }
+
     /// Starts a run in which only [choices](crate::FaultFamily::choice) fire.
     #[doc(hidden)]
     pub fn draw_choices(&mut self, seed: u64) {
@@ -212,7 +222,7 @@ impl Sites {
         self.fired.clear();
         self.passes.clear();
         self.search = None;
-        (self.is_closed, self.is_paused) = (false, false);
+        (self.is_closed, self.is_paused, self.favours_first_calls) = (false, false, false);
     }
 
     /// Disables all points but [choices](crate::FaultFamily::choice), or enables them again.
@@ -312,7 +322,8 @@ impl Sites {
             Rule::Drawn(_) | Rule::Choices(_) if point.is_aimed => point.draw(&mut site.rng),
             Rule::Choices(_) if !site.is_added => return None,
             Rule::Drawn(_) | Rule::Choices(_) => {
-                let fires = site.odds > 0 && site.rng.per_million(site.odds);
+                let least = if self.favours_first_calls { 500_000 / (nth + 1) } else { 0 };
+                let fires = site.odds > 0 && site.rng.per_million(site.odds.max(least));
                 fires.then(|| point.draw(&mut site.rng))?
             }
             Rule::Listed(_) if point.is_aimed && core::mem::take(&mut self.is_forced) => {

@@ -139,6 +139,7 @@ fn node_for(name: &str, is_plain: bool, cast: &Cast, notes: &mut Notes) -> Optio
 /// A simulated computer of a test. [`host`] starts one, and it keeps running if this handle is dropped.
 ///
 /// Its faults last until the test undoes them. They are the same in each seed, so the shrinker never removes one.
+/// The test prints a line for each, such as `db.crash()`, which stories show.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Host {
     node: NodeId,
@@ -180,7 +181,7 @@ impl Host {
     /// If it is the host of the test.
     #[track_caller]
     pub fn crash(&self) {
-        self.strike("crashes", Act::Crash { node: self.node, loses_power: false });
+        self.strike("crash", Act::Crash { node: self.node, loses_power: false });
     }
 
     /// Like [`crash`](Host::crash), but it also loses all writes that it has not synced, and no peer learns of it.
@@ -190,7 +191,7 @@ impl Host {
     /// If it is the host of the test.
     #[track_caller]
     pub fn lose_power(&self) {
-        self.strike("switches off", Act::Crash { node: self.node, loses_power: true });
+        self.strike("lose_power", Act::Crash { node: self.node, loses_power: true });
     }
 
     /// Starts its program again. If it is up, it crashes first.
@@ -200,40 +201,40 @@ impl Host {
     /// If it is the host of the test.
     #[track_caller]
     pub fn restart(&self) {
-        self.strike("restarts", Act::Start(self.node));
+        self.strike("restart", Act::Start(self.node));
     }
 
     /// Partitions it from another host, in both directions.
     ///
     /// Datagrams are lost. TCP retransmits as on Linux, so data may arrive as long after the healing as they have waited.
     pub fn partition(&self, other: &Host) {
-        eprintln!("partitions {self} from {other}");
+        eprintln!("{self}.partition({other})");
         self.act(Act::Cut(self.node, other.node));
         self.act(Act::Cut(other.node, self.node));
     }
 
     /// Like [`partition`](Host::partition), only for the packets that it sends to the other host.
     pub fn partition_one_way(&self, to: &Host) {
-        eprintln!("partitions the way from {self} to {to}");
+        eprintln!("{self}.partition_one_way({to})");
         self.act(Act::Cut(self.node, to.node));
     }
 
     /// [Partitions](Host::partition) it from the test and from all other hosts.
     pub fn isolate(&self) {
-        eprintln!("isolates {self}");
+        eprintln!("{self}.isolate()");
         self.act(Act::Isolate(self.node));
     }
 
     /// Ends all partitions that the test has made between it and other hosts.
     pub fn heal(&self) {
-        eprintln!("heals the links of {self}");
+        eprintln!("{self}.heal()");
         self.act(Act::Heal(self.node));
     }
 
     #[track_caller]
-    fn strike(&self, verb: &str, act: Act) {
+    fn strike(&self, method: &str, act: Act) {
         assert!(self.node.0 != 0, "the test's own host cannot crash: move that code to a `host`");
-        eprintln!("{verb} {self}");
+        eprintln!("{self}.{method}()");
         self.act(act);
     }
 

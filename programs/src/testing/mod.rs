@@ -154,6 +154,7 @@ fn with_mild_faults(mut programs: Programs, outline: &Outline) -> Programs {
     let storm = (LEAST_FAULT_PHASE + 2 * outline.duration).min(LONGEST_SPAN / 4);
     programs.servers.common.longest_delay = Some(LONGEST_DELAY);
     programs.servers.spares_places = true;
+    programs.servers.wishes.is_dense = true;
     let settings = Settings { faults, storm, ..Settings::default() };
     programs.settings(settings).longest_stall(LONGEST_STALL).learned_plan(false)
 }

@@ -11,9 +11,10 @@ use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::{Cluster, Event, Scenario, Watch, World};
 
 use super::{Directed, STEP_LIMIT, Test};
+use crate::must_end::IN_TIME;
 use crate::preparation::{Steps, elsewhere};
 use crate::program::Shared;
-use crate::{Executable, NoRequest, Program};
+use crate::{Executable, NoRequest, Program, Programs};
 
 /// A body that has used up its time hangs only after so many events. So an idle test may last for months.
 const EVENTS_OF_HANG: u64 = 100_000;
@@ -32,7 +33,7 @@ pub(super) struct Outline {
     pub(super) hosts: Vec<(String, Option<Executable>)>,
     /// The time at which it asks for faults, and their duration.
     pub(super) fault_phase: Option<(Duration, Duration)>,
-    /// The time at which it ends. Zero if it hangs.
+    /// The time of its last step. Zero if it hangs after many steps, which no seed should repeat.
     pub(super) duration: Duration,
     pub(super) events: u64,
     pub(super) has_threads: bool,
@@ -81,7 +82,7 @@ impl Outline {
                 Outline {
                     hosts: hosts.collect(),
                     fault_phase: notes.fault_phase,
-                    duration: notes.end.unwrap_or_else(|| notes.now * u32::from(!hangs(world))),
+                    duration: if is_busy_hang(world) { Duration::ZERO } else { notes.now },
                     events: world.events(),
                     has_threads: notes.has_threads,
                     panics: body.map(Program::tolerated_panics).unwrap_or_default(),
@@ -100,8 +101,9 @@ impl Outline {
     }
 }
 
-fn hangs(world: &World<'_, crate::Programs>) -> bool {
-    world.outcome().failure.is_some_and(|failure| failure.property == crate::must_end::IN_TIME)
+fn is_busy_hang(world: &World<'_, Programs>) -> bool {
+    let hangs = world.outcome().failure.is_some_and(|failure| failure.property == IN_TIME);
+    hangs && world.events() >= EVENTS_OF_HANG
 }
 
 fn processor_time() -> Duration {

@@ -10,7 +10,7 @@ use crate::decisions::Decisions;
 use crate::world::acts::{Act, Waiting};
 use crate::world::network::retransmission;
 use crate::world::queued::QueuedEvent;
-use crate::{Cluster, Event, Scenario};
+use crate::{Event, Scenario};
 
 impl<S: Scenario> Run<'_, '_, S> {
     /// Carries out the acts for which the latest step has asked.
@@ -73,14 +73,8 @@ impl<S: Scenario> Run<'_, '_, S> {
             }
             Act::PauseFaults(is_paused) => self.set_paused(is_paused),
             Act::End => {
-                let Cluster { now, queue, .. } = cluster;
-                let events = Vec::from_iter(std::iter::from_fn(|| queue.pop()));
-                queue.clear_at(*now);
-                for (time, event) in events {
-                    if matches!(event, QueuedEvent::Heal | QueuedEvent::End) {
-                        queue.push(time, event);
-                    }
-                }
+                cluster.queue.clear_at(cluster.now);
+                cluster.queue.push(cluster.now, QueuedEvent::End);
                 self.set_paused(true);
             }
         }

@@ -52,6 +52,8 @@ pub struct Strategy {
     pub learns: bool,
     /// Some seeds [try places](SeedKind::Places).
     pub tries_places: bool,
+    /// Buggify points are its main faults, and a run may have few calls. So each random seed has them.
+    pub is_dense: bool,
     /// The requests that searchers can choose, if faults can hit single steps of the scenario.
     pub workload: Option<Workload>,
     /// The test has aims of its own, which all seeds follow.

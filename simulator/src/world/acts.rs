@@ -27,7 +27,7 @@ pub enum Act {
     Heal(NodeId),
     /// If true, no deviation has an effect.
     PauseFaults(bool),
-    /// No node makes another step.
+    /// The run ends.
     End,
 }
 

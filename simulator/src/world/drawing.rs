@@ -146,6 +146,8 @@ impl<S: Scenario> World<'_, S> {
         }
         if !is_random(kind) {
             sites.draw_only(seed, focus);
+        } else if hooks.strategy().is_some_and(|it| it.is_dense) {
+            sites.draw_densely(seed);
         }
         if let Some((strategy, profile)) = learned {
             sites.limit(strategy.ceilings(seed, profile));
