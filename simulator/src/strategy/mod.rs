@@ -96,6 +96,7 @@ impl Hash for Strategy {
         let Strategy {
             learns,
             tries_places,
+            is_dense,
             workload,
             has_aims,
             limits,
@@ -116,7 +117,7 @@ impl Hash for Strategy {
         } = self;
         (learns, tries_places, workload, has_aims, limits, families, slack, age, extends)
             .hash(into);
-        (moves_requests, aims_requests, is_prompt, has_chosen_sharing).hash(into);
+        (moves_requests, aims_requests, is_prompt, has_chosen_sharing, is_dense).hash(into);
         (properties_of_recovery, damages, lists_defects, platform).hash(into);
     }
 }

@@ -2,6 +2,8 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![expect(clippy::disallowed_methods, reason = "nodes have the virtual clock")]
 
+mod guide;
+
 use std::io;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
@@ -54,7 +56,7 @@ async fn a_body_has_all_the_time_that_it_needs() -> Result<(), String> {
 #[ignore = "slow"]
 fn a_late_panic_a_hang_and_an_error_fail() {
     let test = "a_body_has_all_the_time_that_it_needs";
-    assert_finds(test, "late panic", &["after 30 days", "attribute.rs"]);
+    assert_finds(test, "late panic", &["after 30 days", "main.rs"]);
     assert_finds(test, "hang", &["programs end in time"]);
     assert_finds(test, "error", &["Error: \"no luck\""]);
 }
