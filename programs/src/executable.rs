@@ -13,7 +13,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::NodeLimits;
 use stormglass_kernel::internal::Owners;
-use stormglass_symbols::internal::{import, last_published};
+use stormglass_symbols::internal::{export, import, last_published};
 use tokio::runtime::Builder;
 
 use crate::installations::Installations;
@@ -184,7 +184,9 @@ impl Executable {
     ///
     /// Each node has its own statics. So `main` must not capture a reference into a changeable static, such as a
     /// `OnceLock`, behind a pointer such as an `Arc` or a `Vec`: a read is undefined behaviour. Capture a copy.
-    pub fn from_fn<T: Termination>(main: impl Fn() -> T + Send + Sync + 'static) -> Self {
+    pub fn from_fn<T: Termination>(mut main: impl Fn() -> T + Send + Sync + 'static) -> Self {
+        // The body of a test is a node itself.
+        export(&mut main);
         let main = Arc::new(main);
         Executable::of(Code::Function(Arc::new(move || exit(import(&main)().report()))))
     }

@@ -7,11 +7,11 @@ mod guide;
 use std::io;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 
 use stormglass::process::Host;
-use stormglass::{Executable, host, inject_faults};
+use stormglass::{Executable, Settings, host, inject_faults};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream, UdpSocket};
 use tokio::time::{sleep, timeout};
@@ -78,6 +78,9 @@ async fn a_runtime_can_have_workers() {
 #[should_panic(expected = "on purpose")]
 fn a_panic_can_be_expected() {
     assert!(!has_bug("other panic"), "by mistake");
+    if has_bug("panic of a host") {
+        host("other", async || assert!(!has_bug("panic of a host"), "a host, on purpose"));
+    }
     assert!(has_bug("no panic"), "this is on purpose");
 }
 
@@ -86,11 +89,20 @@ fn a_panic_can_be_expected() {
 fn only_the_expected_panic_passes() {
     assert_finds("a_panic_can_be_expected", "no panic", &["has not panicked"]);
     assert_finds("a_panic_can_be_expected", "other panic", &["by mistake"]);
+    assert_finds("a_panic_can_be_expected", "panic of a host", &["]: a host, on purpose"]);
 }
 
 #[stormglass::test(seeds = 0..4)]
 async fn a_panic_that_the_body_handles_is_part_of_the_test() {
     assert!(tokio::spawn(async { panic!("handled") }).await.unwrap_err().is_panic());
+    assert!(!has_bug("later failure"), "the real failure");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_handled_panic_hides_no_later_failure() {
+    let test = "a_panic_that_the_body_handles_is_part_of_the_test";
+    assert_finds(test, "later failure", &["]: the real failure"]);
 }
 
 #[stormglass::test]
@@ -302,21 +314,64 @@ async fn an_executable_can_be_a_host() -> io::Result<()> {
     Ok(())
 }
 
+/// Its seeds share their warm-up. `check` compares their runs with runs from the start.
+#[stormglass::test(seeds = 0..8)]
+#[ignore = "slow"]
+async fn an_executable_meets_the_faults_of_a_seed() -> io::Result<()> {
+    let redis = Executable::new("redis-server").args(["--protected-mode", "no"]).ready_at(6379);
+    let db = host("db", redis);
+    let ping = async || {
+        let mut stream = TcpStream::connect("db:6379").await?;
+        stream.write_all(b"PING\r\n").await?;
+        stream.read_u8().await
+    };
+    sleep(3 * SECOND).await;
+    let faults = inject_faults(2 * SECOND);
+    while !faults.is_over() {
+        let answer = timeout(SECOND / 2, ping()).await;
+        assert!(!has_bug("no retry") || matches!(answer, Ok(Ok(_))), "a ping has failed");
+        sleep(SECOND / 10).await;
+    }
+    db.ready().await;
+    assert_eq!(ping().await?, b'+');
+    Ok(())
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_failure_with_an_executable_is_shrunk() {
+    let test = "an_executable_meets_the_faults_of_a_seed";
+    assert_finds(test, "no retry", &["]: a ping has failed", "without it: passes"]);
+}
+
 #[stormglass::test(seeds = 0..2)]
 fn a_blocking_function_can_be_a_host() -> io::Result<()> {
-    let main = || {
+    static NAME: OnceLock<String> = OnceLock::new();
+    let name = NAME.get_or_init(|| " you".to_owned());
+    let main = move || {
         let listener = std::net::TcpListener::bind("0.0.0.0:80")?;
-        let greeting = std::env::args().nth(1).unwrap_or_default();
+        let greeting = std::env::args().nth(1).unwrap_or_default() + name;
         listener.incoming().try_for_each(|it| io::Write::write_all(&mut it?, greeting.as_bytes()))
     };
     host("greeter", Executable::from_fn(main).arg("hello"));
-    assert_eq!(io::read_to_string(std::net::TcpStream::connect("greeter:80")?)?, "hello");
+    assert_eq!(io::read_to_string(std::net::TcpStream::connect("greeter:80")?)?, "hello you");
     Ok(())
 }
 
 #[stormglass::test(seeds = 0..2, with = |it| it.start_date(std::time::UNIX_EPOCH + 1_000 * SECOND))]
 fn the_scenario_can_be_changed() {
     assert_eq!(std::time::UNIX_EPOCH.elapsed().unwrap().as_secs(), 1_000);
+}
+
+#[stormglass::test(seeds = 0..16, with = |it| it.settings(Settings { latency: SECOND / 10, ..Settings::default() }))]
+async fn other_settings_bring_no_other_faults() -> io::Result<()> {
+    host("server", count);
+    for expected in 1..20 {
+        let began = Instant::now();
+        assert_eq!(ask("server").await?, expected);
+        assert!(began.elapsed() >= SECOND / 5);
+    }
+    Ok(())
 }
 
 #[test]

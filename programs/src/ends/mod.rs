@@ -57,7 +57,7 @@ pub(crate) struct Ends {
     /// The last panic, if it was tolerated.
     tolerated: Option<Panic>,
     /// The places of all tolerated panics.
-    pub(crate) tolerated_places: BTreeSet<String>,
+    tolerated_places: BTreeSet<String>,
     /// The reason for which a panic of this step was tolerated.
     reason_of_step: Option<&'static str>,
     /// The kernel's report on the end of the first process.

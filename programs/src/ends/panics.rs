@@ -1,5 +1,7 @@
 //! The verdicts on panics of functions, and on deadlocks.
 
+use std::collections::BTreeSet;
+
 use stormglass_kernel::Kernel;
 use stormglass_symbols::Panic;
 
@@ -40,6 +42,15 @@ impl Ends {
         self.tolerated_places.insert(panic.place.clone());
         self.count(panic.place.clone(), reason, gist(&panic.message));
         true
+    }
+
+    /// The places of the tolerated panics. If the node has failed, the last of them may be the reason.
+    pub(crate) fn survived_panics(&self) -> BTreeSet<String> {
+        let mut places = self.tolerated_places.clone();
+        if let Some(last) = self.tolerated.as_ref().filter(|_| self.has_failed) {
+            places.remove(&last.place);
+        }
+        places
     }
 
     /// Judges a panic that has ended the program. `printed` is its last output.

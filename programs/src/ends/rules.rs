@@ -21,12 +21,14 @@ pub struct Rules {
     pub table: Option<String>,
     /// They are those of `#[stormglass::test]`.
     pub is_of_attribute: bool,
-    /// A node that must end may have any panic that it survives.
-    pub allows_panics_of_jobs: bool,
     /// Parts of the messages of allowed panics.
     pub messages: Vec<String>,
     /// Parts of their places.
     pub places: Vec<String>,
+    /// Further messages, only for a node that must end.
+    pub messages_of_jobs: Vec<String>,
+    /// Further places, only for such a node.
+    pub places_of_jobs: Vec<String>,
     /// Programs, each with a signal that may kill it.
     pub signals: Vec<(String, i32)>,
     /// Texts that no process may print.
@@ -66,9 +68,12 @@ impl Rules {
     }
 
     pub(super) fn allows(&self, panic: &Panic) -> bool {
-        self.must_end && self.allows_panics_of_jobs
-            || self.messages.iter().any(|part| panic.message.contains(part))
-            || self.places.iter().any(|part| has_whole_parts(&panic.place, part))
+        let is_among = |messages: &[String], places: &[String]| {
+            messages.iter().any(|part| panic.message.contains(part))
+                || places.iter().any(|part| has_whole_parts(&panic.place, part))
+        };
+        is_among(&self.messages, &self.places)
+            || self.must_end && is_among(&self.messages_of_jobs, &self.places_of_jobs)
     }
 
     pub(super) fn allows_signal(&self, program: &str, signal: i32) -> bool {

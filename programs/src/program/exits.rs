@@ -18,7 +18,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// The places of the panics after which it has gone on.
     pub(crate) fn tolerated_panics(&self) -> BTreeSet<String> {
-        self.ends.borrow().tolerated_places.clone()
+        self.ends.borrow().survived_panics()
     }
 
     /// True if its function has had a second thread.

@@ -29,10 +29,10 @@ pub(super) struct Cast {
 }
 
 impl Cast {
-    pub(super) fn new(outline: &Outline, spares: u32) -> Cast {
+    pub(super) fn new(outline: &Outline) -> Cast {
         let names = outline.hosts.iter().map(|(name, _)| name.clone());
         let known = names.zip((1..).map(NodeId)).collect();
-        Cast { known, spares, has_fault_phase: outline.fault_phase.is_some() }
+        Cast { known, spares: outline.spares(), has_fault_phase: outline.fault_phase.is_some() }
     }
 }
 
@@ -49,6 +49,10 @@ pub(super) struct Notes {
     /// The hosts that the body has named, each with its function if it has one.
     pub(super) mains: BTreeMap<NodeId, Option<Main>>,
     pub(super) ready: BTreeSet<NodeId>,
+    /// The hosts whose process the test has killed, and not started again.
+    pub(super) killed: BTreeSet<NodeId>,
+    /// The body has asked for faults that the scenario has not planned.
+    pub(super) lacks_faults: bool,
     /// The hosts that have taken a spare node.
     pub(super) added: Vec<(String, NodeId)>,
     /// The host for which the scenario has no node, with its description if it has one.
@@ -95,7 +99,7 @@ impl Board {
         self.with(|notes| {
             let is_late = |(asked, _): (Duration, _)| asked >= notes.heals;
             let ends_early = notes.end.is_some_and(|end| end <= begin);
-            notes.fault_phase.is_some_and(|phase| is_late(phase) || ends_early)
+            notes.lacks_faults || notes.fault_phase.is_some_and(|it| is_late(it) || ends_early)
         })
     }
 

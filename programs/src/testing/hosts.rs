@@ -188,9 +188,11 @@ impl Host {
     ///
     /// # Panics
     ///
-    /// If it is the host of the test.
+    /// If it is the host of the test, or is down by [`crash`](Host::crash).
     #[track_caller]
     pub fn lose_power(&self) {
+        let is_killed = Board::of_caller("a host").with(|notes| notes.killed.contains(&self.node));
+        assert!(!is_killed, "only a running host can lose its power: remove the `crash` before it");
         self.strike("lose_power", Act::Crash { node: self.node, loses_power: true });
     }
 
@@ -235,6 +237,10 @@ impl Host {
     fn strike(&self, method: &str, act: Act) {
         assert!(self.node.0 != 0, "the test's own host cannot crash: move that code to a `host`");
         eprintln!("{self}.{method}()");
+        Board::of_caller("a host").with(|notes| match act {
+            Act::Crash { loses_power: false, .. } => notes.killed.insert(self.node),
+            _ => notes.killed.remove(&self.node),
+        });
         self.act(act);
     }
 
@@ -281,19 +287,25 @@ fn end_step() {
 ///
 /// # Panics
 ///
-/// If the caller is no test with `#[stormglass::test]`, if it has called this before, or if the time is not between a
+/// If the caller is not the body of a test with `#[stormglass::test]`, if it has called this before, or if the time is not between a
 /// millisecond and three months.
 #[track_caller]
 pub fn inject_faults(time: Duration) -> FaultPhase {
     let times = Duration::from_millis(1)..=LONGEST_SPAN / 4;
     assert!(times.contains(&time), "faults last from a millisecond to three months, not {time:?}");
+    let Some(cast) = last_published::<Arc<Cast>>() else {
+        panic!(
+            "`inject_faults` works only within the body of a test that has `#[stormglass::test]`"
+        )
+    };
+    let is_planned = cast.has_fault_phase;
     let (now, earlier) = Board::of_caller("`inject_faults`").with(|notes| {
+        notes.lacks_faults = !is_planned;
         notes.acts.push_back(Act::PauseFaults(false));
         (notes.now, notes.fault_phase.replace((notes.now, time)))
     });
     assert!(earlier.is_none(), "a test has one fault phase: call `inject_faults` once, for longer");
     end_step();
-    let is_planned = last_published::<Arc<Cast>>().is_some_and(|cast| cast.has_fault_phase);
     FaultPhase { own_end: (!is_planned).then_some(now + time) }
 }
 

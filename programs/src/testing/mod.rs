@@ -78,13 +78,13 @@ impl Test {
 
     /// Its scenario without any run. It has no hosts, so only its name is of use.
     pub fn draft(self) -> Programs {
-        (self.with)(self.cluster(&Outline::default(), 0))
+        (self.with)(self.cluster(&Outline::default()))
     }
 
     /// Its scenario, after some runs without faults. If it `limits_seeds`, an expensive test gets fewer.
     pub fn scenario(self, limits_seeds: bool) -> Programs {
         let outline = Outline::of(self);
-        let mut programs = self.cluster(&outline, 0).loopback(true);
+        let mut programs = self.cluster(&outline).loopback(true);
         programs = match outline.fault_phase {
             Some(phase) => with_all_faults(programs, phase),
             None => with_mild_faults(programs, &outline),
@@ -97,16 +97,34 @@ impl Test {
         settings.max_events = settings.max_events.max(4 * outline.events);
         let common = &mut programs.servers.common;
         common.divides_small_writes = true;
-        common.rules.places.extend(outline.panics.iter().cloned());
+        common.rules.places_of_jobs.extend(outline.panics.iter().cloned());
         let affordable_seeds = limits_seeds.then(|| outline.affordable_seeds());
         programs.servers.directed = Some(Directed { least_events: 0, affordable_seeds });
         let time_to_end = (USUAL_TIME_TO_END + 2 * outline.duration).min(LONGEST_SPAN / 2);
-        (self.with)(programs.must_end_within(BODY, time_to_end))
+        self.changed_by_user(programs.must_end_within(BODY, time_to_end))
     }
 
-    /// The nodes of the body and of its hosts. Further hosts can take one of the `spares`.
-    fn cluster(self, outline: &Outline, spares: u32) -> Programs {
-        let cast = Arc::new(Cast::new(outline, spares));
+    /// Applies its `with`. New settings keep our values in the fields that the user has left at their defaults.
+    fn changed_by_user(self, programs: Programs) -> Programs {
+        let (own, usual) = (programs.setup.settings.clone(), Settings::default());
+        let programs = (self.with)(programs);
+        let mut settings = programs.setup.settings.clone();
+        if settings.faults == usual.faults {
+            settings.faults = own.faults;
+        }
+        if settings.storm == usual.storm {
+            settings.storm = own.storm;
+        }
+        if settings.max_events == usual.max_events {
+            settings.max_events = own.max_events;
+        }
+        programs.settings(settings)
+    }
+
+    /// The nodes of the body and of its hosts. An outline that is partial has spare nodes for further hosts.
+    fn cluster(self, outline: &Outline) -> Programs {
+        let spares = outline.spares();
+        let cast = Arc::new(Cast::new(outline));
         let main = Code::Function(Arc::new(move || self.run_body(cast.clone())));
         let body = directed(Executable::of(main));
         let mut programs = Programs::executables(self.name, 1, move |_| body.clone()).named(BODY);
@@ -121,7 +139,7 @@ impl Test {
         programs.servers.directed = Some(Directed { least_events: 0, affordable_seeds: None });
         let rules = &mut programs.servers.common.rules;
         rules.is_of_attribute = true;
-        rules.messages.extend(self.expected_panic.map(str::to_owned));
+        rules.messages_of_jobs.extend(self.expected_panic.map(str::to_owned));
         programs.must_end(BODY)
     }
 }

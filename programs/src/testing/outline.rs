@@ -10,7 +10,7 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::{Cluster, Event, Scenario, Watch, World};
 
-use super::{Directed, STEP_LIMIT, Test};
+use super::{Directed, Test};
 use crate::must_end::IN_TIME;
 use crate::preparation::{Steps, elsewhere};
 use crate::program::Shared;
@@ -58,11 +58,15 @@ impl Outline {
         outline
     }
 
+    /// Number of the nodes that a run needs beside those of its hosts.
+    pub(super) fn spares(&self) -> u32 {
+        if self.is_partial { SPARES_PER_HOST * self.hosts.len() as u32 } else { 0 }
+    }
+
     /// The result of a run with these hosts.
     fn next(&self, test: Test) -> Option<Outline> {
-        let spares = SPARES_PER_HOST * self.hosts.len() as u32;
-        let mut programs = test.cluster(self, spares).switch(GIVE_WAY_IN_CODE.off());
-        programs.servers.common.rules.allows_panics_of_jobs = true;
+        let mut programs = test.cluster(self).switch(GIVE_WAY_IN_CODE.off());
+        programs.servers.common.rules.messages_of_jobs.push(String::new());
         programs.servers.directed =
             Some(Directed { least_events: EVENTS_OF_HANG, affordable_seeds: None });
         let programs = (test.with)(programs).learned_plan(false);
@@ -70,12 +74,17 @@ impl Outline {
         let run = |steps: &mut Steps<'_>| {
             // Never dropped, since programs may run long destructors.
             let world = Box::leak(Box::new(World::new(&programs)));
-            let began = processor_time();
-            world.execute(&Baseline::spec(), Some(&mut Limited { steps, renewed: None }));
-            let cost = processor_time() - began;
+            // Executables work in other processes.
+            let clock = if programs.has_executables() {
+                ClockId::Monotonic
+            } else {
+                ClockId::ProcessCPUTime
+            };
+            let (began, limit) = (read(clock), programs.step_limit());
+            world.execute(&Baseline::spec(), Some(&mut Limited { steps, limit, renewed: None }));
+            let cost = read(clock) - began;
             stormglass_host::end_all();
-            let has_passed = world.outcome().failure.is_none();
-            let body = world.get(NodeId(0)).filter(|_| has_passed);
+            let body = world.get(NodeId(0));
             Ok(world.common::<Shared>().board.with(|notes| {
                 let added = notes.added.iter().map(|(name, _)| (name.clone(), None));
                 let hosts = self.hosts.iter().cloned().chain(added).chain(notes.missing.clone());
@@ -106,13 +115,14 @@ fn is_busy_hang(world: &World<'_, Programs>) -> bool {
     hangs && world.events() >= EVENTS_OF_HANG
 }
 
-fn processor_time() -> Duration {
-    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+fn read(clock: ClockId) -> Duration {
+    clock_gettime(clock).try_into().unwrap_or_default()
 }
 
 /// Ends the process if a step never returns.
 struct Limited<'l, 's> {
     steps: &'l mut Steps<'s>,
+    limit: Duration,
     /// The processor time at which the limit was set.
     renewed: Option<Duration>,
 }
@@ -124,9 +134,9 @@ impl Watch<Program<NoRequest, ()>> for Limited<'_, '_> {
         event: Event<'_, Program<NoRequest, ()>>,
     ) {
         let Event::Input { node, .. } = event else { return };
-        let now = processor_time();
+        let now = read(ClockId::ProcessCPUTime);
         if self.renewed.is_none_or(|renewed| now - renewed > Duration::from_secs(1)) {
-            self.steps.begin(node.to_string(), STEP_LIMIT / 2);
+            self.steps.begin(node.to_string(), self.limit);
             self.renewed = Some(now);
         }
     }

@@ -181,6 +181,9 @@ impl<S: Scenario> World<'_, S> {
                 Question::Record(..) | Question::Torn => {}
             }
         }
+        if let Some(sites) = asked.sites() {
+            sites.pause(self.cluster.paced.is_paused);
+        }
         for (position, deviation) in self.cluster.plan.iter().enumerate() {
             if matches!(deviation, Deviation::Knob(knob) if knob.changes_only_end()) {
                 self.applied[position] = true;

@@ -60,6 +60,8 @@ impl<S: Scenario> Run<'_, '_, S> {
             }
             Act::Crash { node, loses_power } => {
                 cluster.acted.started.remove(&node);
+                // Only a running computer retransmits.
+                cluster.acted.waiting.retain(|it| !loses_power || it.link.0 != node);
                 self.crash_by_act(node, if loses_power { u32::MAX } else { 0 });
             }
             Act::Cut(from, to) => _ = cluster.acted.cut.insert((from, to)),

@@ -6,6 +6,7 @@ use std::hash::{Hash, Hasher};
 use stormglass_machine::{Effect, Env, Machine, NodeId};
 
 use super::{Run, SYSTEM_SENDS};
+use crate::world::acts::Waiting;
 use crate::world::disk::{Kind, RecordOutcome};
 use crate::world::network::retransmission;
 use crate::world::node::Unheard;
@@ -112,6 +113,11 @@ impl<S: Scenario> Run<'_, '_, S> {
     pub(super) fn power_returns(&mut self, node: NodeId) {
         let unheard = self.world.cluster.nodes[node.index()].unheard.take();
         for Unheard { from, message, arrived } in unheard.into_iter().flatten() {
+            if self.is_cut_by_act(from, node) {
+                let waiting = Waiting { link: (from, node), message, due: arrived };
+                self.world.cluster.acted.waiting.push(waiting);
+                continue;
+            }
             let arrives = retransmission(arrived, self.cluster.now);
             if let Some(arrives) = self.arrival(from, node, &message, arrives) {
                 let arrival = QueuedEvent::Message { from, to: node, message };
