@@ -27,7 +27,7 @@ fn run(test: &str, variables: &[(&str, &str)]) -> (bool, String) {
     let out = tempfile::tempdir().unwrap();
     let mut command = std::process::Command::new(std::env::current_exe().unwrap());
     command.args([test, "--exact", "--include-ignored", "--nocapture"]);
-    command.env("STORMGLASS_OUT", out.path()).env("STORMGLASS_SHRINK_FOR", "10s");
+    command.env("STORMGLASS_OUT", out.path()).env("STORMGLASS_SHRINK_FOR", "10min");
     let output = command.envs(variables.iter().copied()).output().unwrap();
     let text = String::from_utf8_lossy(&[output.stdout, output.stderr].concat()).into_owned();
     assert!(text.contains("running 1 test"), "{text}");
