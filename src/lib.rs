@@ -69,6 +69,7 @@
 //! | `cli` (default) | the modules `cli` and `incident`: the command for your scenarios; tests do without it |
 //! | `test` | `process`, and `#[stormglass::test]` with `host` and `inject_faults` |
 //! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes |
+//! | `s3` | `Executable::s3`: a simulated S3 as a node; it implies `process` |
 //! | `proptest` | `checkers::strategy`: requests from the strategies of proptest |
 //! | `upgrades` | the module `upgrades`: clusters of several releases |
 //! | `nats` | campaigns over NATS |

@@ -182,6 +182,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-history",
             "stormglass-host",
             "stormglass-http",
+            "stormglass-outside",
         ],
     ),
     (

@@ -108,7 +108,7 @@ pub(crate) enum Code {
     Function(Arc<dyn Fn() + Send + Sync>),
     /// The node has no process.
     None,
-    /// The node has no process, and stands for the outside world.
+    /// The node has no process, and stands for the outside world or for one provider.
     Outside(Arc<dyn crate::outside::ServicePlan>),
 }
 

@@ -23,6 +23,10 @@ where
         let limits = self.strategy().map(|strategy| &strategy.limits);
         for (group, node) in nodes_of(&self.servers.groups) {
             let program = cluster.get(node.id).inspect(|it| it.count_missed_libraries(counters));
+            let service = program.and_then(|program| program.duty.as_ref()?.service());
+            for text in service.iter().flat_map(|service| service.unsimulated()) {
+                counters.raise(GapKind::Unsimulated.of(&text, ""));
+            }
             let server = program.filter(|program| program.duty.is_none());
             let Some(running) = server.and_then(|program| program.running.as_ref()) else {
                 continue;

@@ -7,7 +7,6 @@ use std::time::Duration;
 use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
 
-use crate::executable::Code;
 use crate::node::Tunables;
 use crate::preparation::Unprepared;
 use crate::temporary::Temporary;
@@ -88,7 +87,7 @@ impl Names {
             .extend((node.count > 1 && node.is_named()).then(|| (node.group.to_owned(), node.id)));
         zone.services
             .extend(programs[0].services.iter().map(|(name, port)| (name.clone(), node.id, *port)));
-        if matches!(programs[0].code, Code::Outside(_)) {
+        if programs[0].has_all_other_names() {
             zone.outside = Some(node.id);
         }
         self.moving.extend(programs[0].changes_address.then_some(node.id));

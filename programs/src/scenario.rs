@@ -297,6 +297,7 @@ where
             program.startup().release(is_warm, |other| cluster.get(other).map(Program::startup));
             if let Some(duty) = &program.duty {
                 duty.show(cluster.history(), cluster, matches!(input, Input::Request { .. }));
+                duty.service().inspect(|it| it.set_healed(cluster.time_in_recovery().is_some()));
             }
         }
         if self.servers.directed.is_some() {

@@ -13,7 +13,9 @@ use stormglass_simulator::internal::strategy::{
 use stormglass_simulator::internal::{AnyHooks as _, Names};
 use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
 
+use crate::groups::nodes_of;
 use crate::last::{CHANGES, EFFECTS};
+use crate::outside::spare_service;
 use crate::preemption::{place_of, priorities};
 use crate::{Program, Programs, must_end};
 
@@ -101,6 +103,12 @@ where
             limits.nodes.resize(count as usize, NodeFaults::OF_TEST);
         }
         self.spare_ending_nodes(&mut limits);
+        let knobs = self.usual_knobs();
+        for (group, node) in nodes_of(&self.servers.groups) {
+            if group.program(node, 0, &knobs).is_provider() {
+                spare_service(&mut limits, node.id, count);
+            }
+        }
         limits.longest_stall = self.servers.common.longest_stall;
         limits.longest_delay = self.servers.common.longest_delay;
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));

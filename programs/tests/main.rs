@@ -21,6 +21,7 @@ mod learning;
 mod limits;
 mod lockstep;
 mod loopback;
+mod multicast;
 mod must_end;
 mod needs;
 mod panics;
@@ -30,6 +31,8 @@ mod ports;
 mod processes;
 mod programs;
 mod races;
+#[cfg(feature = "providers")]
+mod s3;
 mod snapshots;
 mod summaries;
 mod support;

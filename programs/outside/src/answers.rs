@@ -11,6 +11,9 @@ use crate::session::{MAIL_PORTS, SECURE_MAIL_PORTS};
 /// The usual ports of HTTP. Each takes it with and without TLS.
 const WEB_PORTS: [u16; 12] = [80, 443, 3000, 4000, 4318, 5000, 8000, 8080, 8443, 8888, 9000, 9443];
 
+/// The ports of a provider that serves only S3: those of HTTP and of MinIO.
+const S3_PORTS: [u16; 2] = [80, 9000];
+
 /// Stands for a fresh id in an answer.
 const ID: &str = "{id}";
 
@@ -22,6 +25,7 @@ pub struct Config {
     accepted: Vec<Target>,
     /// The parts of paths that no pattern shows.
     tokens: BTreeSet<String>,
+    is_only_s3: bool,
 }
 
 /// A set of calls: those of a host, of one method or all, and of one path or all.
@@ -42,6 +46,16 @@ pub struct Answer {
 }
 
 impl Config {
+    /// A provider that takes each request for one to S3, whatever its host and its signature.
+    pub fn only_s3() -> Config {
+        Config { is_only_s3: true, ..Config::default() }
+    }
+
+    /// True for [that provider](Config::only_s3).
+    pub fn is_only_s3(&self) -> bool {
+        self.is_only_s3
+    }
+
     /// Adds an answer, in which `{id}` stands for a fresh id. The first that fits a call counts.
     pub fn answer(&mut self, target: Target, answer: Answer) {
         self.answers.push((target, answer));
@@ -64,6 +78,9 @@ impl Config {
 
     /// The usual ports, and those that its answers name.
     pub fn ports(&self) -> BTreeSet<u16> {
+        if self.is_only_s3 {
+            return S3_PORTS.into();
+        }
         let targets = self.answers.iter().map(|it| &it.0).chain(&self.accepted);
         let named = targets.map(|it| it.port).chain(self.recorded.iter().map(|it| it.port));
         named.flatten().chain(WEB_PORTS).chain(MAIL_PORTS).chain(SECURE_MAIL_PORTS).collect()

@@ -52,6 +52,8 @@ pub(crate) struct Request {
     pub(crate) target: String,
     /// The path without its ids and tokens.
     pub(crate) route: String,
+    /// It has reached a provider that serves only S3.
+    pub(crate) is_for_s3: bool,
     /// The names are in lower case.
     pub(crate) headers: Vec<(String, String)>,
     pub(crate) body: Vec<u8>,

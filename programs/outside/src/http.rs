@@ -70,6 +70,7 @@ impl Http {
             method,
             host: String::new(),
             route: String::new(),
+            is_for_s3: false,
             target,
             headers,
             body: Vec::new(),

@@ -106,6 +106,7 @@ impl Providers {
         let mut call = session.next_call()?;
         if let Call::Http(request) = &mut call {
             request.route = self.config.route(request.path());
+            request.is_for_s3 = self.config.is_only_s3();
         }
         let pattern = call.pattern();
         let fault = fault(&pattern);

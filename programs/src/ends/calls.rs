@@ -4,6 +4,7 @@ use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::CaughtPanic;
 
 use super::Ends;
+use crate::outside::Service;
 
 fn describe((name, error): &(String, Errno)) -> String {
     format!("{name}: {error:?}")
@@ -21,6 +22,16 @@ impl Ends {
     #[cold]
     pub(crate) fn count_missing(&mut self, feature: &(String, Errno)) {
         self.add(CaughtPanic::MissingFeature(describe(feature)));
+    }
+
+    /// Ends the run if a service has refused a call as not simulated, unless the test allows that. True if it continues.
+    pub(crate) fn tolerate_refusals(&mut self, service: &dyn Service) -> bool {
+        if self.rules.allows_unsimulated_calls {
+            return true;
+        }
+        let Some(message) = service.unsimulated().into_iter().next() else { return true };
+        self.refuse("outside call".to_owned(), message);
+        false
     }
 
     /// Ends the run at a call that is not simulated.

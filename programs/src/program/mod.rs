@@ -405,6 +405,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         if let (Some(duty), Some(running)) = (&mut self.duty, &mut self.running) {
             duty.advance(running.kernel(), &mut self.desk.answers.borrow_mut());
             duty.serve(running.kernel(), &mut |point| self.places.decide(point, None, env));
+            if duty.service().is_some_and(|it| !self.ends.borrow_mut().tolerate_refusals(it)) {
+                return false;
+            }
         }
         if matches!(self.running, Some(Running::Waiting(..)))
             && let Err(message) = self.load(now)

@@ -76,19 +76,18 @@ calls! {
     // Sockets.
     socket(Int, Hex, Int) => sockets::socket;
     socketpair(Int, Hex, Int, Hex) => sockets::socketpair;
-    bind(Int, Address, Int) => sockets::bind, refuses("a broadcast address");
+    bind(Int, Address, Int) => sockets::bind;
     listen(Int, Int) => sockets::listen;
     accept(Int, Hex, Hex) => sockets::accept;
     accept4(Int, Hex, Hex, Hex) => sockets::accept4;
-    connect(Int, Address, Int) => sockets::connect,
-        refuses("a broadcast address with `SO_BROADCAST`");
+    connect(Int, Address, Int) => sockets::connect;
     getsockname(Int, Hex, Hex) => sockets::getsockname;
     getpeername(Int, Hex, Hex) => sockets::getpeername;
     shutdown(Int, Int) => sockets::shutdown;
     getsockopt(Int, Int, Int, Hex, Hex) => sockets::options::getsockopt;
     setsockopt(Int, Int, Int, Hex, Hex) => sockets::options::setsockopt, refuses("`UDP_CORK`");
     sendto(Int, Data, Long, Hex, Address, Int) => sockets::messages::sendto, sigpipe(ByFlags(3)),
-        refuses("`MSG_OOB` of Unix streams; `MSG_MORE` of UDP; a broadcast address with `SO_BROADCAST`");
+        refuses("`MSG_OOB` of Unix streams; `MSG_MORE` of UDP");
     sendmsg(Int, Hex, Hex) => sockets::messages::sendmsg, sigpipe(ByFlags(2)),
         refuses("as `sendto`; `SCM_RIGHTS` to another node");
     sendmmsg(Int, Hex, Int, Hex) => sockets::messages::sendmmsg, sigpipe(ByFlags(3)),

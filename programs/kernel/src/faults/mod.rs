@@ -105,7 +105,7 @@ row::families! {
     Error DEADLOCK_VICTIM: FaultFamily = FaultFamily::new("the transaction is the victim of a deadlock", []).at_most_one_in(8),
         port(), spares_clients();
 
-    // The providers of a manifest's outside world.
+    // The providers of the outside world, such as S3.
 
     /// An outside provider refuses a call with status 429, or a mail with 450, before any effect.
     Error RATE_LIMIT: FaultFamily = FaultFamily::new("the provider refuses it with 429", []).at_most_one_in(4);

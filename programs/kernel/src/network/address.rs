@@ -53,12 +53,38 @@ pub(crate) fn is_broadcast(address: IpAddr) -> bool {
     matches!(address, IpAddr::V4(ip) if matches!(ip.octets(), [255 | 10 | 127, 255, 255, 255]))
 }
 
+/// True for an address of multicast or broadcast.
+pub(crate) fn is_group(address: IpAddr) -> bool {
+    address.is_multicast() || is_broadcast(address)
+}
+
+// The indices of the two interfaces of a node.
+pub(crate) const LOOPBACK_INDEX: i32 = 1;
+pub(crate) const ETHERNET_INDEX: i32 = 2;
+
+pub(crate) fn is_interface(index: i32) -> bool {
+    [LOOPBACK_INDEX, ETHERNET_INDEX].contains(&index)
+}
+
+/// The index of the interface that has an address.
+pub(crate) fn index_of(ip: IpAddr) -> i32 {
+    if ip.is_loopback() { LOOPBACK_INDEX } else { ETHERNET_INDEX }
+}
+
 pub(crate) fn loopback(is_v6: bool) -> IpAddr {
     if is_v6 { Ipv6Addr::LOCALHOST.into() } else { Ipv4Addr::LOCALHOST.into() }
 }
 
 pub(crate) fn wildcard(is_v6: bool) -> IpAddr {
     if is_v6 { Ipv6Addr::UNSPECIFIED.into() } else { Ipv4Addr::UNSPECIFIED.into() }
+}
+
+/// An address as IPv6 sockets show it.
+pub(crate) fn mapped(ip: IpAddr) -> Ipv6Addr {
+    match ip {
+        IpAddr::V4(ip) => ip.to_ipv6_mapped(),
+        IpAddr::V6(ip) => ip,
+    }
 }
 
 /// The two ends of a connection or a datagram. An IPv4 address is never in its IPv6 form.

@@ -5,9 +5,10 @@ use std::net::{IpAddr, SocketAddr};
 
 use stormglass_machine::Time;
 
-use super::address::{Route, wildcard};
+use super::address::{ETHERNET_INDEX, Route, index_of, is_broadcast, is_group, wildcard};
 use super::kinds::names_of;
-use super::options::{CLASS, HOP_LIMIT, OVERHEAD, RECEIVE_BUFFER};
+use super::multicast::Membership;
+use super::options::{BROADCAST, CLASS, HOP_LIMIT, MULTICAST_HOP_LIMIT, OVERHEAD, RECEIVE_BUFFER};
 use super::ports::FIRST_FREE;
 use super::wire::{Content, Datagram};
 use crate::descriptors::epoll::Readiness;
@@ -19,6 +20,7 @@ const LONGEST: [usize; 2] = [65_507, 65_527];
 
 /// The default hop limit. The network has no routers, so a datagram arrives with the limit of its sender.
 const HOPS: u8 = 64;
+const MULTICAST_HOPS: u8 = 1;
 
 /// A UDP socket.
 #[derive(Default)]
@@ -32,6 +34,9 @@ pub(crate) struct Datagrams {
     pub(crate) has_queued_error: bool,
     /// The program has shut down reading, and writing.
     pub(super) is_shut: [bool; 2],
+    pub(super) memberships: Vec<Membership>,
+    /// The index of the interface that `IP_MULTICAST_IF` has chosen, or 0.
+    pub(crate) multicast_interface: i32,
     waiting: VecDeque<(Envelope, Vec<u8>)>,
     /// The part of the receive buffer that is in use.
     size: usize,
@@ -41,6 +46,8 @@ pub(crate) struct Datagrams {
 #[derive(Clone, Copy)]
 pub(crate) struct Envelope {
     pub(crate) route: Route,
+    /// The index of the interface.
+    pub(crate) interface: i32,
     /// The traffic class.
     pub(crate) class: u8,
     pub(crate) hops: u8,
@@ -53,6 +60,8 @@ pub(crate) struct Envelope {
 pub(crate) struct Sending {
     pub(crate) to: Option<SocketAddr>,
     pub(crate) source: Option<IpAddr>,
+    /// The index of the interface for a datagram to a group, or 0.
+    pub(crate) interface: i32,
     /// These two replace the options of the socket.
     pub(crate) class: Option<u8>,
     pub(crate) hops: Option<u8>,
@@ -105,6 +114,9 @@ impl Kernel {
 
     /// The route of a socket to an address. Binds the socket to its port if it has none.
     fn datagram_route(&mut self, id: ObjectId, to: SocketAddr) -> Result<Route> {
+        if is_broadcast(to.ip()) && !self.descriptors.get(id).is_on(BROADCAST) {
+            return Err(Errno::EACCES);
+        }
         let bound = self.datagrams(id).bound;
         let route = self.route_to(id, bound, to)?;
         let any = wildcard(self.descriptors.get(id).is_v6());
@@ -132,19 +144,22 @@ impl Kernel {
             Some(to) => self.datagram_route(id, to)?,
             None => connected.ok_or(Errno::EDESTADDRREQ)?,
         };
-        if !route.is_internal() && self.node_of(route.remote.ip()).is_none() {
+        let group = Some(route.remote.ip()).filter(|ip| is_group(*ip));
+        if group.is_none() && !route.is_internal() && self.node_of(route.remote.ip()).is_none() {
             return Err(Errno::ENETUNREACH);
         }
         if bytes.len() > LONGEST[usize::from(route.remote.is_ipv6())] {
             return Err(Errno::EMSGSIZE);
         }
         if let Some(source) = how.source.filter(|source| !source.is_unspecified()) {
-            let reaches = !source.is_loopback() || route.is_internal();
+            let reaches = !source.is_loopback() || route.is_internal() || group.is_some();
             if !self.is_own(source) || !reaches || source.is_ipv6() != route.local.is_ipv6() {
                 return Err(Errno::EINVAL);
             }
             route.local.set_ip(source);
         }
+        let interface =
+            group.map(|_| self.interface_for_group(id, route, how.interface)).transpose()?;
         let socket = self.datagrams(id);
         socket.error.take().or(socket.is_shut[1].then_some(Errno::EPIPE)).map_or(Ok(()), Err)?;
         // The port of a client differs from run to run, so an answer is named by that of the service.
@@ -153,17 +168,26 @@ impl Kernel {
         let names = names_of(if is_answer { from } else { to });
         let direction = if is_answer { &names.from } else { &names.to };
         let length = if how.segment == 0 { usize::MAX } else { how.segment };
-        let wants_refusal = connected == Some(route)
+        let hears_errors = connected == Some(route)
             || self.descriptors.get(id).queues_errors(route.remote.is_ipv6());
+        let wants_refusal = hears_errors && group.is_none();
         let (options, family) =
             (&self.descriptors.get(id).options, usize::from(route.remote.is_ipv6()));
         let byte = |name| options.get(&name).and_then(|value| u8::try_from(*value).ok());
         let class = how.class.or(byte(CLASS[family])).unwrap_or(0);
-        let hops = how.hops.or(byte(HOP_LIMIT[family]));
+        let hops = how.hops.or(match route.remote.ip().is_multicast() {
+            true => byte(MULTICAST_HOP_LIMIT[family]).or(Some(MULTICAST_HOPS)),
+            false => byte(HOP_LIMIT[family]),
+        });
         for part in bytes.chunks(length).chain(bytes.is_empty().then_some(bytes)) {
             let kind = self.classify(names, part).unwrap_or(direction.data);
-            let datagram = Datagram { bytes: part.to_vec(), class, hops, wants_refusal };
-            self.send(route, Content::Datagram(datagram), kind, names.plane);
+            let datagram = Datagram { bytes: part.to_vec(), class, hops, wants_refusal, group };
+            match interface {
+                Some(interface) => {
+                    self.send_to_group(id, (route, interface), &datagram, (kind, names.plane))
+                }
+                None => self.send(route, Content::Datagram(datagram), kind, names.plane),
+            }
         }
         Ok(bytes.len())
     }
@@ -176,8 +200,12 @@ impl Kernel {
         })
     }
 
-    /// Queues a datagram, or drops it if the receive buffer is full.
-    pub(super) fn receive_datagram(&mut self, route: Route, datagram: Datagram) {
+    /// Hands a datagram to its sockets.
+    pub(super) fn receive_datagram(&mut self, mut route: Route, datagram: Datagram) {
+        if let Some(group) = datagram.group {
+            route.local.set_ip(group);
+            return self.receive_for_group(route, ETHERNET_INDEX, &datagram);
+        }
         let Some(id) = self.datagrams_at(route) else {
             if route.local == super::dns::ADDRESS {
                 self.network.dns.queries.push_back((route, datagram.bytes));
@@ -187,8 +215,19 @@ impl Kernel {
             }
             return;
         };
+        self.queue_datagram(id, (route, index_of(route.local.ip())), datagram);
+    }
+
+    /// Queues a datagram that has arrived at an interface, or drops it if the receive buffer is full.
+    pub(super) fn queue_datagram(
+        &mut self,
+        id: ObjectId,
+        (route, interface): (Route, i32),
+        datagram: Datagram,
+    ) {
         let envelope = Envelope {
             route,
+            interface,
             class: datagram.class,
             hops: datagram.hops.unwrap_or(HOPS),
             arrived: self.wall,

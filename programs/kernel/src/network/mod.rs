@@ -14,6 +14,7 @@ pub(crate) mod listing;
 pub(crate) mod local;
 pub(crate) mod loopback;
 mod moves;
+pub(crate) mod multicast;
 pub(crate) mod options;
 mod outside;
 pub(crate) mod packet;

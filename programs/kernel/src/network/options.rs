@@ -6,7 +6,7 @@ pub(crate) type Name = (i32, i32);
 
 pub(crate) const RECEIVE_ERRORS: Name = (0, 11);
 pub(crate) const REUSE_ADDRESS: Name = (1, 2);
-pub(crate) const BROADCAST: Name = (1, 6);
+pub(super) const BROADCAST: Name = (1, 6);
 pub(crate) const SEND_BUFFER: Name = (1, 7);
 pub(crate) const RECEIVE_BUFFER: Name = (1, 8);
 pub(crate) const KEEP_ALIVE: Name = (1, 9);
@@ -28,6 +28,11 @@ pub(crate) const FREE_BIND: [Name; 2] = [(0, 15), (41, 78)];
 /// The traffic class and the hop limit, each for IPv4 and IPv6.
 pub(super) const CLASS: [Name; 2] = [(0, 1), (41, 67)];
 pub(super) const HOP_LIMIT: [Name; 2] = [(0, 2), (41, 16)];
+/// The options of multicast, each for IPv4 and IPv6. The interface is an address in IPv4, and an index in IPv6.
+pub(crate) const MULTICAST_INTERFACE: [Name; 2] = [(0, 32), (41, 17)];
+pub(super) const MULTICAST_HOP_LIMIT: [Name; 2] = [(0, 33), (41, 18)];
+pub(super) const MULTICAST_LOOP: [Name; 2] = [(0, 34), (41, 19)];
+pub(super) const MULTICAST_ALL: [Name; 2] = [(0, 49), (41, 29)];
 
 /// The [`FAMILY`] of IPv6.
 const V6: i32 = 10;

@@ -13,7 +13,7 @@ use crate::network::wire::{self, Content, Notice};
 /// A packet on the network between two nodes, whose addresses it lacks.
 ///
 /// A datagram from port 0 ends with further fields of the kernel. This is the form of the probes of TCP, and
-/// of the UDP datagrams that want a refusal, use IPv6 or have a traffic class or a hop limit.
+/// of the UDP datagrams that want a refusal, use IPv6, go to a group, or have a traffic class or a hop limit.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct Packet {
     /// Port of the sender.
@@ -142,7 +142,7 @@ impl Packet {
             Segment::Data { bytes, .. } => Some(bytes),
             Segment::Datagram(bytes) => match wire::head(self).2 {
                 None => Some(bytes),
-                Some(Content::Datagram(_)) => Some(&bytes[..bytes.len() - wire::TRAILER]),
+                Some(Content::Datagram(it)) => Some(&bytes[..bytes.len() - it.overhead()]),
                 Some(_) => None,
             },
             _ => None,

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use stormglass_machine::Rng;
 
-use super::address::{Route, is_broadcast, loopback};
+use super::address::{Route, is_broadcast, is_group, loopback};
 use super::options::{FREE_BIND, REUSE_ADDRESS, REUSE_PORT, V6_ONLY};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::{Errno, Kernel, Result};
@@ -67,9 +67,18 @@ pub(super) fn local_address(object: &Object) -> Option<SocketAddr> {
     match object {
         Object::Stream(stream) => stream.route.map(|route| route.local).or(stream.bound),
         Object::Listener(listener) => Some(listener.local),
-        Object::Datagrams(socket) => socket.route.map(|route| route.local).or(socket.bound),
+        Object::Datagrams(socket) => match socket.bound {
+            // It sends from the address of an interface, and still receives only for its group.
+            Some(bound) if is_group(bound.ip()) => Some(bound),
+            bound => socket.route.map(|route| route.local).or(bound),
+        },
         _ => None,
     }
+}
+
+/// True if a socket has this address, or a wildcard that includes it.
+pub(super) fn listens_at(open: &Open, address: SocketAddr) -> bool {
+    Claim::on(open, address.port()).is_some_and(|claim| claim.covers(address.ip()))
 }
 
 impl Kernel {
@@ -80,7 +89,8 @@ impl Kernel {
 
     pub(crate) fn bind_ip(&mut self, id: ObjectId, mut local: SocketAddr) -> Result<()> {
         let is_free = FREE_BIND.iter().any(|option| self.descriptors.get(id).is_on(*option));
-        if !local.ip().is_unspecified() && !self.is_own(local.ip()) && !is_free {
+        let ip = local.ip();
+        if !ip.is_unspecified() && !self.is_own(ip) && !is_group(ip) && !is_free {
             return Err(Errno::EADDRNOTAVAIL);
         }
         let open = self.descriptors.get(id);
@@ -88,6 +98,9 @@ impl Kernel {
             return Err(Errno::ENOTSOCK);
         }
         if local_address(&open.object).is_some() || local.is_ipv4() && open.is_on(V6_ONLY) {
+            return Err(Errno::EINVAL);
+        }
+        if ip.is_ipv6() && ip.is_multicast() && !matches!(open.object, Object::Datagrams(_)) {
             return Err(Errno::EINVAL);
         }
         if local.port() == 0 {
@@ -153,7 +166,7 @@ impl Kernel {
     }
 
     /// True for the addresses of this node.
-    pub(super) fn is_own(&self, ip: IpAddr) -> bool {
+    pub(crate) fn is_own(&self, ip: IpAddr) -> bool {
         ip.is_loopback() || self.holder_of(ip) == Some(self.node())
     }
 
@@ -169,8 +182,10 @@ impl Kernel {
             remote.set_ip(loopback(is_v6));
         }
         let is_udp = matches!(self.descriptors.get(id).object, Object::Datagrams(_));
+        let is_for_group = is_udp && is_group(remote.ip());
         let usual = match self.node_of(remote.ip()) {
             _ if !is_v6 && self.descriptors.get(id).is_on(V6_ONLY) => Err(Errno::ENETUNREACH),
+            _ if is_for_group => Ok(self.source_for_group(id, remote.ip())),
             _ if is_broadcast(remote.ip()) => Err(Errno::ENETUNREACH),
             _ if remote.ip().is_loopback() => Ok(loopback(is_v6)),
             Some(node)
@@ -187,7 +202,10 @@ impl Kernel {
         }?;
         let ip = match bound.map(|bound| bound.ip()).filter(|ip| !ip.is_unspecified()) {
             Some(ip) if ip.is_ipv6() != is_v6 => return Err(Errno::ENETUNREACH),
-            Some(ip) if ip.is_loopback() && !self.is_own(remote.ip()) => return Err(Errno::EINVAL),
+            Some(ip) if is_group(ip) => usual,
+            Some(ip) if ip.is_loopback() && !self.is_own(remote.ip()) && !is_for_group => {
+                return Err(Errno::EINVAL);
+            }
             Some(ip) => ip,
             None => usual,
         };

@@ -1,12 +1,18 @@
 //! Converts the messages between two kernels to packets, and back.
 //!
 //! A message that is no plain [`Segment`] travels as a datagram from port 0, with a trailer: its type, its family,
-//! its true port, a connection and a value. The network does not retransmit such a packet.
+//! its true port, a connection and a value. The network does not retransmit such a packet. The address of a group precedes
+//! the trailer.
 
+use std::net::{IpAddr, Ipv6Addr};
+
+use super::address::mapped;
 use super::packet::{Packet, Segment};
 
 /// Length of the trailer.
-pub(super) const TRAILER: usize = 12;
+const TRAILER: usize = 12;
+/// Length of the address of a group, which has the form of IPv6.
+const GROUP: usize = 16;
 
 /// A message between two kernels.
 pub(super) enum Content {
@@ -33,7 +39,7 @@ pub(super) enum Notice {
     Small(u32),
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct Datagram {
     pub(super) bytes: Vec<u8>,
     /// The traffic class, with the bits of ECN.
@@ -42,6 +48,15 @@ pub(super) struct Datagram {
     pub(super) hops: Option<u8>,
     /// The sender learns of a refusal, since it is connected or has `IP_RECVERR`.
     pub(super) wants_refusal: bool,
+    /// Its destination, if that is an address of multicast or broadcast.
+    pub(super) group: Option<IpAddr>,
+}
+
+impl Datagram {
+    /// Number of the bytes that follow its data in a packet with a trailer.
+    pub(super) fn overhead(&self) -> usize {
+        if self.group.is_some() { GROUP + TRAILER } else { TRAILER }
+    }
 }
 
 /// The number of a new connection. Its lowest bit is its family.
@@ -59,14 +74,19 @@ pub(super) fn pack(
 ) -> Packet {
     let (mut bytes, tag, connection, value) = match content {
         Content::Segment(segment) => return Packet { from, to, segment, kind, plane },
-        Content::Datagram(Datagram { bytes, class: 0, hops: None, wants_refusal: false })
-            if !is_v6 =>
-        {
+        Content::Datagram(Datagram {
+            bytes,
+            class: 0,
+            hops: None,
+            wants_refusal: false,
+            group: None,
+        }) if !is_v6 => {
             return Packet { from, to, segment: Segment::Datagram(bytes), kind, plane };
         }
-        Content::Datagram(Datagram { bytes, class, hops, wants_refusal }) => {
-            let value = u32::from_le_bytes([class, hops.is_some().into(), hops.unwrap_or(0), 0]);
-            (bytes, 0, u32::from(wants_refusal), value)
+        Content::Datagram(Datagram { mut bytes, class, hops, wants_refusal, group }) => {
+            bytes.extend(group.iter().flat_map(|group| mapped(*group).octets()));
+            let value = [class, hops.is_some().into(), hops.unwrap_or(0), group.is_some().into()];
+            (bytes, 0, u32::from(wants_refusal), u32::from_le_bytes(value))
         }
         Content::Unreachable => (Vec::new(), 1, 0, 0),
         Content::Notice(connection, Notice::Connect) => (Vec::new(), 2, connection, 0),
@@ -85,11 +105,11 @@ pub(super) fn pack(
 /// The sender's port, whether the family is IPv6, and the content of the trailer if there is one.
 #[inline(always)]
 pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
-    let trailer = match &packet.segment {
-        Segment::Datagram(bytes) if packet.from == 0 => bytes.last_chunk::<TRAILER>(),
+    let parts = match &packet.segment {
+        Segment::Datagram(bytes) if packet.from == 0 => bytes.split_last_chunk::<TRAILER>(),
         _ => None,
     };
-    let Some(&[tag, family, low, high, a, b, c, d, e, f, g, h]) = trailer else {
+    let Some((before, &[tag, family, low, high, a, b, c, d, e, f, g, h])) = parts else {
         let is_v6 = packet.segment.connection().is_some_and(|number| number & 1 == 1);
         return (packet.from, is_v6, None);
     };
@@ -100,6 +120,10 @@ pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
             class: e,
             hops: (f != 0).then_some(g),
             wants_refusal: a != 0,
+            group: before
+                .last_chunk::<GROUP>()
+                .filter(|_| h != 0)
+                .map(|octets| Ipv6Addr::from(*octets).to_canonical()),
         }),
         1 => Content::Unreachable,
         2 => Content::Notice(connection, Notice::Connect),
@@ -115,7 +139,7 @@ pub(super) fn head(packet: &Packet) -> (u16, bool, Option<Content>) {
 pub(super) fn unpack(packet: Packet) -> Content {
     match (head(&packet).2, packet.segment) {
         (Some(Content::Datagram(datagram)), Segment::Datagram(mut bytes)) => {
-            bytes.truncate(bytes.len() - TRAILER);
+            bytes.truncate(bytes.len() - datagram.overhead());
             Content::Datagram(Datagram { bytes, ..datagram })
         }
         (Some(content), _) => content,

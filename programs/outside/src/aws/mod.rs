@@ -10,6 +10,9 @@ use crate::call::Request;
 
 /// The service for which a request is signed, such as `s3`. That also finds other providers with the same interface.
 pub(crate) fn service(request: &Request) -> Option<&str> {
+    if request.is_for_s3 {
+        return Some("s3");
+    }
     let in_header =
         || request.header("authorization")?.split_once("/aws4_request")?.0.rsplit('/').next();
     let in_query = || request.target.split_once("%2Faws4_request")?.0.rsplit("%2F").next();

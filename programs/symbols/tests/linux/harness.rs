@@ -104,7 +104,7 @@ pub(crate) fn compare(seeds: Range<u64>, sequence: fn(&Seen, &str, &mut Rng)) {
     });
 }
 
-fn on_linux(test: impl Fn(&Seen)) -> String {
+pub(super) fn on_linux(test: impl Fn(&Seen)) -> String {
     in_child(|seen| observe(&test, seen))
 }
 

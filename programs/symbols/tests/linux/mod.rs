@@ -46,6 +46,7 @@ mod futexes;
 mod identity;
 mod library;
 mod maps;
+mod multicast;
 mod net;
 mod polls;
 mod sequences;

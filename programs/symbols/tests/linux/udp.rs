@@ -96,27 +96,13 @@ fn with_a_queue_of_errors_any_socket_learns_of_a_refusal() {
 }
 
 #[test]
-fn broadcasts_and_the_entries_of_a_queue_of_errors_are_refused_by_name() {
-    let refused = |name: &str, test: fn()| {
-        let seen = as_node(move |_| test());
-        assert!(seen.contains("Escaped") && seen.contains(name), "{seen}");
-    };
-    refused("MSG_ERRQUEUE", || {
+fn the_entries_of_a_queue_of_errors_are_refused_by_name() {
+    let seen = as_node(|_| {
         let (from, to) = with_queue_of_errors();
         put_to(from, "x", &to);
         receive(from, 1, MSG_ERRQUEUE);
     });
-    refused("sendto or connect with a broadcast", || {
-        let (socket, all) = (udp(), Address::ip("255.255.255.255", 9));
-        assert_eq!(put_to(socket, "x", &all), -i64::from(EACCES));
-        assert_eq!(connect_to(socket, &all), -i64::from(EACCES));
-        assert_eq!(connect_to(tcp(), &all), -i64::from(ENETUNREACH));
-        set(socket, SOL_SOCKET, SO_BROADCAST, 1);
-        put_to(socket, "x", &all);
-    });
-    refused("bind with a broadcast", || {
-        bind_to(new_socket(AF_INET, SOCK_DGRAM), &Address::ip("10.255.255.255", 9));
-    });
+    assert!(seen.contains("Escaped") && seen.contains("MSG_ERRQUEUE"), "{seen}");
 }
 
 #[test]

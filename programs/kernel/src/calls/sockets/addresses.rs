@@ -1,11 +1,12 @@
 //! Reads and writes the addresses of sockets.
 
-use std::net::{IpAddr, Ipv6Addr, SocketAddr};
+use std::net::{IpAddr, SocketAddr};
 
 use libc::{AF_INET, AF_INET6, AF_NETLINK, AF_UNIX, AF_UNSPEC};
 
 use super::Socket;
 use crate::calls::Call;
+use crate::network::address::mapped;
 use crate::network::options::V6_ONLY;
 use crate::{Errno, Result};
 
@@ -22,14 +23,6 @@ pub(super) enum Address {
     /// A process, or 0 for the kernel.
     Netlink(i32),
     Unspecified,
-}
-
-/// An address as IPv6 sockets show it.
-pub(super) fn mapped(ip: IpAddr) -> Ipv6Addr {
-    match ip {
-        IpAddr::V4(ip) => ip.to_ipv6_mapped(),
-        IpAddr::V6(ip) => ip,
-    }
 }
 
 /// An address as a program has passed it.

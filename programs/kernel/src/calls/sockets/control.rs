@@ -5,11 +5,10 @@ use std::net::IpAddr;
 use libc::{AF_INET6, AF_UNIX, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
 
 use super::Socket;
-use super::addresses::mapped;
-use super::interfaces::index_of;
 use super::options::{SOL_UDP, UDP_SEGMENT};
 use crate::calls::{Call, Done, Value};
 use crate::descriptors::ObjectId;
+use crate::network::address::{is_group, loopback, mapped};
 use crate::network::datagrams::{Envelope, Sending};
 use crate::network::local::Message;
 use crate::process::credentials::{Peer, permit};
@@ -101,11 +100,13 @@ impl Call<'_> {
             (IPPROTO_IPV6, libc::IPV6_TCLASS, 4) => datagram.class = self.header_field(at, -1)?,
             (IPPROTO_IPV6, libc::IPV6_HOPLIMIT, 4) => datagram.hops = self.header_field(at, -1)?,
             (IPPROTO_IP, libc::IP_PKTINFO, 12) => {
-                datagram.source = Some(IpAddr::from(self.memory.get::<[u8; 4]>(at + 4)?));
+                let (interface, source) = self.memory.get::<(i32, [u8; 4])>(at)?;
+                (datagram.interface, datagram.source) = (interface, Some(source.into()));
             }
             (IPPROTO_IPV6, libc::IPV6_PKTINFO, 20) => {
-                datagram.source =
-                    Some(IpAddr::from(self.memory.get::<[u8; 16]>(at)?).to_canonical());
+                let (source, interface) = self.memory.get::<([u8; 16], i32)>(at)?;
+                datagram.source = Some(IpAddr::from(source).to_canonical());
+                datagram.interface = interface;
             }
             (SOL_UDP, UDP_SEGMENT, 2) => datagram.segment = self.memory.get::<u16>(at)?.into(),
             // The network has no fragments.
@@ -180,7 +181,7 @@ impl Call<'_> {
         }
         if socket.family == AF_INET6 {
             let option = (IPPROTO_IPV6, libc::IPV6_RECVPKTINFO, libc::IPV6_PKTINFO);
-            self.put_if_asked((socket, room), option, (mapped(ip).octets(), index_of(ip)))?;
+            self.put_if_asked((socket, room), option, (mapped(ip).octets(), envelope.interface))?;
         }
         let IpAddr::V4(v4) = ip else {
             let option = (IPPROTO_IPV6, libc::IPV6_RECVHOPLIMIT, libc::IPV6_HOPLIMIT);
@@ -188,8 +189,15 @@ impl Call<'_> {
             let option = (IPPROTO_IPV6, libc::IPV6_RECVTCLASS, libc::IPV6_TCLASS);
             return self.put_if_asked((socket, room), option, i32::from(class));
         };
+        // The address from which an answer would come.
+        let own = match is_group(ip) {
+            false => ip,
+            true if envelope.route.remote.ip().is_loopback() => loopback(false),
+            true => self.kernel.ip_of(self.kernel.node(), false),
+        };
+        let [.., a, b, c, d] = mapped(own).octets();
         let option = (IPPROTO_IP, libc::IP_PKTINFO, libc::IP_PKTINFO);
-        self.put_if_asked((socket, room), option, (index_of(ip), v4.octets(), v4.octets()))?;
+        self.put_if_asked((socket, room), option, (envelope.interface, [a, b, c, d], v4.octets()))?;
         self.put_if_asked((socket, room), (IPPROTO_IP, libc::IP_RECVTTL, libc::IP_TTL), hops)?;
         self.put_if_asked((socket, room), (IPPROTO_IP, libc::IP_RECVTOS, libc::IP_TOS), class)
     }

@@ -4,11 +4,10 @@ use std::net::IpAddr;
 
 use libc::{AF_INET, AF_INET6, AF_UNSPEC};
 
-use super::addresses::mapped;
 use crate::calls::controls::fail_ioctl;
 use crate::calls::{Call, Done, Value};
 use crate::descriptors::ObjectId;
-use crate::network::address::loopback;
+use crate::network::address::{ETHERNET_INDEX, LOOPBACK_INDEX, loopback, mapped};
 use crate::network::local::Message;
 use crate::{Errno, Kernel, Result};
 
@@ -30,14 +29,9 @@ struct Interface {
     name: &'static [u8],
 }
 
-const LOOPBACK: Interface = Interface { index: 1, name: b"lo\0" };
-const ETHERNET: Interface = Interface { index: 2, name: b"eth0\0" };
+const LOOPBACK: Interface = Interface { index: LOOPBACK_INDEX, name: b"lo\0" };
+const ETHERNET: Interface = Interface { index: ETHERNET_INDEX, name: b"eth0\0" };
 const ALL: [Interface; 2] = [LOOPBACK, ETHERNET];
-
-/// The number of the interface that has an address.
-pub(super) fn index_of(ip: IpAddr) -> i32 {
-    if ip.is_loopback() { LOOPBACK.index } else { ETHERNET.index }
-}
 
 impl Interface {
     fn is_loopback(self) -> bool {
@@ -45,7 +39,11 @@ impl Interface {
     }
 
     fn flags(self) -> i32 {
-        libc::IFF_UP | libc::IFF_RUNNING | if self.is_loopback() { libc::IFF_LOOPBACK } else { 0 }
+        let of_kind = match self.is_loopback() {
+            true => libc::IFF_LOOPBACK,
+            false => libc::IFF_BROADCAST | libc::IFF_MULTICAST,
+        };
+        libc::IFF_UP | libc::IFF_RUNNING | of_kind
     }
 
     fn ip(self, kernel: &Kernel, is_v6: bool) -> IpAddr {
@@ -65,6 +63,15 @@ impl Interface {
     fn socket_address(self, kernel: &Kernel) -> (u16, u16, [u8; 4], u64) {
         let [.., a, b, c, d] = mapped(self.ip(kernel, false)).octets();
         (AF_INET as u16, 0, [a, b, c, d], 0)
+    }
+}
+
+/// The broadcast address of the interface that has this address. A fixed address may lie outside the usual network.
+fn broadcast_of(ip: IpAddr) -> Option<[u8; 4]> {
+    match ip {
+        IpAddr::V4(ip) if ip.octets()[0] == 10 => Some([10, 255, 255, 255]),
+        IpAddr::V4(ip) if !ip.is_loopback() => Some([255; 4]),
+        _ => None,
     }
 }
 
@@ -113,9 +120,13 @@ impl Answer {
         };
         let scope = if link.is_loopback() { libc::RT_SCOPE_HOST } else { libc::RT_SCOPE_UNIVERSE };
         let body = ([family as u8, prefix, libc::IFA_F_PERMANENT as u8, scope], link.index);
-        let all =
-            [(libc::IFA_ADDRESS, octets), (libc::IFA_LOCAL, octets), (libc::IFA_LABEL, link.name)];
-        self.add(libc::RTM_NEWADDR, body, if ip.is_ipv4() { &all } else { &all[..1] });
+        let (mut all, broadcast) = (vec![(libc::IFA_ADDRESS, octets)], broadcast_of(ip));
+        if ip.is_ipv4() {
+            all.push((libc::IFA_LOCAL, octets));
+            all.extend(broadcast.iter().map(|octets| (libc::IFA_BROADCAST, &octets[..])));
+            all.push((libc::IFA_LABEL, link.name));
+        }
+        self.add(libc::RTM_NEWADDR, body, &all);
     }
 
     /// Adds the default route, by which programs find their own address.
@@ -194,7 +205,10 @@ pub(crate) fn ioctl(call: &mut Call<'_>, descriptor: i32, request: libc::Ioctl, 
                 libc::SIOCGIFMETRIC => memory.put(value, 0),
                 libc::SIOCGIFTXQLEN => memory.put(value, 1000),
                 libc::SIOCGIFMAP => memory.put(value, [0_u64; 3]),
-                libc::SIOCGIFBRDADDR => memory.put(value, [AF_INET as u64, 0]),
+                libc::SIOCGIFBRDADDR => {
+                    let broadcast = broadcast_of(link.ip(kernel, false)).unwrap_or_default();
+                    memory.put(value, (AF_INET as u32, broadcast, 0u64))
+                }
                 libc::SIOCGIFADDR | libc::SIOCGIFDSTADDR => {
                     memory.put(value, link.socket_address(kernel))
                 }

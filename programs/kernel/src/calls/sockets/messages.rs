@@ -84,7 +84,6 @@ impl Call<'_> {
         let has_name = name != 0 && name_length != 0 && !socket.is_tcp();
         let to =
             has_name.then(|| self.destination(socket, name, name_length)).transpose()?.flatten();
-        to.iter().try_for_each(|to| self.check_receiver(socket, to))?;
         if !choices.rights.is_empty() && socket.family == AF_UNIX {
             let name = if let Some(Address::Local(name)) = &to { Some(&name[..]) } else { None };
             if self.kernel.writes_to_neighbour(socket.id, name) {

@@ -4,6 +4,7 @@ mod addresses;
 mod control;
 pub(super) mod interfaces;
 pub(super) mod messages;
+mod multicast;
 pub(super) mod option_table;
 pub(super) mod options;
 
@@ -15,13 +16,12 @@ use libc::{SOCK_DGRAM, SOCK_RAW, SOCK_SEQPACKET, SOCK_STREAM};
 use self::addresses::Address;
 use super::descriptors::check_flags;
 use super::faults::About;
-use super::{Call, Done, refuse};
+use super::{Call, Done};
 use crate::descriptors::{Object, ObjectId};
 use crate::internal::Family;
-use crate::network::address::is_broadcast;
 use crate::network::listeners::MOST_BACKLOG;
 use crate::network::local::{Local, LocalKind};
-use crate::network::options::{BROADCAST, FAMILY};
+use crate::network::options::FAMILY;
 use crate::process::threads::Answer;
 use crate::{Errno, Result};
 
@@ -83,17 +83,6 @@ impl Call<'_> {
         }
         Ok(())
     }
-
-    /// Fails if a UDP socket is to send to a broadcast address. Only `SO_BROADCAST` permits that.
-    fn check_receiver(&self, socket: Socket, to: &Address) -> Done {
-        if !socket.is_udp() || !matches!(to, Address::Ip(to) if is_broadcast(to.ip())) {
-            return Ok(());
-        }
-        match self.kernel.descriptors.get(socket.id).is_on(BROADCAST) {
-            true => refuse("sendto or connect with a broadcast address"),
-            false => Err(Errno::EACCES.into()),
-        }
-    }
 }
 
 fn local_kind(kind: i32, protocol: i32) -> Result<LocalKind> {
@@ -153,9 +142,6 @@ pub(super) fn socketpair(
 pub(super) fn bind(call: &mut Call<'_>, descriptor: i32, at: u64, length: u32) -> Done {
     let socket = call.socket(descriptor)?;
     Ok(match call.own_address(socket, at, length)? {
-        Address::Ip(address) if is_broadcast(address.ip()) => {
-            return refuse("bind with a broadcast address");
-        }
         Address::Ip(address) => return call.bind_ip(socket, address),
         Address::Local(name) => call.kernel.bind_local(socket.id, name),
         // The interfaces of a node never change, so its groups have no messages.
@@ -204,7 +190,6 @@ pub(super) fn accept4(
 pub(super) fn connect(call: &mut Call<'_>, descriptor: i32, at: u64, length: u32) -> Done {
     let socket = call.socket(descriptor)?;
     let to = call.peer_address(socket, at, length)?;
-    call.check_receiver(socket, &to)?;
     let result = match to {
         Address::Ip(address) => call.kernel.connect_ip(socket.id, address),
         Address::Local(name) => call.kernel.connect_local(socket.id, &name),

@@ -88,7 +88,7 @@ impl Call<'_> {
     }
 
     /// Reads the value that the program gives to an option.
-    fn given<T: Value>(&mut self, (at, length): (u64, i32)) -> Result<T> {
+    pub(super) fn given<T: Value>(&mut self, (at, length): (u64, i32)) -> Result<T> {
         if length < T::SIZE as i32 { Err(Errno::EINVAL) } else { self.memory.get(at) }
     }
 
@@ -118,6 +118,9 @@ pub(crate) fn setsockopt(
     let row = call.option_in(table_of(socket, level).ok_or(no_level)?, option)?;
     if let Support::Empty(error) = row.support {
         return if length == 0 { Ok(()) } else { call.lack(row.name, error) };
+    }
+    if let Some(result) = call.set_multicast_option(socket, option, given) {
+        return Ok(result?);
     }
     if option == CONGESTION {
         return call.set_congestion(descriptor, given);
@@ -210,10 +213,17 @@ pub(crate) fn getsockopt(
         (SOL_SOCKET, libc::SO_PROTOCOL | libc::SO_INCOMING_NAPI_ID) => 0,
         (SOL_SOCKET, libc::SO_SNDLOWAT) => 1,
         PEEK_OFFSET => -1,
-        CONGESTION => return call.put_option(to, name_of(ALGORITHMS[usize::from(set == Some(1))])),
+        (IPPROTO_IP, libc::IP_MULTICAST_ALL) => {
+            call.kernel.descriptors.get(socket.id).takes_all_groups(false).into()
+        }
         (IPPROTO_IP, libc::IP_MTU) | (IPPROTO_IPV6, libc::IPV6_MTU) => {
             call.kernel.remote_ip(socket.id).map(|_| MTU)?
         }
+        // A membership can only be set.
+        (IPPROTO_IP | IPPROTO_IPV6, _) if row.support == Support::Simulated => {
+            return Err(Errno::ENOPROTOOPT.into());
+        }
+        CONGESTION => return call.put_option(to, name_of(ALGORITHMS[usize::from(set == Some(1))])),
         SEND_BUFFER | RECEIVE_BUFFER => set.unwrap_or(match object {
             Object::Stream(stream) => stream.default_buffer(option == RECEIVE_BUFFER),
             Object::Listener(_) => TCP_BUFFER,

@@ -1,6 +1,7 @@
 //! Reads a request to S3, and refuses the operations, headers and parameters that are not simulated.
 
 use std::collections::BTreeMap;
+use std::net::Ipv4Addr;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use stormglass_http::body::Framing;
@@ -224,7 +225,8 @@ fn place(request: &Request) -> Place {
     let before_s3 = [".s3.", ".s3-"].iter().find_map(|it| host.rsplit_once(it));
     // The endpoints of other providers have up to three labels, and those of Cloudflare four.
     let labels = host.split('.').filter(|it| *it != "r2").count();
-    let first = host.split_once('.').filter(|(first, _)| labels > 3 && *first != "s3");
+    let has_bucket = labels > 3 && host.parse::<Ipv4Addr>().is_err();
+    let first = host.split_once('.').filter(|(first, _)| has_bucket && *first != "s3");
     match before_s3.or(first) {
         Some((bucket, _)) => {
             (bucket.to_owned(), url::decode(request.path().get(1..).unwrap_or_default()))

@@ -3,6 +3,11 @@
 //! Unlike an [`Agent`](crate::agent::Agent), it takes no requests of the test. So it also runs in the rehearsal, and
 //! a server may call it before it is ready.
 
+#[cfg(feature = "providers")]
+mod s3;
+#[cfg(feature = "providers")]
+pub(crate) mod server;
+
 use std::any::Any;
 use std::ffi::{OsStr, OsString};
 use std::fmt::Debug;
@@ -10,8 +15,9 @@ use std::net::Ipv4Addr;
 use std::sync::Arc;
 
 use stormglass_kernel::Kernel;
-use stormglass_machine::Time;
 use stormglass_machine::internal::Point;
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::internal::strategy::{Bound, Limits, NodeFaults, Outage};
 
 use crate::cache::Key;
 use crate::driver::Duty;
@@ -37,6 +43,14 @@ pub trait Service: Any {
 
     /// The time at which it continues without any other event.
     fn deadline(&self) -> Option<Time>;
+
+    /// Tells it before each step whether the faults have ended.
+    fn set_healed(&self, is_healed: bool);
+
+    /// Describes the calls that it has refused as not simulated, unless a property of the scenario judges those.
+    fn unsimulated(&self) -> Vec<String> {
+        Vec::new()
+    }
 }
 
 /// The description of a [`Service`].
@@ -46,6 +60,29 @@ pub trait ServicePlan: Debug + Send + Sync {
 
     /// A key that differs if its answers may, since rehearsals are cached.
     fn key(&self) -> Key;
+
+    /// The name by which [`plan_named`] restores it in another process. `None` for the outside world of a manifest.
+    fn name(&self) -> Option<&'static str> {
+        None
+    }
+}
+
+/// The plan that has this [name](ServicePlan::name).
+pub fn plan_named(name: &str) -> Option<Arc<dyn ServicePlan>> {
+    match name {
+        #[cfg(feature = "providers")]
+        s3::NAME => Some(Arc::new(s3::Plan)),
+        _ => None,
+    }
+}
+
+/// Keeps all crashes from the node of a service, whose state is only in memory.
+pub(crate) fn spare_service(limits: &mut Limits, node: NodeId, count: u32) {
+    if limits.of(node).crash {
+        limits.nodes.resize(count as usize, NodeFaults::ALL);
+        limits.nodes[node.index()] = NodeFaults::OF_TEST;
+        limits.bounds.push(Bound { nodes: node.0..node.0 + 1, outage: Outage::Crash, most: 0 });
+    }
 }
 
 impl Executable {
@@ -70,6 +107,16 @@ impl Executable {
         }
         self.further_root = Some(pem);
         self.env(JAVA_OPTIONS, options).file(PEM, pem).file(JAVA_STORE, java_store)
+    }
+
+    /// True if it is a [`Service`], such as S3. A crash of its node would lose all its data.
+    pub(crate) fn is_provider(&self) -> bool {
+        matches!(self.code, Code::Outside(_))
+    }
+
+    /// True if it has all names which no other node has. A provider with a name of its own has only those of its node.
+    pub(crate) fn has_all_other_names(&self) -> bool {
+        matches!(&self.code, Code::Outside(plan) if plan.name().is_none())
     }
 
     /// The duty of its node, if that is the outside world.

@@ -12,28 +12,31 @@ use stormglass_machine::Time;
 use stormglass_outside::{
     Caller, Config, Effect, Fault, Ledger, Providers, Refusal, Served, Session,
 };
-use stormglass_process::internal::{Fires, Service};
+
+use super::{Fires, Service};
 
 /// Interval at which a node with a late answer checks if the faults have ended.
 const POLL: Duration = Duration::from_millis(250);
 
-pub(super) struct Server {
+/// The [`Service`] of the providers.
+pub struct Server {
     config: Arc<Config>,
-    /// The host names of the servers.
+    /// The host names of the servers. Only their calls meet faults, unless it serves only S3.
     servers: Vec<String>,
-    pub(super) providers: RefCell<Providers>,
+    /// Their state.
+    pub providers: RefCell<Providers>,
     /// Empty until its first step.
     listeners: Vec<(u16, Listening)>,
     connections: Vec<Connection>,
     deadline: Option<Time>,
     /// The faults have ended, so no answer may be late any more.
-    pub(super) is_healed: Cell<bool>,
+    is_healed: Cell<bool>,
     /// The time of the run at which each effect has occurred. Its own clock may differ.
-    pub(super) times: RefCell<Vec<Time>>,
+    pub times: RefCell<Vec<Time>>,
     /// The reasons for which it could not serve connections.
-    pub(super) problems: BTreeSet<String>,
+    pub problems: BTreeSet<String>,
     /// The call that its latest input has completed, with true if that has had an effect.
-    pub(super) latest: Option<(String, bool)>,
+    pub latest: Option<(String, bool)>,
 }
 
 struct Connection {
@@ -45,7 +48,8 @@ struct Connection {
 }
 
 impl Server {
-    pub(super) fn new(config: Arc<Config>, servers: Vec<String>, ledger: Ledger) -> Server {
+    /// Creates one that listens from its first step on.
+    pub fn new(config: Arc<Config>, servers: Vec<String>, ledger: Ledger) -> Server {
         let providers = Providers::new(config.clone(), ledger).into();
         let (listeners, connections, deadline, is_healed, problems, latest) = Default::default();
         Server {
@@ -62,19 +66,20 @@ impl Server {
         }
     }
 
-    pub(super) fn ledger(&self) -> RefMut<'_, Ledger> {
+    /// The effects so far.
+    pub fn ledger(&self) -> RefMut<'_, Ledger> {
         RefMut::map(self.providers.borrow_mut(), |it| &mut it.ledger)
     }
 
     /// The time of the call that this one repeats.
-    pub(super) fn time_of_original(&self, copy: &Effect) -> Option<Time> {
+    pub fn time_of_original(&self, copy: &Effect) -> Option<Time> {
         let is_earlier = |it: &Effect| it.content == copy.content && it.at < copy.at;
         let position = self.ledger().effects().iter().rposition(is_earlier)?;
         self.times.borrow().get(position).copied()
     }
 
     /// Describes the calls that have reused an idempotency key.
-    pub(super) fn mismatches(&self) -> Vec<String> {
+    pub fn mismatches(&self) -> Vec<String> {
         let describe = |it| {
             format!(
                 "the provider has refused `{it}`, since it had a known idempotency key with other parameters"
@@ -84,12 +89,12 @@ impl Server {
     }
 
     /// Describes the calls that were refused, since they are not simulated.
-    pub(super) fn refusals(&self) -> Vec<String> {
+    pub fn refusals(&self) -> Vec<String> {
         self.providers.borrow().refusals().iter().map(not_simulated).collect()
     }
 
     /// The name of a caller, if it is a server.
-    pub(super) fn host_of(&self, caller: Caller) -> Option<&str> {
+    pub fn host_of(&self, caller: Caller) -> Option<&str> {
         self.servers.get(caller.node as usize).map(String::as_str)
     }
 
@@ -117,9 +122,10 @@ impl Server {
         if session.deadline().is_some_and(|due| due <= now || self.is_healed.get()) {
             providers.release(session);
         }
+        let has_faults = host.is_some() || self.config.is_only_s3();
         let earlier = providers.ledger.effects().len();
         while let Some(Served { call, outcome, .. }) = providers
-            .serve(session, now, |pattern| host.and_then(|_| fault(pattern, kernel, fires)))
+            .serve(session, now, |pattern| has_faults.then(|| fault(pattern, kernel, fires))?)
         {
             kernel.print_line(&format!("{} → {outcome}", masked(&call)));
             self.latest = Some((call, providers.ledger.effects().len() > earlier));
@@ -154,6 +160,10 @@ impl Service for Server {
     fn deadline(&self) -> Option<Time> {
         self.deadline
     }
+
+    fn set_healed(&self, is_healed: bool) {
+        self.is_healed.set(is_healed);
+    }
 }
 
 impl Connection {
@@ -183,7 +193,8 @@ impl Connection {
     }
 }
 
-pub(super) fn not_simulated(Refusal { pattern, part, .. }: &Refusal) -> String {
+/// Describes a call that was refused.
+pub fn not_simulated(Refusal { pattern, part, .. }: &Refusal) -> String {
     masked(&format!("Stormglass does not simulate {part} of `{pattern}`"))
 }
 

@@ -1,7 +1,5 @@
 //! The outside world: one further node that has all other names, and the checker of its calls.
 
-mod node;
-
 use std::collections::BTreeMap;
 use std::fmt;
 use std::path::PathBuf;
@@ -13,12 +11,13 @@ use stormglass_history::{CallId, Outcome};
 use stormglass_machine::{Kind as _, NodeId};
 use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
 use stormglass_process::Executable;
-use stormglass_process::internal::{Key, Peers, Rules, Service, ServicePlan};
+use stormglass_process::internal::{
+    Key, OutsideServer as Server, Peers, Rules, Service, ServicePlan, not_simulated,
+};
 use stormglass_simulator::{
     ClientEvent, Cluster, Counters, Event, GapKind, SIMULATED_CALLS, Verdict, Violation,
 };
 
-use self::node::{Server, not_simulated};
 use crate::change::Change;
 use crate::checkers::{Checkers, Node};
 use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
@@ -119,8 +118,7 @@ impl Manifest {
             })
     }
 
-    /// Tells the outside world what no provider can see: the requests of clients, the arrival of its answers, and
-    /// the end of the faults.
+    /// Tells the outside world what no provider can see: the requests of clients, and the arrival of its answers.
     pub(crate) fn observe_outside(&self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
         let Some(server) = self.outside.as_ref().and_then(|_| server(cluster)) else { return };
         match event {
@@ -137,7 +135,6 @@ impl Manifest {
                 server.ledger().note_received(connection);
             }
             Event::Input { node, .. } if node.0 + 1 == cluster.count() => {
-                server.is_healed.set(cluster.time_in_recovery().is_some());
                 let open = cluster.history().calls().iter().rposition(|call| {
                     matches!(call.outcome, Outcome::Unknown { at: None })
                         && self.is_client(call.client.0)
