@@ -119,6 +119,6 @@ fn a_node_that_announces_itself_once_stays_unknown_after_a_loss() {
     let short = |faults| Settings { storm: ms(1_000), calm: ms(1_000), ..with(faults) };
     let once = |faults| discovery(GROUP, 1).settings(short(faults));
     assert_eq!(search(&once(Faults::NONE), 2), []);
-    assert!(any_fails(&once(Faults { loss: true, ..Faults::NONE }), 200));
+    assert!(any_fails(&once(Faults { drop: true, ..Faults::NONE }), 200));
     assert_eq!(search(&discovery(GROUP, u32::MAX).settings(short(Faults::ALL)), 30), []);
 }

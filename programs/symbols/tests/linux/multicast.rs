@@ -259,7 +259,7 @@ fn on_ethernet(seen: &Seen) {
     for request in [SIOCGIFFLAGS, SIOCGIFBRDADDR] {
         let mut value = [0u8; 40];
         value[..4].copy_from_slice(b"eth0");
-        seen.note("ioctl", (sys!(SYS_ioctl, from, request, &raw mut value), &value[16..24]));
+        seen.note("ioctl", (sys!(SYS_ioctl, udp(), request, &raw mut value), &value[16..24]));
     }
 }
 
