@@ -18,6 +18,7 @@ use tokio::runtime::Builder;
 
 use crate::installations::Installations;
 use crate::internal::Rules;
+use crate::outside::plan_named;
 use crate::temporary::Temporary;
 
 /// The program of a node, with its arguments, environment and files.
@@ -118,6 +119,8 @@ enum WrittenCode {
     File(PathBuf),
     Function,
     None,
+    /// By the name of its plan.
+    Outside(String),
 }
 
 impl From<Code> for WrittenCode {
@@ -125,7 +128,8 @@ impl From<Code> for WrittenCode {
         match code {
             Code::File(path) => WrittenCode::File(path),
             Code::Function(_) => WrittenCode::Function,
-            Code::None | Code::Outside(_) => WrittenCode::None,
+            Code::None => WrittenCode::None,
+            Code::Outside(plan) => WrittenCode::Outside(plan.name().unwrap_or_default().to_owned()),
         }
     }
 }
@@ -136,6 +140,7 @@ impl From<WrittenCode> for Code {
             WrittenCode::File(path) => Code::File(path),
             WrittenCode::Function => Code::absent_function(),
             WrittenCode::None => Code::None,
+            WrittenCode::Outside(name) => plan_named(&name).map_or(Code::None, Code::Outside),
         }
     }
 }

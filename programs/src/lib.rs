@@ -112,7 +112,7 @@ pub mod internal {
     pub use crate::must_end::{LONGEST_TIME_TO_END, USUAL_TIME_TO_END};
     #[cfg(feature = "providers")]
     pub use crate::outside::server::{Server as OutsideServer, not_simulated};
-    pub use crate::outside::{Fires, Service, ServicePlan, plan_named};
+    pub use crate::outside::{Fires, Service, ServicePlan};
     pub use crate::places::NotedStep;
     pub use crate::preparation::{Commits, Laboratory, Study, Unprepared, observe_activities};
     pub use crate::program::exec::{Console, Exec};

@@ -5,7 +5,6 @@ use std::io;
 use stormglass_campaign::{Options, campaign};
 use stormglass_machine::NodeId;
 use stormglass_process::faults::LOST_ANSWER;
-use stormglass_process::internal::plan_named;
 use stormglass_process::{Executable, Programs};
 use stormglass_simulator::{Faults, SIMULATED_CALLS, Settings, ensure};
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
@@ -38,7 +37,11 @@ async fn retried(head: (&str, &str), body: &str) -> (u16, String) {
 fn beside_s3<F: Future<Output = ()> + 'static>(
     main: impl Fn() -> F + Send + Sync + 'static,
 ) -> Programs {
-    Programs::new("s3", 1, move |_| main()).beside("s3", 1, |_| Executable::s3()).must_end("node")
+    // `host` passes it between processes in such a form.
+    let written = serde_json::to_string(&Executable::s3()).unwrap();
+    Programs::new("s3", 1, move |_| main())
+        .beside("s3", 1, move |_| serde_json::from_str(&written).unwrap())
+        .must_end("node")
 }
 
 /// Creates objects that no other node writes. Its bug is to take the conflict with its own first attempt for a rival.
@@ -78,7 +81,6 @@ fn it_has_only_its_own_names_and_its_address() {
         assert!(tokio::net::lookup_host("example.com:80").await.is_err());
     });
     assert_eq!(search(&programs.settings(with(Faults::NONE)), 1), []);
-    assert_eq!(plan_named("S3").unwrap().name(), Some("S3"));
 }
 
 #[test]

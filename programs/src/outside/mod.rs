@@ -61,17 +61,17 @@ pub trait ServicePlan: Debug + Send + Sync {
     /// A key that differs if its answers may, since rehearsals are cached.
     fn key(&self) -> Key;
 
-    /// The name by which [`plan_named`] restores it in another process. `None` for the outside world of a manifest.
+    /// The name by which another process restores it. `None` for the outside world of a manifest.
     fn name(&self) -> Option<&'static str> {
         None
     }
 }
 
 /// The plan that has this [name](ServicePlan::name).
-pub fn plan_named(name: &str) -> Option<Arc<dyn ServicePlan>> {
+pub(crate) fn plan_named(name: &str) -> Option<Arc<dyn ServicePlan>> {
     match name {
         #[cfg(feature = "providers")]
-        s3::NAME => Some(Arc::new(s3::Plan)),
+        s3::NAME => Some(Arc::new(s3::S3Plan)),
         _ => None,
     }
 }

@@ -31,9 +31,11 @@ impl Executable {
     /// stormglass_campaign::check(&writers, 0..100);
     /// ```
     ///
-    /// The other nodes find it by its name, for example with the crate `object_store`:
+    /// A test with `#[stormglass::test]` starts it as a host. The other nodes find it by its name, for example with the
+    /// crate `object_store`:
     ///
     /// ```ignore
+    /// stormglass::host("s3", Executable::s3());
     /// let store = AmazonS3Builder::new()
     ///     .with_endpoint("http://s3")
     ///     .with_allow_http(true)
@@ -43,14 +45,14 @@ impl Executable {
     /// store.put(&"greeting".into(), "hello".into()).await?;
     /// ```
     pub fn s3() -> Self {
-        Executable::of(Code::Outside(Arc::new(Plan)))
+        Executable::of(Code::Outside(Arc::new(S3Plan)))
     }
 }
 
 #[derive(Debug)]
-pub(super) struct Plan;
+pub(super) struct S3Plan;
 
-impl ServicePlan for Plan {
+impl ServicePlan for S3Plan {
     fn start(&self) -> Box<dyn Service> {
         // No checker reads its ledger, since each call of S3 may be repeated.
         let ledger = Ledger::new(Duration::ZERO, false);

@@ -233,3 +233,19 @@ fn a_writer_that_takes_a_lost_answer_for_a_conflict_commits_twice() {
 fn a_writer_that_reads_the_slot_after_a_conflict_commits_once() {
     check(&beside_s3("log", || append(false)), 0..100);
 }
+
+#[stormglass::test]
+async fn a_test_starts_it_as_a_host() -> Result<()> {
+    let s3 = stormglass::host("s3", Executable::s3());
+    let (store, path) = (store(), Path::from("greeting"));
+    store.put(&path, "hello".into()).await?;
+    s3.isolate();
+    assert!(tokio::time::timeout(Duration::from_secs(1), store.head(&path)).await.is_err());
+    s3.heal();
+    let faults = stormglass::inject_faults(Duration::from_secs(1));
+    while !faults.is_over() {
+        assert_eq!(retried(async || read(&store, &path).await).await?, b"hello");
+        tokio::time::sleep(Duration::from_millis(300)).await;
+    }
+    Ok(())
+}
