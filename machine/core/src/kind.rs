@@ -1,4 +1,14 @@
+use alloc::boxed::Box;
+use alloc::collections::{BTreeMap, BTreeSet, VecDeque};
+use alloc::rc::Rc;
+use alloc::string::String;
+#[cfg(target_has_atomic = "ptr")]
+use alloc::sync::Arc;
+use alloc::vec::Vec;
 use core::convert::Infallible;
+use core::time::Duration;
+
+use crate::NodeId;
 
 /// The kind of a message, request or timer: `"VoteRequest"`, `"Heartbeat"`, `"Election"`.
 ///
@@ -6,6 +16,23 @@ use core::convert::Infallible;
 /// should be as stable as the protocol. Kinds are compared as text.
 ///
 /// With the feature `derive`, `#[derive(Kind)]` uses the names of enum variants.
+///
+/// Numbers, strings, tuples and collections have the name of their type, and a `&'static str` is its own kind.
+/// `Option` and `Result` have the names of their variants. An `Rc` or an `Arc` has the kind of its value. For a `Box` of
+/// your own type, implement the trait or derive it for a wrapper.
+///
+/// ```
+/// use stormglass_machine::Kind;
+///
+/// #[derive(Kind)]
+/// enum Message {
+///     Heartbeat,
+///     Vote { term: u64 },
+/// }
+///
+/// assert_eq!(Message::Vote { term: 3 }.kind(), "Vote");
+/// assert_eq!((vec![1_u8].kind(), Some(7).kind()), ("Vec", "Some"));
+/// ```
 #[diagnostic::on_unimplemented(
     message = "`{Self}` does not implement `Kind`, which names it in logs and stories",
     label = "needs a `Kind`",
@@ -31,7 +58,7 @@ pub trait Kind {
     /// The latency of a message between two machines on one computer. It meets no faults of the network.
     #[doc(hidden)]
     #[inline(always)]
-    fn local_latency(&self) -> Option<core::time::Duration> {
+    fn local_latency(&self) -> Option<Duration> {
         None
     }
 }
@@ -46,7 +73,84 @@ macro_rules! use_type_names {
     };
 }
 
-use_type_names!((), u8, u16, u32, u64);
+use_type_names!((), bool, char, String, Duration, NodeId);
+use_type_names!(u8, u16, u32, u64, u128, usize, i8, i16, i32, i64, i128, isize);
+
+/// Gives types a name that does not depend on their parameters, which stand in brackets.
+macro_rules! use_names {
+    ($([$($parameter:tt)*] $type:ty => $name:literal,)*) => {
+        $(impl<$($parameter)*> Kind for $type {
+            fn kind(&self) -> &'static str {
+                $name
+            }
+        })*
+    };
+}
+
+// Other crates may implement the trait for a `Box` of their own type, and for a reference to it. So `Box<T>` and `&T` must stay free.
+// With an implementation for `str`, `"Vote".kind()` would no longer be `"Vote"`.
+use_names! {
+    [T] Vec<T> => "Vec",
+    [T] VecDeque<T> => "VecDeque",
+    [T] BTreeSet<T> => "BTreeSet",
+    [K, V] BTreeMap<K, V> => "BTreeMap",
+    [T, const N: usize] [T; N] => "array",
+    [T] &[T] => "slice",
+    [T] Box<[T]> => "slice",
+    [T] Rc<[T]> => "slice",
+    [] Box<str> => "str",
+    [] Rc<str> => "str",
+    [A] (A,) => "tuple",
+    [A, B] (A, B) => "tuple",
+    [A, B, C] (A, B, C) => "tuple",
+    [A, B, C, D] (A, B, C, D) => "tuple",
+    [A, B, C, D, E] (A, B, C, D, E) => "tuple",
+    [A, B, C, D, E, F] (A, B, C, D, E, F) => "tuple",
+}
+
+#[cfg(target_has_atomic = "ptr")]
+use_names! {
+    [T] Arc<[T]> => "slice",
+    [] Arc<str> => "str",
+}
+
+macro_rules! use_kind_of_value {
+    ($pointer:ident) => {
+        impl<T: Kind> Kind for $pointer<T> {
+            fn kind(&self) -> &'static str {
+                T::kind(self)
+            }
+
+            fn plane(&self) -> &'static str {
+                T::plane(self)
+            }
+
+            fn is_retransmitted(&self) -> bool {
+                T::is_retransmitted(self)
+            }
+
+            fn local_latency(&self) -> Option<Duration> {
+                T::local_latency(self)
+            }
+        }
+    };
+}
+
+use_kind_of_value!(Rc);
+#[cfg(target_has_atomic = "ptr")]
+use_kind_of_value!(Arc);
+
+impl<T> Kind for Option<T> {
+    fn kind(&self) -> &'static str {
+        if self.is_some() { "Some" } else { "None" }
+    }
+}
+
+impl<T, E> Kind for Result<T, E> {
+    fn kind(&self) -> &'static str {
+        if self.is_ok() { "Ok" } else { "Err" }
+    }
+}
 
 impl Kind for &'static str {
     fn kind(&self) -> &'static str {
