@@ -35,6 +35,14 @@ use crate::{Aim, Executable, NoRequest, Node, Program};
 /// The methods work in any order, with one exception. [`clients`](Programs::clients) and the checkers
 /// change the type of the scenario, so they come before each function that takes its [`World`] or its
 /// requests. The methods that end in `_published` add properties that take neither.
+///
+/// ```
+/// # use stormglass_process::{Executable, Programs};
+/// # async fn serve(_database: &str) {}
+/// // Two services and their database. `check(&orders, 0..100)` runs them under faults.
+/// let orders = Programs::new("orders", 2, |_| serve("db:6379"))
+///     .beside("db", 1, |_| Executable::new("redis-server").ready_at(6379));
+/// ```
 pub struct Programs<Q = NoRequest, A = (), C = ()>
 where
     Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,

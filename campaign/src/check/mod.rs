@@ -69,6 +69,32 @@ use second_run::SecondRun;
 /// If the scenario has an [isolation](Scenario::isolation), other processes run everything. With ten seeds or more, executables
 /// also get a sweep of up to five runs for each seed. `STORMGLASS_SWEEP` sets that limit: a number, or `all`.
 ///
+/// ```
+/// # use stormglass_campaign::check;
+/// # use stormglass_simulator::{Plain, ensure};
+/// # use stormglass_machine::{Env, Input, Machine};
+/// # struct Sum { total: u64 }
+/// # impl Machine for Sum {
+/// #     type Message = ();
+/// #     type Request = u64;
+/// #     type Response = ();
+/// #     type Timer = ();
+/// #     type Record = ();
+/// #     fn restore(&mut self, (): ()) {}
+/// #     fn state(&self) -> &'static str { "Adding" }
+/// #     fn step(&mut self, input: Input<Self>, _: &mut Env<'_, Self>) {
+/// #         if let Input::Request { request, .. } = input { self.total += request }
+/// #     }
+/// # }
+/// // The machine `Sum` adds the number of each request to its `total`.
+/// let sums = Plain::new("sums", 3, |_| Sum { total: 0 })
+///     .ask(5, |rng| rng.below(10))
+///     .always("totals stay small", |world, node| {
+///         ensure(world.machine(node).total < 100, || "too large")
+///     });
+/// check(&sums, 0..20);
+/// ```
+///
 /// # Panics
 ///
 /// If the scenario fails, or cannot be [prepared](Scenario::prepare);

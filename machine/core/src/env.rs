@@ -8,6 +8,21 @@ use crate::{Effect, FaultFamily, Machine, NodeId, RequestId, Rng, Sites, Time};
 
 /// The environment of a step: clocks, a random number generator, and the list of effects. The same
 /// type in production and in a simulation.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use stormglass_machine::{Env, Machine, NodeId};
+/// /// Votes in a term. The message leaves only when the vote is durable.
+/// fn vote<M>(term: u64, candidate: NodeId, env: &mut Env<'_, M>)
+/// where
+///     M: Machine<Message = u64, Record = u64, Timer = ()>,
+/// {
+///     env.persist(term);
+///     env.send(candidate, term);
+///     let timeout = Duration::from_millis(150 + env.rng().below(150));
+///     env.set_timer((), timeout);
+/// }
+/// ```
 pub struct Env<'a, M: Machine> {
     node: NodeId,
     now: Time,

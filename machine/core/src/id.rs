@@ -1,6 +1,13 @@
 use core::fmt;
 
 /// Identifies a node of a cluster. In a simulated cluster of `n` nodes the ids are `0..n`.
+///
+/// ```
+/// # use stormglass_machine::NodeId;
+/// let (own, votes) = (NodeId(1), [true, false, true]);
+/// let peers = (0..3).map(NodeId).filter(|node| *node != own);
+/// assert_eq!(peers.filter(|peer| votes[peer.index()]).count(), 2);
+/// ```
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
 pub struct NodeId(pub u32);

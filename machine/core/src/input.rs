@@ -4,6 +4,21 @@ use core::hash::{Hash, Hasher};
 use crate::{Kind, Machine, NodeId, RequestId};
 
 /// An event that a machine has to handle.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use stormglass_machine::{Env, Input, Machine};
+/// fn echo<M>(input: Input<M>, env: &mut Env<'_, M>)
+/// where
+///     M: Machine<Request = String, Response = String, Timer = ()>,
+/// {
+///     match input {
+///         Input::Start | Input::Timer(()) => env.set_timer((), Duration::from_secs(1)),
+///         Input::Message { from, message } => env.send(from, message),
+///         Input::Request { id, request } => env.respond(id, request),
+///     }
+/// }
+/// ```
 #[cfg_attr(
     feature = "serde",
     derive(serde::Serialize, serde::Deserialize),

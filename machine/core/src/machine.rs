@@ -12,6 +12,35 @@ use crate::{AfterFlush, AfterGap, CaughtPanic, Effect, Env, FlushError, Gap, Inp
 ///
 /// A restart creates a new machine, calls `restore` for each durable record, oldest first, and then
 /// steps it with [`Input::Start`]. The first start is the same without records.
+///
+/// ```
+/// # use stormglass_machine::{Env, Input, Machine};
+/// /// Adds the number of each request, and answers with the total when that is durable.
+/// struct Sum {
+///     total: u64,
+/// }
+///
+/// impl Machine for Sum {
+///     type Message = ();
+///     type Request = u64;
+///     type Response = u64;
+///     type Timer = ();
+///     type Record = u64;
+///     fn restore(&mut self, total: u64) {
+///         self.total = total;
+///     }
+///     fn state(&self) -> &'static str {
+///         "Adding"
+///     }
+///     fn step(&mut self, input: Input<Self>, env: &mut Env<'_, Self>) {
+///         if let Input::Request { id, request } = input {
+///             self.total += request;
+///             env.persist(self.total);
+///             env.respond(id, self.total);
+///         }
+///     }
+/// }
+/// ```
 pub trait Machine: Sized {
     /// A message between nodes.
     type Message: Kind + Clone + Hash + Debug;

@@ -5,6 +5,15 @@ use core::time::Duration;
 /// A point in time: nanoseconds since the origin of its clock.
 ///
 /// Arithmetic saturates, so that no value in an untrusted log can cause an overflow.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use stormglass_machine::Time;
+/// let now = Time::ZERO + Duration::from_secs(2);
+/// let lease_ends = now + Duration::from_millis(500);
+/// assert_eq!(lease_ends.since(now), Duration::from_millis(500));
+/// assert_eq!(now.since(lease_ends), Duration::ZERO);
+/// ```
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 #[cfg_attr(feature = "serde", derive(serde::Serialize, serde::Deserialize), serde(transparent))]
 pub struct Time(u64);

@@ -72,6 +72,33 @@ impl<S: Scenario> Watch<S::Machine> for Story<'_, S> {
 /// Starts a handwritten run; see [`Script`]. If a property is violated or a condition is not
 /// reached, the test fails and prints the story so far.
 ///
+/// ```
+/// # use stormglass_replay::script;
+/// # use stormglass_simulator::Plain;
+/// # use stormglass_machine::{Env, Input, Machine, NodeId};
+/// # struct Sum { total: u64 }
+/// # impl Machine for Sum {
+/// #     type Message = ();
+/// #     type Request = u64;
+/// #     type Response = ();
+/// #     type Timer = ();
+/// #     type Record = ();
+/// #     fn restore(&mut self, (): ()) {}
+/// #     fn state(&self) -> &'static str { "Adding" }
+/// #     fn step(&mut self, input: Input<Self>, _: &mut Env<'_, Self>) {
+/// #         if let Input::Request { request, .. } = input { self.total += request }
+/// #     }
+/// # }
+/// // The machine `Sum` adds the number of each request to its `total`.
+/// let sums = Plain::new("sums", 1, |_| Sum { total: 0 });
+/// let (mut cluster, node) = (script(&sums, 1), NodeId(0));
+/// cluster.ask(node, 7);
+/// cluster.run_until(|world| world.machine(node).total == 7);
+/// cluster.crash(node);
+/// cluster.restart(node);
+/// assert_eq!(cluster.machine(node).total, 0, "it has persisted nothing");
+/// ```
+///
 /// # Panics
 ///
 /// If the scenario has no cluster of this size.

@@ -11,9 +11,31 @@ use crate::scenario::closures::{Function, NodeCheck, NodeCondition, WorldCheck};
 use crate::{Scenario, World};
 
 /// The result of checking a property.
+///
+/// ```
+/// # use stormglass_simulator::{Verdict, ensure};
+/// fn has_one_leader(leaders: usize) -> Verdict {
+///     ensure(leaders > 0, || "no node leads")?;
+///     ensure(leaders < 2, || format!("{leaders} nodes lead"))
+/// }
+///
+/// assert!(has_one_leader(1).is_ok() && has_one_leader(2).is_err());
+/// ```
 pub type Verdict = Result<(), Violation>;
 
 /// A violation of a property.
+///
+/// ```
+/// # use stormglass_simulator::{Verdict, Violation};
+/// fn is_kept(key: &str, value: Option<u64>) -> Verdict {
+///     match value {
+///         Some(_) => Ok(()),
+///         None => Err(Violation::new(format!("the key {key} is lost"))),
+///     }
+/// }
+///
+/// assert_eq!(is_kept("a", None).unwrap_err().detail, "the key a is lost");
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Violation {
     /// Distinguishes this cause from others of the same property; may be empty. Violations of one
@@ -150,6 +172,13 @@ impl From<&str> for Violation {
 
 /// Checks a condition. `detail` is called only if it is false.
 ///
+/// ```
+/// # use stormglass_simulator::ensure;
+/// let leaders = [0, 2];
+/// let verdict = ensure(leaders.len() < 2, || format!("{leaders:?} lead"));
+/// assert_eq!(verdict.unwrap_err().detail, "[0, 2] lead");
+/// ```
+///
 /// # Errors
 ///
 /// The violation, if the condition is false.
@@ -158,6 +187,14 @@ pub fn ensure<D: Into<String>>(condition: bool, detail: impl FnOnce() -> D) -> V
 }
 
 /// A named property of a world, as a plain function.
+///
+/// ```
+#[doc = include_str!("../example_machine.txt")]
+/// let is_small = Property::always("totals stay small", |world: &World<'_, Plain<Sum>>, node| {
+///     ensure(world.machine(node).total < 100, || "too large")
+/// });
+/// let sums = Plain::new("sums", 3, |_| Sum { total: 0 }).property(is_small);
+/// ```
 pub struct Property<S: Scenario> {
     pub(crate) name: &'static str,
     pub(crate) check: Check<S>,

@@ -143,6 +143,13 @@ macro_rules! read_families {
         }
 
         /// The families of faults that a scenario allows.
+        ///
+        /// ```
+        /// # use stormglass_simulator::{Faults, Settings};
+        /// let only_crashes = Faults { crash: true, ..Faults::NONE };
+        /// let without_partitions = Faults { cut: false, ..Faults::ALL };
+        /// let settings = Settings { faults: without_partitions, ..Settings::default() };
+        /// ```
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub struct Faults {
             $($(#[$about])* pub $switch: $kind,)*

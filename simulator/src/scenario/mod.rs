@@ -44,6 +44,30 @@ pub const USUAL_STEP_LIMIT: Duration = Duration::from_secs(5);
 ///
 /// The event loop is generic in this one type, so that machines and checks are inlined into it.
 /// [`Plain`](crate::Plain) is a scenario that is put together in place, for short tests.
+///
+/// ```
+#[doc = include_str!("../example_machine.txt")]
+/// struct Sums;
+///
+/// impl Scenario for Sums {
+///     type Machine = Sum;
+///     type Ghost = ();
+///     fn name(&self) -> &str {
+///         "sums"
+///     }
+///     fn nodes(&self) -> std::ops::RangeInclusive<u32> {
+///         1..=5
+///     }
+///     fn machine(&self, _: NodeId, _: u32) -> Sum {
+///         Sum { total: 0 }
+///     }
+///     fn properties(&self) -> Vec<Property<Self>> {
+///         vec![Property::always("no request, no total", |world, node| {
+///             ensure(world.machine(node).total == 0, || "it has added a number")
+///         })]
+///     }
+/// }
+/// ```
 pub trait Scenario: Sized + Sync {
     /// The machine on each node.
     type Machine: Machine<Request: LoggedRequest>;

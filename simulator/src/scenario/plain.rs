@@ -17,6 +17,17 @@ use crate::{
 ///
 /// The methods work in any order. Those that end in `_fn` take closures that capture values, such as a
 /// parameter of the test.
+///
+/// ```
+#[doc = include_str!("../example_machine.txt")]
+/// let limit = 45;
+/// let sums = Plain::new("sums", 3, |_| Sum { total: 0 })
+///     .ask(5, |rng| rng.below(10))
+///     .always_fn("totals stay small", move |world, node| {
+///         ensure(world.machine(node).total <= limit, || "too large")
+///     });
+/// # assert_eq!(sums.properties().len(), 1);
+/// ```
 pub struct Plain<M: Machine<Request: LoggedRequest>, C: Checker<M> = ()> {
     setup: Setup,
     workload: Workload<M::Request>,
@@ -49,8 +60,15 @@ impl<M> Create<M> {
 }
 
 impl<M: Machine<Request: LoggedRequest>> Plain<M> {
-    /// Creates a scenario with this number of nodes. `machine` creates the machine of each.
-    pub fn new(name: &'static str, nodes: u32, machine: fn(NodeId) -> M) -> Self {
+    /// Creates a scenario with this number of nodes. `machine` creates the machine of each. For a closure that captures
+    /// values, use [`from_fn`](Plain::from_fn).
+    // A stored closure needs `M: 'static`, which generic callers may lack. The compiler's error shows the line with the name.
+    #[rustfmt::skip]
+    pub fn new( // For a closure that captures values, use `Plain::from_fn`.
+        name: &'static str,
+        nodes: u32,
+        machine: fn(NodeId) -> M,
+    ) -> Self {
         Plain::checked(name, nodes, machine)
     }
 

@@ -7,6 +7,17 @@ use crate::faults::{Faults, LONGEST_DELAY};
 use crate::world::clock::MAX_DRIFT_PPM;
 
 /// Latencies, durations, bounds and allowed faults of a scenario.
+///
+/// ```
+/// # use std::time::Duration;
+/// # use stormglass_simulator::Settings;
+/// // A slow network, and a minute of faults.
+/// let settings = Settings {
+///     latency: Duration::from_millis(80),
+///     storm: Duration::from_secs(60),
+///     ..Settings::default()
+/// };
+/// ```
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Settings {
     /// Latency of a message in the fault-free run.

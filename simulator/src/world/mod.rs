@@ -50,6 +50,15 @@ use crate::{GapKind, KnownFailure, Signature};
 /// Runs the cluster of a scenario, one seed after the other.
 ///
 /// Dereferences to its [`Cluster`], so that a property reads `world.machine(node)`.
+///
+/// ```
+#[doc = include_str!("../example_machine.txt")]
+/// let sums = Plain::new("sums", 3, |_| Sum { total: 0 }).ask(5, |rng| rng.below(10));
+/// let mut world = World::new(&sums);
+/// let outcome = world.search(7);
+/// assert!(outcome.failure.is_none());
+/// assert!(world.live().map(|(_, sum)| sum.total).sum::<u64>() <= 45);
+/// ```
 pub struct World<'s, S: Scenario> {
     pub(crate) scenario: &'s S,
     pub(crate) settings: Settings,

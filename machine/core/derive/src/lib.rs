@@ -26,6 +26,17 @@ use syn::{DeriveInput, Error, parse_macro_input};
 ///
 /// `use stormglass::Kind` imports both the trait and the macro. Implement the trait by hand for
 /// messages that travel on several network planes.
+///
+/// ```
+/// # use stormglass_machine::Kind;
+/// #[derive(Kind)]
+/// enum Timer {
+///     Election,
+///     Retry(u64),
+/// }
+///
+/// assert_eq!(Timer::Retry(7).kind(), "Retry");
+/// ```
 #[proc_macro_derive(Kind)]
 pub fn kind(input: proc_macro::TokenStream) -> proc_macro::TokenStream {
     let input = parse_macro_input!(input as DeriveInput);
