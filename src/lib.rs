@@ -70,6 +70,7 @@
 //! | `test` | `process`, and `#[stormglass::test]` with `host` and `inject_faults` |
 //! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes |
 //! | `s3` | `Executable::s3`: a simulated S3 as a node; it implies `process` |
+//! | `sql` (default) | with `process`: a parser that finds the tables of SQL statements for the sweep |
 //! | `proptest` | `checkers::strategy`: requests from the strategies of proptest |
 //! | `upgrades` | the module `upgrades`: clusters of several releases |
 //! | `nats` | campaigns over NATS |
@@ -81,31 +82,32 @@
 #![cfg_attr(doctest, doc = include_str!("../docs/machines/workflow.md"))]
 #![forbid(unsafe_code)]
 
-#[cfg(all(
-    feature = "process",
-    not(all(
-        target_os = "linux",
-        target_env = "gnu",
-        any(target_arch = "x86_64", target_arch = "aarch64")
-    ))
-))]
-compile_error!(
-    "unmodified programs run in the simulator only on Linux with glibc, for x86-64 or ARM64"
-);
-
+#[cfg(feature = "process")]
+#[doc(inline)]
+pub use process::Executable;
 #[cfg(feature = "test")]
 #[doc(inline)]
 pub use process::{host, inject_faults};
 pub use stormglass_campaign::check;
 pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
-#[cfg(feature = "process")]
-pub use stormglass_process::{Executable, Programs};
+#[cfg(all(
+    feature = "process",
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
+pub use stormglass_process::Programs;
 pub use stormglass_replay::script;
 pub use stormglass_simulator::{
     Faults, Plain, Property, Scenario, Settings, Verdict, Violation, World, ensure,
 };
 
-#[cfg(feature = "process")]
+#[cfg(all(
+    feature = "process",
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 #[doc(inline)]
 pub use stormglass_process as process;
 #[cfg(feature = "upgrades")]
@@ -152,6 +154,17 @@ pub use stormglass_derive::simulated_test as test;
 #[doc(hidden)]
 #[path = "attribute.rs"]
 pub mod internal;
+
+#[cfg(all(
+    feature = "process",
+    not(all(
+        target_os = "linux",
+        target_env = "gnu",
+        any(target_arch = "x86_64", target_arch = "aarch64")
+    ))
+))]
+#[path = "elsewhere.rs"]
+pub mod process;
 
 /// The parts of a [`Scenario`]: requests, knobs, redundancy, and the description of its machines.
 pub mod scenarios {
@@ -255,7 +268,12 @@ pub mod logs {
 }
 
 // Former paths.
-#[cfg(feature = "process")]
+#[cfg(all(
+    feature = "process",
+    target_os = "linux",
+    target_env = "gnu",
+    any(target_arch = "x86_64", target_arch = "aarch64")
+))]
 #[doc(hidden)]
 pub use stormglass_process::Node;
 #[doc(hidden)]

@@ -178,6 +178,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-conversations",
             "stormglass-decoders",
             "stormglass-kernel",
+            "stormglass-searchers",
             "stormglass-symbols",
             "stormglass-history",
             "stormglass-host",
@@ -211,7 +212,7 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-servers", &[]),
     // Each new clone builds it before any check.
     ("stormglass-xtask", &[]),
-    // Re-exports only.
+    // Re-exports, and their stand-ins for other platforms.
     (
         "stormglass",
         &[
@@ -307,6 +308,58 @@ fn a_test_does_without_the_dependencies_of_the_command() {
     let tree = cargo(&[&arguments[..], &["--no-default-features"]].concat());
     for name in ["stormglass-cli", "clap", "indicatif", "signal-hook", "ctrlc", "serde-saphyr"] {
         assert!(!depends(&tree, name), "{name}");
+    }
+}
+
+/// The crates that a user's test compiles on a platform, each with its features, such as `stormglass-searchers sweep`.
+fn compiled(features: &str, target: &str) -> BTreeSet<String> {
+    let tree = cargo(&[
+        "tree",
+        "--offline",
+        "--package=stormglass",
+        "--edges=normal,build",
+        "--prefix=none",
+        "--format={p}|{f}",
+        "--no-default-features",
+        &format!("--features={features}"),
+        &format!("--target={target}"),
+    ]);
+    let mut all = BTreeSet::new();
+    for (package, features) in tree.lines().filter_map(|line| line.split_once('|')) {
+        let name = package.split(' ').next().expect("it has a name");
+        all.insert(name.to_owned());
+        all.extend(features.split([',', ' ']).map(|feature| format!("{name} {feature}")));
+    }
+    all
+}
+
+const LINUX: &str = "x86_64-unknown-linux-gnu";
+
+#[test]
+fn a_test_of_programs_compiles_nothing_of_web_applications() {
+    let all = compiled("test", LINUX);
+    assert!(all.contains("stormglass-searchers sweep"), "programs need their searchers");
+    for name in ["sqlparser", "brotli-decompressor", "stormglass-findings", "stormglass-flows"] {
+        assert!(!all.contains(name), "{name}");
+    }
+    assert!(compiled("default,process", LINUX).contains("sqlparser"), "it is a default");
+}
+
+#[test]
+fn a_test_of_machines_compiles_no_searcher() {
+    let all = compiled("default", LINUX);
+    assert!(all.contains("stormglass-searchers"), "this test sees nothing");
+    assert!(!all.contains("stormglass-searchers sweep") && !all.contains("stormglass-kernel"));
+}
+
+#[test]
+fn no_code_for_linux_is_compiled_where_programs_cannot_run() {
+    assert!(compiled("process", LINUX).contains("stormglass-kernel"), "this test sees nothing");
+    for target in ["aarch64-apple-darwin", "x86_64-unknown-linux-musl"] {
+        let all = compiled("test,sql,s3", target);
+        for name in ["stormglass-kernel", "stormglass-host", "stormglass-symbols", "sqlparser"] {
+            assert!(!all.contains(name), "{name} for {target}");
+        }
     }
 }
 

@@ -9,6 +9,7 @@ use stormglass_simulator::internal::{AnyHooks as _, ScopePart};
 use stormglass_simulator::{Checker, Cluster, Counters, Faults, GapKind, LoggedRequest};
 
 use crate::groups::nodes_of;
+use crate::program::Shared;
 use crate::running::Running;
 use crate::{Program, Programs};
 
@@ -21,6 +22,11 @@ where
     /// Raises the gaps of the nodes in a run.
     pub(crate) fn count_gaps(&self, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters) {
         let limits = self.strategy().map(|strategy| &strategy.limits);
+        let has_sweep = self.strategy().is_some_and(|strategy| strategy.workload.is_some());
+        if has_sweep && cluster.common::<Shared>().wiretap.has_guessed_tables() {
+            let text = "the tables of SQL statements are only guessed, so the sweep may miss races";
+            counters.raise(GapKind::Undecoded.of(text, "turn on the feature `sql` of stormglass"));
+        }
         for (group, node) in nodes_of(&self.servers.groups) {
             let program = cluster.get(node.id).inspect(|it| it.count_missed_libraries(counters));
             let service = program.and_then(|program| program.duty.as_ref()?.service());

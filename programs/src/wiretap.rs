@@ -32,6 +32,7 @@ struct State {
     work: u64,
     /// The client and the server of each connection that it could not follow.
     undecoded: BTreeMap<(NodeId, NodeId), Undecoded>,
+    has_guessed_tables: bool,
 }
 
 #[derive(Default)]
@@ -75,6 +76,11 @@ impl Wiretap {
     /// The work of all nodes after the warm-up.
     pub(crate) fn work(&self) -> u64 {
         self.state().work
+    }
+
+    /// See [`Message::has_guessed_tables`].
+    pub(crate) fn has_guessed_tables(&self) -> bool {
+        self.state().has_guessed_tables
     }
 
     /// The data of a packet in flight. One that the wiretap has missed is read without its connection.
@@ -220,7 +226,7 @@ impl Tap {
     }
 
     fn read(&mut self, (from, to): (NodeId, NodeId), packet: &Packet, state: &mut State) {
-        let State { lines, requests, undecoded, .. } = state;
+        let State { lines, requests, undecoded, has_guessed_tables, .. } = state;
         let (connection, nth, bytes) = match packet.segment {
             Segment::Data { connection, nth, ref bytes } => (connection, nth, bytes),
             // The server may write first.
@@ -238,6 +244,7 @@ impl Tap {
         line.read[usize::from(is_reply)] += 1;
         let before = line.conversation.undecoded();
         let message = line.conversation.read(bytes, is_reply);
+        *has_guessed_tables |= message.has_guessed_tables();
         if let Some(reason) = line.conversation.undecoded().filter(|now| Some(*now) != before) {
             let known = undecoded.entry(if is_reply { (to, from) } else { (from, to) });
             known.and_modify(|known| *known = reason.max(*known)).or_insert(reason);

@@ -7,10 +7,12 @@
 //! Only the other crates of Stormglass use this crate, and its items may change in any release.
 
 #![forbid(unsafe_code)]
+#![cfg_attr(not(feature = "sweep"), allow(dead_code, reason = "the searchers use the rest"))]
 
 mod results;
 mod scheduler;
 mod searcher;
+#[cfg(feature = "sweep")]
 mod sweep;
 mod system;
 #[cfg(test)]
@@ -20,17 +22,28 @@ mod toy_system;
 pub use self::{
     results::{Made, Results},
     scheduler::{Progress, Rules, Run, Scheduler, Tried, Work},
-    searcher::{Cell, Claim, Coverage, Hazard, NewSearcher, Proposal, Row, Searcher, Target},
-    sweep::schedules::Places,
+    searcher::{
+        Cell, Claim, Coverage, Hazard, NewSearcher, Places, Proposal, Row, Searcher, Target,
+    },
     system::{Depth, System},
 };
 
 /// The searchers of each campaign.
+#[cfg(feature = "sweep")]
 #[doc(hidden)]
-pub const SEARCHERS: &[NewSearcher] = &[
+pub const SEARCHERS: &[NewSearcher; SEARCHER_COUNT] = &[
     sweep::searcher,
     sweep::discovery::searcher,
     sweep::holds::searcher,
     sweep::stress::searcher,
     sweep::schedules::searcher,
 ];
+
+/// State machines have no searchers.
+#[cfg(not(feature = "sweep"))]
+#[doc(hidden)]
+pub const SEARCHERS: &[NewSearcher] = &[];
+
+/// Number of the searchers in a build that has them. The jobs of an exchange are numbered by it, whatever the features.
+#[doc(hidden)]
+pub const SEARCHER_COUNT: usize = 5;

@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 use stormglass_simulator::internal::execution::{End, Observed, RunSpec};
 use stormglass_simulator::internal::steps::{Repetition, StepFault, Way};
 
-use crate::{Places, System};
+use crate::System;
 
 /// Creates a searcher, unless it has nothing to do for a system.
 pub type NewSearcher = fn(&System) -> Option<Box<dyn Searcher>>;
@@ -164,6 +164,17 @@ pub struct Coverage {
     /// The places at which it has given up, as names of the counters of [gaps](stormglass_simulator::GapKind).
     #[serde(default)]
     pub gaps: BTreeSet<String>,
+}
+
+/// The places at which threads can be switched.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Places {
+    /// Number of those that runs without preemptions have passed.
+    pub passed: u64,
+    /// Number of those that have had a run of their own.
+    pub tried: u64,
+    /// The same two numbers for the places that touch shared memory, and for lines.
+    pub shared: [u64; 2],
 }
 
 /// The effects of a type of request, and the faults that they get.

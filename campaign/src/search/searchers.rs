@@ -105,7 +105,7 @@ impl Searchers {
     }
 
     /// Number of the searchers that a campaign may have.
-    pub const COUNT: usize = SEARCHERS.len();
+    pub const COUNT: usize = stormglass_searchers::SEARCHER_COUNT;
 
     /// Takes the next run, unless it needs the results of others.
     pub fn take(&mut self) -> Option<Run> {

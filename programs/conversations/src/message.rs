@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use stormglass_machine::internal::hash_of;
-use stormglass_simulator::internal::steps::{Meaning, Operation, Status};
+use stormglass_simulator::internal::steps::{Meaning, Operation, Protocol, Status};
 
 use crate::head::Head;
 use crate::request::Request;
@@ -62,6 +62,13 @@ impl Message {
     /// See [`Meaning::is_continuation`].
     pub fn is_continuation(&self) -> bool {
         self.is_continuation
+    }
+
+    /// True if it has SQL, and this build lacks the parser for its [meaning](Message::meaning).
+    pub fn has_guessed_tables(&self) -> bool {
+        let Content::Known(request) = &self.content else { return false };
+        !cfg!(feature = "parser")
+            && matches!(request.protocol, Protocol::Postgres | Protocol::MySql)
     }
 
     /// The work that it asks for or answers. Each statement is parsed at the first call that needs it.

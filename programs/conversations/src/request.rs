@@ -132,11 +132,14 @@ impl Request {
         if has_statement { words.finish() } else { self.name.map(str::to_owned) }
     }
 
-    /// True if it executes one statement within an explicit transaction, and does not end that.
-    pub(crate) fn is_one_statement_of_transaction(&self) -> bool {
+    /// True if it executes one write or lock of SQL within an explicit transaction, and does not end that.
+    pub(crate) fn is_one_write_of_transaction(&self) -> bool {
         let mut parts =
             self.parts.iter().filter(|it| !matches!(it, Part::Mentioned(_) | Part::Bound(_)));
-        matches!((parts.next(), parts.next()), (Some(Part::Executed(_, Mode::Explicit)), None))
+        match (parts.next(), parts.next()) {
+            (Some(Part::Executed(work, Mode::Explicit)), None) => work.writes_or_locks(),
+            _ => false,
+        }
     }
 
     /// True if its last statement uses no data, as a commit does.

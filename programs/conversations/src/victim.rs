@@ -1,6 +1,6 @@
 //! Turns a statement into the victim of a deadlock. The real server ends its transaction, so both sides agree about the session.
 
-use stormglass_simulator::internal::steps::{Change, Protocol};
+use stormglass_simulator::internal::steps::Protocol;
 
 use crate::message::{Content, Message};
 
@@ -25,10 +25,8 @@ impl Message {
     pub fn as_victim(&self, bytes: &[u8]) -> Option<Victim> {
         let Content::Known(request) = &self.content else { return None };
         let is_whole = !self.is_reply && !self.is_continuation;
-        (is_whole && request.is_one_statement_of_transaction()).then_some(())?;
-        let meaning = request.meaning();
-        (meaning.change == Change::Pending || !meaning.writes.is_empty()).then_some(())?;
-        match meaning.protocol {
+        (is_whole && request.is_one_write_of_transaction()).then_some(())?;
+        match request.protocol {
             Protocol::Postgres => Some(Victim { request: of_postgres(bytes)?, reply: None }),
             Protocol::MySql => {
                 let is_one_packet = bytes.get(..4)? == packet(0, bytes.get(4..)?).get(..4)?;

@@ -13,6 +13,11 @@ pub(crate) trait Work: Send + Sync {
     /// The data that it uses.
     fn access(&self) -> Cow<'_, Access>;
 
+    /// True for a statement of SQL that can meet a deadlock. Runs depend on it, so it never asks the parser.
+    fn writes_or_locks(&self) -> bool {
+        false
+    }
+
     /// A hash that does not depend on its values.
     fn key(&self) -> u64;
 

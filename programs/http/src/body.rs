@@ -2,10 +2,7 @@
 
 use std::io::Read;
 
-use brotli_decompressor::Decompressor;
-use flate2::read::{MultiGzDecoder, ZlibDecoder};
 use httparse::{Status, parse_chunk_size};
-use ruzstd::decoding::StreamingDecoder;
 
 use crate::Headers;
 
@@ -115,17 +112,26 @@ pub fn codings(headers: &Headers) -> Vec<String> {
 pub fn decompressed(body: &[u8], codings: &[String], largest: usize) -> Option<Vec<u8>> {
     codings.iter().rev().try_fold(body.to_vec(), |packed, coding| {
         let (packed, mut plain) = (&packed[..], Vec::new());
-        let decoder: Box<dyn Read> = match &**coding {
-            _ if packed.is_empty() => Box::new(packed),
-            "gzip" | "x-gzip" => Box::new(MultiGzDecoder::new(packed)),
-            "deflate" => Box::new(ZlibDecoder::new(packed)),
-            "br" => Box::new(Decompressor::new(packed, 4096)),
-            "zstd" => Box::new(StreamingDecoder::new(packed).ok()?),
-            _ => return None,
-        };
+        let decoder = decoder(packed, coding)?;
         let size = decoder.take(largest as u64 + 1).read_to_end(&mut plain).ok()?;
         (size <= largest).then_some(plain)
     })
+}
+
+/// Without the feature `compression`, each coding is unknown.
+fn decoder<'b>(packed: &'b [u8], coding: &str) -> Option<Box<dyn Read + 'b>> {
+    match coding {
+        _ if packed.is_empty() => Some(Box::new(packed)),
+        #[cfg(feature = "compression")]
+        "gzip" | "x-gzip" => Some(Box::new(flate2::read::MultiGzDecoder::new(packed))),
+        #[cfg(feature = "compression")]
+        "deflate" => Some(Box::new(flate2::read::ZlibDecoder::new(packed))),
+        #[cfg(feature = "compression")]
+        "br" => Some(Box::new(brotli_decompressor::Decompressor::new(packed, 4096))),
+        #[cfg(feature = "compression")]
+        "zstd" => Some(Box::new(ruzstd::decoding::StreamingDecoder::new(packed).ok()?)),
+        _ => None,
+    }
 }
 
 /// A body as text. Bytes that are no UTF-8 count as Latin-1, so that different ids stay different.

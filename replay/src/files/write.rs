@@ -151,6 +151,7 @@ pub(crate) fn without_path(error: io::Error) -> io::Error {
 
 /// Gives temporary files the usual permissions. By default, only their owner can read them.
 fn readable_by_all() -> tempfile::Builder<'static, 'static> {
+    #[cfg_attr(not(unix), expect(unused_mut))]
     let mut builder = tempfile::Builder::new();
     #[cfg(unix)]
     builder.permissions(std::os::unix::fs::PermissionsExt::from_mode(0o666));

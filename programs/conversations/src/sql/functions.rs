@@ -3,7 +3,7 @@
 //! An application may define a function with one of these names, too. So a read is only a first guess, and the sweep takes each
 //! statement for a commit for which its server syncs.
 
-use super::{Dialect, tables};
+use super::{Dialect, access};
 use crate::work::{Access, Level, channel};
 
 /// Stands for all advisory locks among the tables, since their numbers are values.
@@ -15,7 +15,7 @@ const ANY: &str = "#";
 pub(super) fn call(name: &str, first: Option<&str>, dialect: Dialect, access: &mut Access) {
     let sequence = || {
         let parts = Vec::from_iter(first?.split('.').map(|part| part.trim_matches('"')));
-        tables::name(&parts, dialect)
+        access::name(&parts, dialect)
     };
     let sequence = || sequence().unwrap_or_else(|| format!("sequence {ANY}"));
     match name {
@@ -30,6 +30,11 @@ pub(super) fn call(name: &str, first: Option<&str>, dialect: Dialect, access: &m
         _ if changes_nothing(name) => {}
         _ => access.level = Level::Unknown,
     }
+}
+
+/// True for the functions that are known to write or to lock.
+pub(super) fn writes_or_locks(name: &str) -> bool {
+    matches!(name, "nextval" | "setval" | "pg_notify") || is_advisory(name)
 }
 
 fn is_advisory(name: &str) -> bool {

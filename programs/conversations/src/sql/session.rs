@@ -173,6 +173,10 @@ impl Work for Call {
         self.prepared.access()
     }
 
+    fn writes_or_locks(&self) -> bool {
+        self.prepared.writes_or_locks()
+    }
+
     fn key(&self) -> u64 {
         self.prepared.key()
     }

@@ -5,7 +5,7 @@ use std::sync::{Arc, OnceLock};
 
 use super::tokens::{Kind, Tokens};
 use super::verb::Verb;
-use super::{Dialect, access, outline, wording};
+use super::{Dialect, access, find_tables, guess, outline, wording};
 use crate::words::Words;
 use crate::work::{Access, Work};
 
@@ -23,6 +23,7 @@ pub(crate) struct Statement {
     is_in_long_query: bool,
     key: OnceLock<u64>,
     access: OnceLock<Access>,
+    writes_or_locks: OnceLock<bool>,
 }
 
 impl Statement {
@@ -40,6 +41,7 @@ impl Statement {
             is_in_long_query: is_long,
             key: OnceLock::new(),
             access: OnceLock::new(),
+            writes_or_locks: OnceLock::new(),
         })
     }
 
@@ -115,8 +117,13 @@ impl Work for Statement {
     fn access(&self) -> Cow<'_, Access> {
         Cow::Borrowed(self.access.get_or_init(|| match self.is_cut {
             true => Access::unknown(),
-            false => access::of(&outline::of(self.tokens()), self.dialect),
+            false => access::of(&outline::of(self.tokens()), self.dialect, find_tables),
         }))
+    }
+
+    fn writes_or_locks(&self) -> bool {
+        let guessed = || access::of(&outline::of(self.tokens()), self.dialect, guess::of);
+        *self.writes_or_locks.get_or_init(|| !self.is_cut && !guessed().writes.is_empty())
     }
 
     fn key(&self) -> u64 {

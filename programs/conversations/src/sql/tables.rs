@@ -9,6 +9,7 @@ use sqlparser::ast::{
 use sqlparser::dialect::{MySqlDialect, PostgreSqlDialect};
 use sqlparser::parser::Parser;
 
+use super::access::name;
 use super::tokens::Token;
 use super::{Dialect, functions, source};
 use crate::work::{Access, Level};
@@ -28,20 +29,6 @@ pub(super) fn of(outline: &[Token<'_>], dialect: Dialect) -> Option<Access> {
     let mut finder =
         Finder { dialect, is_definition, access: Access::default(), queries: Vec::new() };
     statements.visit(&mut finder).is_continue().then_some(finder.access)
-}
-
-/// The name of a table in small letters, without the default schema.
-///
-/// The default schema of MySQL is the current database, so only the schemas of the system stay.
-pub(super) fn name(parts: &[&str], dialect: Dialect) -> Option<String> {
-    let (table, qualifiers) = parts.split_last().filter(|it| !it.0.is_empty())?;
-    let schema = qualifiers.last().map(|it| it.to_lowercase()).filter(|schema| match dialect {
-        Dialect::Postgres => !matches!(&**schema, "public" | "pg_catalog"),
-        Dialect::MySql => {
-            matches!(&**schema, "information_schema" | "performance_schema" | "mysql" | "sys")
-        }
-    });
-    Some(schema.map_or_else(String::new, |schema| schema + ".") + &table.to_lowercase())
 }
 
 struct Finder {

@@ -1,14 +1,30 @@
 //! The tables and the keys of single statements.
 
+use stormglass_simulator::internal::steps::Change;
+
 use crate::support::Server::{self, MySql, Postgres};
 use crate::support::describe;
+use crate::victims::after;
 
 /// Each line has a meaning, and after `<=` a statement with that meaning.
 fn check(server: Server, cases: &str) {
     let cases = cases.lines().filter_map(|line| line.trim().split_once(" <= "));
+    cases.clone().for_each(|(_, text)| check_victim(server, text));
     let found = cases.map(|(expected, text)| (describe(&server.ask(text)), expected, text));
     let wrong = Vec::from_iter(found.filter(|it| it.0 != it.1));
     assert!(wrong.is_empty(), "{wrong:#?}");
+}
+
+/// Victims are chosen without the parser, and must be the statements in which the parser finds a pending write.
+fn check_victim(server: Server, text: &str) {
+    let bytes = server.query(text);
+    let message = after(server, "BEGIN").read(&bytes, false);
+    let meaning = message.meaning();
+    let is_pending_write = !meaning.writes.is_empty() && meaning.change != Change::Durable;
+    // The first are several statements, and the second ends the transaction.
+    if !text.starts_with("BEGIN;") && !text.starts_with("LOCK TABLES") {
+        assert_eq!(message.as_victim(&bytes).is_some(), is_pending_write, "{text}");
+    }
 }
 
 #[test]

@@ -1,9 +1,11 @@
 //! The replacements that make a statement the victim of a deadlock.
 
+use stormglass_conversations::Conversation;
+
 use crate::support::{Server, mysql, postgres};
 
-/// The request and the reply that replace these bytes, after a statement that has succeeded.
-fn victim(server: Server, first: &str, bytes: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
+/// A connection after a statement that has succeeded.
+pub fn after(server: Server, first: &str) -> Conversation {
     let (mut conversation, is_open) = (server.connect(), first == "BEGIN");
     conversation.read(&server.query(first), false);
     let reply = match server {
@@ -11,7 +13,12 @@ fn victim(server: Server, first: &str, bytes: &[u8]) -> Option<(Vec<u8>, Option<
         Server::MySql => mysql(1, &[0, 0, 0, 2 + u8::from(is_open), 0, 0, 0]),
     };
     conversation.read(&reply, true);
-    conversation.read(bytes, false).as_victim(bytes).map(|it| (it.request, it.reply))
+    conversation
+}
+
+/// The request and the reply that replace these bytes, after a first statement.
+fn victim(server: Server, first: &str, bytes: &[u8]) -> Option<(Vec<u8>, Option<Vec<u8>>)> {
+    after(server, first).read(bytes, false).as_victim(bytes).map(|it| (it.request, it.reply))
 }
 
 #[test]

@@ -17,7 +17,6 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 use stormglass_machine::internal::{Passed, Touch, hash_of};
 use stormglass_simulator::internal::execution::{Holds, Observed, Plan, RunSpec, Schedule};
@@ -25,7 +24,7 @@ use stormglass_simulator::internal::execution::{Holds, Observed, Plan, RunSpec, 
 use self::order::Attempt;
 use super::trial::Trial;
 use super::waves::Targets;
-use crate::{Coverage, Proposal, Searcher, System};
+use crate::{Coverage, Places, Proposal, Searcher, System};
 
 /// Most runs of a wave.
 const WAVE: usize = 48;
@@ -41,17 +40,6 @@ const MIXES_PER_PLACE: usize = 64;
 const MOST_MIXES: usize = 10_000;
 /// The cost of some hundred runs of a small program, in which the sweep finds most races.
 const HEAD_START: u64 = 30_000;
-
-/// The places at which threads can be switched.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Places {
-    /// Number of those that runs without preemptions have passed.
-    pub passed: u64,
-    /// Number of those that have had a run of their own.
-    pub tried: u64,
-    /// The same two numbers for the places that touch shared memory, and for lines.
-    pub shared: [u64; 2],
-}
 
 /// A place, by its node and its key.
 type Key = (NodeId, u64);
