@@ -72,6 +72,7 @@ mod results;
 mod shrink;
 
 mod explain;
+mod walk;
 
 mod report;
 mod worker;
@@ -127,13 +128,14 @@ pub mod internal {
     pub use stormglass_simulator::internal::{Excuse, unlisted};
 
     pub use crate::build::extend_build;
-    pub use crate::check::delegates_runs;
+    pub use crate::check::{delegates_runs, test_of};
     pub use crate::fresh::FreshSeeds;
     pub use crate::limit::Limit;
     pub use crate::needs::{strip_need, with_need_of};
     pub use crate::progress::phase;
     pub use crate::report::{OPEN_SEEDS, junit};
     pub use crate::search::{Extras, Searchers, SweepSize, damage_of};
-    pub use crate::words::{LogCommands, path_argument};
+    pub use crate::walk::Walker;
+    pub use crate::words::{LogCommands, cut, path_argument};
     pub use crate::worker::debug_log;
 }

@@ -7,7 +7,7 @@ use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 
 use crate::needs::{Need, without_need};
-use crate::progress::phase;
+use crate::progress::{of_test, phase};
 
 /// A scenario that is tested, with the names under which a registry has built it. The scenario itself may
 /// not know them, and a worker has to build the same one.
@@ -53,9 +53,9 @@ impl<'s> Tested<'s> {
         heading(&signature.to_string(), self.hooks().strategy().is_some_and(|it| it.learns))
     }
 
-    /// Sets the [phase] of the command, if its runs are expensive. Returns false if the command does not show it.
+    /// Sets the [phase] of a test, or of a command whose runs are expensive. Returns false if it is not shown.
     pub(crate) fn begin_phase(self, words: &str) -> bool {
-        self.hooks().is_expensive() && phase::begin(words)
+        (of_test::is_listening() || self.hooks().is_expensive()) && phase::begin(words)
     }
 
     /// The result of its fault-free run, which the first call makes. `None` if it has no such run, if that run is

@@ -11,6 +11,14 @@ pub fn counted(count: u64, what: &str) -> String {
     format!("{count} {what}{plural}")
 }
 
+/// Cuts off a text after so many characters.
+pub fn cut(text: &str, length: usize) -> String {
+    match text.char_indices().nth(length) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}
+
 /// A scenario with its planted bug, on one line.
 pub fn title(scenario: &str, planted: Option<&str>) -> String {
     match planted {

@@ -1,9 +1,11 @@
 //! A check in a `cargo test`: the variables and committed logs that it heeds, and its messages.
 
+use std::io::Write as _;
 use std::path::Path;
-use std::process::Command;
+use std::process::{Command, Stdio};
 
 use stormglass_campaign::check;
+use stormglass_campaign::internal::test_of;
 use stormglass_simulator::ensure;
 
 use crate::support::{SHOWN, Subject, adds, assert_has, named_log, nodes};
@@ -56,6 +58,60 @@ fn a_failing_test_names_its_page_and_a_seed_for_other_computers() {
     assert_eq!(command, "cargo test environment::subject -- --exact");
     let text = test.fails(&[BUG, ("STORMGLASS_SEED", seed)]);
     assert_has(&text, &[&format!("In 1 of 1 seeds, first in seed {seed}")]);
+}
+
+/// The variable in the line to paste after this label.
+fn variable_after<'t>(text: &'t str, label: &str) -> (&'t str, &'t str) {
+    let line = line_after(text, label).strip_suffix(" cargo test environment::subject -- --exact");
+    line.and_then(|variable| variable.split_once('=')).expect(text)
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_test_explains_its_log_until_its_bug_is_gone() {
+    let test = Subject::new(TEST);
+    let text = test.fails(&[BUG]);
+    let explain = variable_after(&text, "Explained by similar runs:");
+    let explained = test.fails(&[BUG, explain]);
+    assert_has(&explained, &["only small numbers are heard", "If the run continues by chance"]);
+    assert!(!explained.contains("time limit"), "{explained}");
+
+    let hurried = test.fails(&[BUG, explain, ("STORMGLASS_SHRINK_FOR", "1ns")]);
+    assert_has(&hurried, &["ended the explanation early", "FOR=10min STORMGLASS_EXPLAIN="]);
+    assert_has(&test.passes(&[SHOWN, explain]), &["It no longer happens."]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_test_walks_through_its_log_past_the_capture_of_the_harness() {
+    let test = Subject::new(TEST);
+    let text = test.fails(&[BUG]);
+    let walk = variable_after(&text, "Step by step:");
+    let walked = |variables: &[(&str, &str)]| {
+        let mut command = test.command(variables);
+        let mut process = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();
+        process.stdin.take().expect("it is a pipe").write_all(b"v\nq\n").expect("it reads them");
+        let output = process.wait_with_output().expect("it ends");
+        (output.status.success(), String::from_utf8_lossy(&output.stdout).into_owned())
+    };
+    let (passes, text) = walked(&[BUG, walk]);
+    let (live, captured) = text.split_once("failures:").expect(&text);
+    assert!(!passes, "{text}");
+    assert_has(live, &["ears: violates only small numbers are heard", "is asked"]);
+    assert_has(captured, &["The very same run as in"]);
+
+    let (passes, text) = walked(&[walk]);
+    assert!(passes && text.contains("nothing is violated"), "{text}");
+    // Without input, even a run that passes must not look like a walk.
+    assert_has(&test.fails(&[walk]), &["nextest gives a test no input", "    STORMGLASS_WALK="]);
+}
+
+#[test]
+fn a_failing_test_notes_its_name_for_the_command() {
+    let test = Subject::new(TEST);
+    let text = test.fails(&[BUG]);
+    let noted = test_of(Path::new(named_log(&text)), test.folder());
+    assert_eq!(noted.as_deref(), Some("-p ears environment::subject -- --exact"));
 }
 
 #[test]
@@ -172,5 +228,7 @@ fn without_a_folder_a_log_is_written_beside_the_build() {
     let target = Path::new(env!("CARGO_TARGET_TMPDIR")).parent().expect("target/tmp");
     assert_eq!(log.parent(), Some(&*target.join("stormglass")), "{text}");
     std::fs::remove_file(log).expect("it was written");
-    std::fs::remove_file(log.with_extension("html")).expect("it was written");
+    for form in ["html", "test"] {
+        std::fs::remove_file(log.with_extension(form)).expect("it was written");
+    }
 }

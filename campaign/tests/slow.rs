@@ -13,8 +13,8 @@ use stormglass_shrinker::Budget;
 use stormglass_simulator::{Faults, Plain, ensure};
 
 use crate::support::{
-    NO_WORKERS, Node, Subject, TICK, adds, asked, assert_has, check_one_seed, is_subject, nodes,
-    only, options, run_with,
+    NO_WORKERS, Node, QUICK, SHOWN, Subject, TICK, adds, asked, assert_has, check_one_seed,
+    is_subject, nodes, only, options, run_with,
 };
 
 /// Adds up its requests, and counts its timers down.
@@ -156,6 +156,55 @@ fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
         size.minimal && RUNS.load(Ordering::Relaxed) < size.attempts + 200,
         "{size:?}, {RUNS:?}"
     );
+}
+
+#[cfg(unix)]
+#[test]
+#[ignore = "slow"]
+fn a_long_test_shows_its_seeds_in_a_pipe() {
+    if is_subject() {
+        let passes = sums(1, 100, 0, wait);
+        return match std::env::var_os("ISOLATED") {
+            Some(_) => check(&passes.isolation(&crate::isolation::threads::Threads), 0..100_000),
+            None => check(&passes, 0..100_000),
+        };
+    }
+    let shows_seeds = |variable: (&str, &str)| {
+        let test = Subject::new("slow::a_long_test_shows_its_seeds_in_a_pipe");
+        let mut command = test.command(&[("SLOW", "20"), variable]);
+        let mut process = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+        let errors = BufReader::new(process.stderr.take().expect("it is a pipe"));
+        let lines = Vec::from_iter(errors.lines().map_while(Result::ok).take(2));
+        process.kill().and_then(|()| process.wait()).expect("it can be ended");
+        let last = lines.last().expect("progress is shown");
+        assert_has(last, &["sums: searches: ", " seeds, ", " left for the seeds ("]);
+        assert!(!last.contains("searches: 0 seeds"), "{last}");
+        // Only with one thread has the harness left its line open.
+        assert_eq!(lines[0].is_empty(), variable.0 == "RUST_TEST_THREADS", "{lines:?}");
+    };
+    std::thread::scope(|scope| {
+        for variable in [("RUST_TEST_THREADS", "1"), ("ISOLATED", "1")] {
+            scope.spawn(move || shows_seeds(variable));
+        }
+    });
+}
+
+#[cfg(unix)]
+#[test]
+#[ignore = "slow"]
+fn a_seed_that_takes_several_limits_of_a_step_keeps_its_counters() {
+    if is_subject() {
+        let slow = nodes("slow", 1, |node, input, env| {
+            wait();
+            adds(node, input, env);
+        });
+        let slow = slow.settings(only(Faults::NONE)).ask(25, |_| 1);
+        let slow = slow.sometimes("a node runs", |_, _| true);
+        return check(&slow.isolation(&crate::isolation::threads::Threads), 0..1);
+    }
+    let test = Subject::new("slow::a_seed_that_takes_several_limits_of_a_step_keeps_its_counters");
+    let text = test.passes(&[SHOWN, QUICK, ("SLOW", "100")]);
+    assert_has(&text, &["\n  1 seed, ", "reached 1 state, "]);
 }
 
 #[test]

@@ -1,26 +1,37 @@
 //! Finds the program that can replay a log of a user's own scenario.
 //!
-//! A log has the name of its scenario, but not that of the program that wrote it. So the examples and
-//! tests of the Cargo projects around the log and the current folder are searched for that name.
+//! A log has the name of its scenario, but not that of the program that wrote it. A failing test notes its name in
+//! the folder of its logs. Otherwise the examples and tests of the Cargo projects around the log and the current
+//! folder are searched for the name of the scenario.
 
 use std::fs;
 use std::path::{Path, PathBuf};
 
+use stormglass_campaign::internal::test_of;
 use stormglass_campaign::quoted;
 use stormglass_replay::RawLog;
 
-use crate::session::Session;
+use crate::session::{Session, folder};
 
 /// Advice for a log whose scenario this program lacks. It ends with the command to run.
 pub(crate) fn advice(session: &Session, log: &RawLog) -> String {
     let name = format!("{:?}", log.head().scenario);
     let here = std::env::current_dir().unwrap_or_default();
     let path = here.join(log.path());
-    let is_debug = session.line.first().is_some_and(|command| command == "debug");
-    let variable = if is_debug { "STORMGLASS_DEBUG" } else { "STORMGLASS_LOG" };
+    let command = session.line.iter().find(|word| *word != "--json");
+    let (variable, verb) = match command.and_then(|command| command.to_str()) {
+        Some("debug") => ("STORMGLASS_DEBUG", "debugs"),
+        Some("explain") => ("STORMGLASS_EXPLAIN", "explains"),
+        Some("walk") => ("STORMGLASS_WALK", "walks through"),
+        _ => ("STORMGLASS_LOG", "replays"),
+    };
     let replay = format!("{variable}={} cargo test", quoted(&path));
     let this = std::env::current_exe().unwrap_or_default();
-    for project in path.ancestors().chain(here.ancestors()) {
+    let projects = || path.ancestors().chain(here.ancestors());
+    let noted = test_of(&path, folder(&path)).or_else(|| {
+        projects().find_map(|project| test_of(&path, &project.join("target/stormglass")))
+    });
+    for project in projects() {
         let manifest = project.join("Cargo.toml");
         if !manifest.is_file() {
             continue;
@@ -35,6 +46,9 @@ pub(crate) fn advice(session: &Session, log: &RawLog) -> String {
             let (example, line) = (quoted(&example), line.join(" "));
             return format!("your project has it: cargo run{place} --example {example} -- {line}");
         }
+        if let Some(test) = &noted {
+            return format!("your test {verb} it: {replay}{place} {test}");
+        }
         if let Some(test) = target(&project.join("tests"), &[&name, "check("]) {
             // Without automatic targets, the file may be a module of another one.
             let text = fs::read_to_string(&manifest).unwrap_or_default();
@@ -42,10 +56,11 @@ pub(crate) fn advice(session: &Session, log: &RawLog) -> String {
                 true => String::new(),
                 false => format!(" --test {}", quoted(&test)),
             };
-            return format!("your test replays it: {replay}{place}{target}");
+            return format!("your test {verb} it: {replay}{place}{target}");
         }
     }
-    format!("to replay it, run in the project that has it: {replay}")
+    let test = noted.map(|test| format!(" {test}")).unwrap_or_default();
+    format!("run this in the project that has it: {replay}{test}")
 }
 
 /// The name of the first Cargo target in a folder whose main file contains all these texts.

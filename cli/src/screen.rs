@@ -138,11 +138,3 @@ impl<'t> Screen<'t> {
 pub(crate) fn lines(lines: &[String]) -> String {
     lines.iter().map(|line| shown_line(line) + "\n").collect()
 }
-
-/// Cuts off a text after so many characters.
-pub(crate) fn cut(text: &str, length: usize) -> String {
-    match text.char_indices().nth(length) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.to_owned(),
-    }
-}

@@ -17,9 +17,36 @@ pub(super) enum Chosen {
     Seeds(Range<u64>),
 }
 
+/// The purpose for which the user names a log.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Purpose {
+    Debug,
+    Walk,
+    Explain,
+    Replay,
+}
+
+impl Purpose {
+    /// The variable that names the log.
+    pub(super) fn variable(self) -> &'static str {
+        match self {
+            Purpose::Debug => "STORMGLASS_DEBUG",
+            Purpose::Walk => "STORMGLASS_WALK",
+            Purpose::Explain => "STORMGLASS_EXPLAIN",
+            Purpose::Replay => "STORMGLASS_LOG",
+        }
+    }
+}
+
+/// The purpose of the first variable that names a log, if there is one.
+pub(super) fn purpose() -> Option<Purpose> {
+    let all = [Purpose::Debug, Purpose::Walk, Purpose::Explain, Purpose::Replay];
+    all.into_iter().find(|purpose| variable(purpose.variable()).is_some())
+}
+
 /// The choice of the user, if there is one.
 pub(super) fn chosen() -> Result<Option<Chosen>, String> {
-    if let Some(path) = variable("STORMGLASS_DEBUG").or_else(|| variable("STORMGLASS_LOG")) {
+    if let Some(path) = purpose().and_then(|purpose| variable(purpose.variable())) {
         return Ok(Some(Chosen::Log(find(Path::new(&path)))));
     }
     let text = |name| variable(name).map(|value| value.to_string_lossy().into_owned());
@@ -36,12 +63,7 @@ pub(super) fn chosen() -> Result<Option<Chosen>, String> {
         .map_err(|error| format!("STORMGLASS_SEEDS: {error}"))
 }
 
-/// True if the user wants the log in a debugger.
-pub(super) fn wants_debugger() -> bool {
-    variable("STORMGLASS_DEBUG").is_some()
-}
-
-/// The step at which that debugger stops, if the user has named one.
+/// The step at which a debugger stops, if the user has named one.
 pub(super) fn step() -> Result<Option<usize>, String> {
     let parse = |text: OsString| {
         let step = text.to_str().and_then(|text| text.parse().ok());

@@ -55,6 +55,7 @@ fn target_folder(path: &Path) -> Option<&Path> {
 /// assert!(folder.ends_with("stormglass") && marks.iter().any(|mark| mark.is_file()), "{text}");
 /// std::fs::remove_file(log).unwrap();
 /// std::fs::remove_file(log.with_extension("html")).unwrap();
+/// let _ = std::fs::remove_file(log.with_extension("test"));
 /// ```
 #[cfg(doctest)]
 struct OfDoctests;

@@ -7,7 +7,8 @@ use stormglass_replay::{Form, LogError, Summary, shown, without_copy, write_new}
 use stormglass_simulator::STEP_RETURNS;
 
 use super::context::Check;
-use super::environment;
+use super::environment::{self, Purpose};
+use super::origin::note_test_of;
 use crate::options::seeds_to_discover;
 use crate::report::{Found, Report};
 use crate::search::OUT_OF_TIME;
@@ -118,34 +119,41 @@ impl Check<'_> {
     }
 
     /// A longer time limit than that of this run.
-    fn more_time(&self) -> String {
+    pub(super) fn more_time(&self) -> String {
         format!("{}min", (self.deadline.limit.as_secs() / 30).max(10))
+    }
+
+    /// The line that runs this test on a log.
+    pub(super) fn line(&self, purpose: Purpose, log: &Path) -> String {
+        format!("    {}={} cargo test {}\n", purpose.variable(), quoted(log), self.test)
     }
 
     /// The line that replays a log.
     pub(super) fn replays(&self, log: &Path) -> String {
-        format!("    STORMGLASS_LOG={} cargo test {}\n", quoted(log), self.test)
+        self.line(Purpose::Replay, log)
     }
 
-    /// The lines that start a debugger on a log.
-    pub(super) fn debugs(&self, log: &Path) -> String {
-        match cfg!(target_os = "linux") && self.launch.is_some() {
-            true => {
-                format!("In gdb:\n    STORMGLASS_DEBUG={} cargo test {}\n", quoted(log), self.test)
-            }
-            false => String::new(),
+    /// The lines that walk through a log, and that start a debugger on it.
+    fn inspects(&self, log: &Path) -> String {
+        let mut lines = format!("Step by step:\n{}", self.line(Purpose::Walk, log));
+        if cfg!(target_os = "linux") && self.launch.is_some() {
+            lines += &format!("In gdb:\n{}", self.line(Purpose::Debug, log));
         }
+        lines
     }
 
-    /// Draws a log on a page. Returns the lines with its path, and those that start a debugger.
+    /// Draws a log on a page. Returns the lines with its path, and those that inspect the log.
     pub(super) fn page(&self, log: &Path, summary: Option<&Summary>) -> String {
         self.page_and_lines(log, summary).1
     }
 
     /// The same, after a section with the lines that state machines print in the run.
     fn page_and_lines(&self, log: &Path, summary: Option<&Summary>) -> (String, String) {
+        let explains = format!("Explained by similar runs:\n{}", self.line(Purpose::Explain, log));
         let (mut printed, page) = match self.write_page(log, summary) {
-            Ok((printed, page)) => (printed, format!("In a browser:\n    {}\n", page.display())),
+            Ok((printed, page)) => {
+                (printed, format!("In a browser:\n    {}\n{explains}", page.display()))
+            }
             // Its run cannot be repeated in this process.
             Err(LogError::NeverReturns { .. }) => Default::default(),
             Err(error) => (Vec::new(), format!("There is no page for a browser: {error}\n")),
@@ -157,7 +165,7 @@ impl Check<'_> {
             );
         }
         printed.extend((!printed.is_empty()).then(|| "\n".to_owned()));
-        (printed.join("\n"), page + &self.debugs(log))
+        (printed.join("\n"), page + &self.inspects(log))
     }
 
     /// Writes the page to the folder of new logs, since committed ones are in the user's repository. Returns the
@@ -168,6 +176,7 @@ impl Check<'_> {
         summary: Option<&Summary>,
     ) -> Result<(Vec<String>, PathBuf), LogError> {
         let picture = picture_of(self.scenario, log, summary, self.launch.as_ref())?;
+        note_test_of(log, &self.out);
         let (printed, page) = (picture.printed_lines(MOST_PRINTED), picture.html());
         let path = self.out.join(log.file_name().unwrap_or_default()).with_extension("html");
         Ok((printed, without_copy(&path, write_new(&path, page.as_bytes())?)))

@@ -8,7 +8,7 @@ use stormglass_simulator::{STEP_RETURNS, Scenario, UNDECIDED};
 
 use crate::debugger;
 use crate::options::Options;
-use crate::progress::{capture, note};
+use crate::progress::{capture, note, of_test, phase};
 use crate::report::Report;
 use crate::results::Searched;
 use crate::search::{Deadline, USUAL_LIMIT, after_baseline, search, triage};
@@ -20,7 +20,9 @@ mod context;
 mod environment;
 mod folder;
 mod harness;
+mod inspect;
 mod message;
+mod origin;
 mod printing;
 mod rehearsal;
 mod replay;
@@ -30,7 +32,8 @@ mod shrink;
 mod stuck;
 
 use context::Check;
-use environment::Chosen;
+use environment::{Chosen, Purpose};
+pub use origin::test_of;
 use rehearsal::Rehearsal;
 use running::Running;
 use second_run::SecondRun;
@@ -41,14 +44,15 @@ use second_run::SecondRun;
 /// or `--quiet`, progress is part of the captured output. A failure is shrunk on all cores, and the test panics with its
 /// summary, the paths of its log and its page, and the lines that run it again. That takes at most
 /// `STORMGLASS_SHRINK_FOR` (50 s) and a few runs. A test that passes prints what its seeds have reached:
-/// `cargo test -- --nocapture` shows it.
+/// `cargo test -- --nocapture` shows it. After ten seconds, a test prints its progress at growing intervals.
 ///
 /// Logs in `tests/stormglass` of the package (`.json` or `.bin`) are replayed first, if they are of this
 /// scenario. The test fails if the run of one violates anything that is no known defect.
 ///
 /// Variables change what is run: `STORMGLASS_SEEDS=0..100000` runs these seeds, `STORMGLASS_SEED=7` this one
 /// and no committed log, and `STORMGLASS_LOG=FILE` replays a log; with `STORMGLASS_SHRINK_FOR`, it shrinks
-/// the log further. `STORMGLASS_DEBUG=FILE` starts gdb on a log. New logs are written to the folder `STORMGLASS_OUT`, by default `stormglass` in Cargo's
+/// the log further. `STORMGLASS_EXPLAIN=FILE` explains a log, `STORMGLASS_WALK=FILE` steps through its run,
+/// and `STORMGLASS_DEBUG=FILE` starts gdb on it. New logs are written to the folder `STORMGLASS_OUT`, by default `stormglass` in Cargo's
 /// target folder, or `stormglass-logs` if Cargo has not built the program.
 ///
 /// Other processes run the first seeds a second time, and shrink failures. Such a process runs the test up
@@ -109,13 +113,15 @@ pub fn check<S: Scenario>(scenario: &S, seeds: Range<u64>) {
 
 /// True if [`check`] would leave all runs of a scenario with an isolation to other processes.
 pub fn delegates_runs() -> bool {
-    task().is_none() && !is_debugged() && Launch::of_test(0).is_some()
+    task().is_none() && !is_interactive() && Launch::of_test(0).is_some()
 }
 
-/// True if a log is replayed for a debugger. One that follows the first child then comes to the run.
-fn is_debugged() -> bool {
-    let is_replay = matches!(environment::chosen(), Ok(Some(Chosen::Log(_))));
-    is_replay && (environment::wants_debugger() || debugger::is_attached())
+/// True if the user walks through a log, or debugs it. The user's input reaches only this process, and a debugger
+/// that follows the first child then comes to the run.
+fn is_interactive() -> bool {
+    environment::purpose().is_some_and(|purpose| {
+        matches!(purpose, Purpose::Debug | Purpose::Walk) || debugger::is_attached()
+    })
 }
 
 /// [`check`] without types.
@@ -125,18 +131,30 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     if let Some(task) = task() {
         return serve_check(scenario, &task, nth, run_check);
     }
-    if harness::has_open_line() {
+    let has_open_line = harness::has_open_line();
+    if has_open_line {
         capture();
     }
-    let is_replay = matches!(environment::chosen(), Ok(Some(Chosen::Log(_))));
+    let verdict = if is_interactive() {
+        run_check(scenario, seeds, nth)
+    } else {
+        of_test::showing(scenario.name(), has_open_line, || run_anywhere(scenario, seeds, nth))
+    };
+    match verdict {
+        Ok(summary) => println!("\n{}", shown_lines(summary.trim_end())),
+        Err(message) => panic!("{}", shown_lines(&message)),
+    }
+}
+
+/// [`run_check`] in this process, or in another one if the scenario or its printed lines need that.
+fn run_anywhere(scenario: Tested<'_>, seeds: Range<u64>, nth: u64) -> Result<String, String> {
+    let is_replay = environment::purpose().is_some();
     let mut rehearsal = None;
     let mut fails_and_prints = || {
         rehearsal = Rehearsal::of(scenario, &this_test(), &seeds, nth);
         rehearsal.as_ref().is_some_and(|rehearsal| rehearsal.fails_and_prints)
     };
-    let elsewhere = if is_debugged() {
-        None
-    } else if scenario.isolation().is_some() {
+    let elsewhere = if scenario.isolation().is_some() {
         run_elsewhere(scenario, &seeds, nth, Shown::Errors)
     } else if printing::prints(scenario, &this_test(), Launch::of_test(nth).as_ref())
         || fails_and_prints()
@@ -148,10 +166,7 @@ fn check_seeds(scenario: Tested<'_>, seeds: Range<u64>) {
     };
     let verdict = elsewhere.unwrap_or_else(|| run_check(scenario, seeds, nth));
     drop(rehearsal);
-    match verdict {
-        Ok(summary) => println!("\n{}", shown_lines(summary.trim_end())),
-        Err(message) => panic!("{}", shown_lines(&message)),
-    }
+    verdict
 }
 
 /// [`run_check`] in another process, if one can be started. For scenarios that start a process for each run: here
@@ -168,6 +183,7 @@ fn run_elsewhere(
     loop {
         match worker.poll() {
             Polled::Answer(Answer::Checked(result)) => return Some(result),
+            Polled::Answer(Answer::Phase(words)) => _ = phase::begin(&words),
             // Its last words were not shown. A run here finds the reason again.
             Polled::End if shown == Shown::Nothing => return None,
             Polled::End => return Some(Err(format!("its process has ended: {}", worker.end()))),
@@ -295,6 +311,7 @@ impl Check<'_> {
             *searched =
                 search(&campaign, &compared, &|seed| self.end_if_seed_is_stuck(&campaign, seed));
             if let Some(second) = second {
+                phase::begin("runs the first seeds a second time");
                 second.compare(&campaign, &mut searched.part.share);
             }
             let (failures, known) = triage(&campaign, &searched.part.hits());

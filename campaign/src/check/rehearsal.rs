@@ -14,7 +14,9 @@ use super::environment::{self, Chosen};
 use super::running::Running;
 use super::second_run::{first_seeds, run};
 use crate::debugger;
+use crate::progress::phase;
 use crate::tested::Tested;
+use crate::words::counted;
 use crate::worker::{Launch, Polled, Shown, Task, Worker, step_limit_of};
 
 /// A rehearsal ends at a seed that takes longer. Its step may never return, which the test itself reports.
@@ -53,6 +55,8 @@ impl Rehearsal {
         let mut worker = launch.start(&task, limit, Shown::Kept)?;
         let (of_setup, mut batch) = (worker.printed_lines(), first_seeds(seeds.clone()));
         let fails_and_prints = loop {
+            let done = counted(batch.start - seeds.start, "seed");
+            phase::begin(&format!("searches in another process first: {done}"));
             let outcomes = run(&mut worker, batch.clone(), limit.min(LONGEST_SEED), &|| true);
             if !batch.clone().eq(outcomes.keys().copied()) {
                 if matches!(worker.poll(), Polled::End) {

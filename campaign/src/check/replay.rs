@@ -8,32 +8,34 @@ use stormglass_replay::{AnyWorld, Comparison, Log, LogError, RawLog, Verdict, sh
 use stormglass_simulator::{Failure, STEP_RETURNS};
 
 use super::context::Check;
-use super::environment;
+use super::environment::{self, Purpose};
 use super::running::Running;
 use crate::debugger;
-use crate::progress::say_now;
+use crate::progress::{phase, say_now};
 use crate::shrink::FailingRun;
 use crate::words::quoted;
 use crate::worker::{Replayed, debug, replay_log, stack_of};
 
 impl Check<'_> {
-    /// Replays a log of `STORMGLASS_LOG`. Returns its story if it finishes without a violation. With `shrinks`, a
+    /// Replays a log that a variable names. Returns its story if it finishes without a violation. With `shrinks`, a
     /// log that still fails is shrunk.
     pub(super) fn replay_named(&self, path: &Path, shrinks: bool) -> Result<String, String> {
         let raw = RawLog::open(path).map_err(|error| unreadable(&error))?;
         let (name, of) = (self.scenario.name(), &raw.head().scenario);
+        let purpose = environment::purpose().unwrap_or(Purpose::Replay);
         if name != of {
             return match environment::is_skipped(name) {
                 true => Ok(format!("{} is a log of {of:?}; {name:?} is skipped.", path.display())),
                 // A test that does nothing would pass, and look like a replay in which the bug is gone.
-                false => Err(of_another_scenario(path, name, of)),
+                false => Err(of_another_scenario(purpose, path, name, of)),
             };
         }
-        if environment::wants_debugger() {
+        if purpose == Purpose::Debug {
             let Err(problem) =
                 debug(self.scenario, &raw, environment::step()?, &[], self.launch.as_ref());
             return Err(problem);
         }
+        phase::begin("replays the log");
         let world = &*self.scenario.scenario().world(false);
         let replayed = world.read(&raw).and_then(|log| self.replay_traced(world, path, &log));
         let Replayed { comparison, not_deterministic } =
@@ -43,6 +45,9 @@ impl Check<'_> {
             return Err(format!(
                 "\n{story}\n\nThe run differs in another process: the machine is not deterministic.\n"
             ));
+        }
+        if purpose == Purpose::Walk {
+            self.walk(path, &comparison)?;
         }
         let is_absent = comparison.verdict == Verdict::Absent;
         let failure = match &comparison.outcome.failure {
@@ -55,11 +60,22 @@ impl Check<'_> {
             Some(failure) => failure,
         };
         let is_fatal = failure.property == STEP_RETURNS;
-        if shrinks && !is_absent && !is_fatal {
+        let compared = compared(&comparison, path);
+        if purpose == Purpose::Walk {
+            let signature = shown(&failure.signature().to_string());
+            return Err(format!("\n{}: VIOLATED: {signature}\n{compared}", shown(name)));
+        }
+        let fails_alike = !is_absent && !is_fatal;
+        if purpose == Purpose::Explain
+            && fails_alike
+            && let Some(explanation) = self.explain(world, path, &comparison)
+        {
+            return Err(explanation);
+        }
+        if purpose == Purpose::Replay && shrinks && fails_alike {
             let run = FailingRun { seed: comparison.seed, plan: comparison.deviations.clone() };
             return Err(self.shrink_further(world, path, run, failure));
         }
-        let compared = compared(&comparison, path);
         // The stack and the page repeat the run, which would not return, or come to a breakpoint again.
         if is_absent && is_fatal || debugger::is_attached() {
             return Err(format!("\n{story}\n\n{compared}"));
@@ -116,6 +132,7 @@ impl Check<'_> {
             let raw = RawLog::open(&path).map_err(in_every_test)?;
             if raw.head().scenario == self.scenario.name() {
                 count += 1;
+                phase::begin(&format!("replays {}", path.display()));
                 let comparison = self.replay_one(&raw).map_err(in_every_test)?;
                 self.check_committed(&path, &comparison)?;
             }
@@ -205,13 +222,14 @@ fn compared(comparison: &Comparison, path: &Path) -> String {
     }
 }
 
-fn of_another_scenario(path: &Path, name: &str, of: &str) -> String {
+fn of_another_scenario(purpose: Purpose, path: &Path, name: &str, of: &str) -> String {
     format!(
         "{}: nothing was replayed: this test checks {name:?}, and the log is of {of:?}\n\
          Run only the test that checks {of:?}, by its full name:\n    \
-         STORMGLASS_LOG={} cargo test NAME -- --exact\n\
+         {}={} cargo test NAME -- --exact\n\
          If it is this one, and it checks {name:?} first, add STORMGLASS_SKIP={}",
         path.display(),
+        purpose.variable(),
         quoted(path),
         quoted(Path::new(name)),
     )

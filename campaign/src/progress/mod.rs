@@ -9,6 +9,7 @@ use crate::words::counted;
 
 #[cfg_attr(not(feature = "progress"), path = "no_bar.rs")]
 mod bar;
+pub(crate) mod of_test;
 pub mod phase;
 mod stream;
 

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use stormglass_replay::internal::shown_line;
 
+use super::of_test;
 use super::stream::say_now;
 use crate::clock::Stopwatch;
 
@@ -66,9 +67,10 @@ pub(crate) fn interval() -> Duration {
     if state().as_ref().is_some_and(|it| !it.is_terminal) { LONG } else { SHORT }
 }
 
-/// Sets the phase, in words such as `replays the log`. Figures may follow a colon. Returns false if this process shows none.
+/// Sets the phase, in words such as `replays the log`. Figures may follow a colon. Returns false if neither
+/// this process nor the test on this thread shows it.
 pub fn begin(phase: &str) -> bool {
-    show(|state| state.phase = Some(phase.to_owned()))
+    of_test::pass_on(phase) || show(|state| state.phase = Some(phase.to_owned()))
 }
 
 /// Begins or ends an activity within the phase.

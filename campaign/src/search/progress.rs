@@ -11,7 +11,7 @@ use stormglass_simulator::Signature;
 
 use crate::clock::{Stopwatch, millis};
 use crate::options::Options;
-use crate::progress::{Bar, note, phase};
+use crate::progress::{Bar, note, of_test, phase};
 use crate::results::{Searched, runs_away};
 use crate::words::{counted, rounded};
 
@@ -146,7 +146,7 @@ pub(crate) struct Progress<'d> {
     last_line: Duration,
     /// Time, seeds and events of the process that is continued.
     earlier: (Duration, u64, u64),
-    /// Its figures are the [phase] of the command.
+    /// Its figures are the [phase] of the command or the test.
     is_phase: bool,
 }
 
@@ -167,7 +167,7 @@ impl<'d> Progress<'d> {
 
     pub(crate) fn show(&mut self) {
         let Progress { done, earlier: (time, ..), .. } = *self;
-        if !done.options.progress {
+        if !done.options.progress && !of_test::is_listening() {
             return;
         }
         let elapsed = self.watch.elapsed();

@@ -28,10 +28,15 @@ pub(crate) struct Explainer<'l> {
     pub(crate) runs: u64,
 }
 
-impl Explainer<'_> {
+impl<'l> Explainer<'l> {
     /// Uses the workers of the command, if this program is one.
     pub(crate) fn of_command(scenario: Tested<'_>) -> Self {
-        let (launch, limit) = Launch::of_command().zip(step_limit_of(scenario).ok()).unzip();
+        Explainer::new(scenario, Launch::of_command())
+    }
+
+    /// Makes any number of similar runs.
+    pub(crate) fn new(scenario: Tested<'_>, launch: Option<&'l Launch>) -> Self {
+        let (launch, limit) = launch.zip(step_limit_of(scenario).ok()).unzip();
         let task = Task::of(scenario, false);
         Explainer { launch, task, limit: limit.unwrap_or_default(), worker: None, runs: u64::MAX }
     }

@@ -85,6 +85,8 @@ pub(crate) enum Answer {
     Counted(Box<Share>),
     /// The order is carried out, or cannot be.
     Done,
+    /// The phase that a check has reached.
+    Phase(String),
     /// The summary of a check, or the message of its failure.
     Checked(Result<String, String>),
     /// Number of attempts so far, with the one that is about to be made. This and the next four are answers

@@ -15,6 +15,7 @@ use super::process::{Polled, Shown, Worker};
 use super::protocol::{Answer, Ended, Order, Subject};
 use super::seed::{run_proposed, run_seed};
 use super::setup::Processes;
+use crate::clock::Stopwatch;
 use crate::options::Options;
 use crate::progress::note;
 use crate::results::{Share, pair_name};
@@ -257,12 +258,13 @@ impl<'s> Runner<'s> {
         let block = self.seeds.clone();
         let symptom = (!worker.is_silent(self.limit)).then(|| worker.end());
         drop(worker);
-        let (mut fatal, mut tries) = (None, 0);
+        let (mut fatal, mut tries, mut longest) = (None, 0, Duration::ZERO);
         while fatal.is_none() && !self.seeds.is_empty() && !over() {
             let seed = self.seeds.start;
-            let subject = Subject::Seed(seed);
+            let (subject, watch) = (Subject::Seed(seed), Stopwatch::start());
             let ended = match examine(launch, &self.task, subject, self.step_limit, &|| !over()) {
                 Examined::Ended(ended) => {
+                    longest = longest.max(watch.elapsed());
                     self.uncounted.push(seed..seed + 1);
                     *ended
                 }
@@ -294,7 +296,11 @@ impl<'s> Runner<'s> {
                 self.task.scenario, block.start, block.end
             )),
             // The seed takes longer than the limit, and comes to an end.
-            None => self.limit = self.shared_limit.raise(self.limit),
+            None => longest = longest.max(self.limit),
+        }
+        // The next worker repeats these seeds for their counters, and needs the time for the longest one.
+        if longest >= self.limit {
+            self.limit = self.shared_limit.raise(longest);
         }
         if over() {
             self.seeds.start = self.seeds.end;

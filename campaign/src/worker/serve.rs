@@ -21,6 +21,7 @@ use super::protocol::{Answer, Encoded, Ended, Order, Subject};
 use super::seed::{run_proposed, run_seed};
 use crate::clock::Stopwatch;
 use crate::explain::{Content, FailingLog, Section};
+use crate::progress::of_test::Listening;
 use crate::results::Share;
 use crate::shrink::{Effort, Leads, Observer, Runs, ShrunkLog, ShrunkSize, smallest_run};
 use crate::tested::Tested;
@@ -144,7 +145,10 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                 let world = shrunk_in.as_ref().unwrap_or(&new);
                 answer(&Answer::Explained(explain((scenario, &**world), part, log, runs)))
             }
-            Order::Check { seeds, nth } => answer(&Answer::Checked(check(scenario, seeds, nth))),
+            Order::Check { seeds, nth } => {
+                let _listening = Listening::new(|phase| answer(&Answer::Phase(phase.to_owned())));
+                answer(&Answer::Checked(check(scenario, seeds, nth)));
+            }
             Order::Count => search.count(),
             Order::Stop => unreachable!("the thread that reads orders has taken it"),
         }

@@ -31,13 +31,13 @@ impl Subject {
             .args([self.test, "--exact", "--include-ignored"])
             .current_dir(self.folder())
             .env_remove(SHOWN.0);
-        for name in ["SEED", "SEEDS", "LOG", "SKIP"] {
+        for name in ["SEED", "SEEDS", "LOG", "EXPLAIN", "WALK", "SKIP"] {
             command.env_remove(format!("STORMGLASS_{name}"));
         }
         for name in ["STORMGLASS_OUT", "CARGO_MANIFEST_DIR"] {
             command.env(name, self.folder.path());
         }
-        command.envs([("SUBJECT", "1"), ("RUST_TEST_THREADS", "2")]);
+        command.envs([("SUBJECT", "1"), ("RUST_TEST_THREADS", "2"), ("CARGO_PKG_NAME", "ears")]);
         command.envs(variables.iter().copied());
         command
     }

@@ -3,7 +3,7 @@ mod bisect;
 use std::fmt::Write as _;
 
 use serde::Serialize;
-use stormglass_campaign::internal::phase;
+use stormglass_campaign::internal::{cut, phase};
 use stormglass_campaign::{self as campaign, STEP_RETURNS, counted};
 use stormglass_findings::output;
 use stormglass_replay::internal::is_story;
@@ -14,7 +14,7 @@ use crate::arguments::Replay;
 use crate::exit::Exit;
 use crate::log::Opened;
 use crate::problem::Problem;
-use crate::screen::{cut, lines};
+use crate::screen::lines;
 use crate::session::Session;
 
 #[derive(Serialize)]

@@ -3,6 +3,7 @@ use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
 use serde::Serialize;
+use stormglass_campaign::internal::cut;
 use stormglass_campaign::{Runnable, title};
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{Form, LogError, RawLog, Step, StoredStory, Verdict, write_whole};
@@ -13,7 +14,7 @@ use crate::form::replay_exactly;
 use crate::problem::Problem;
 use crate::project;
 use crate::replaced::{self, Kind, STDOUT};
-use crate::screen::{cut, lines};
+use crate::screen::lines;
 use crate::session::{Session, folder};
 
 const NO_MANIFEST: &str = "`story` runs the commands of a manifest only if you name it";

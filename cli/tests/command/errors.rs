@@ -149,6 +149,17 @@ fn the_log_of_a_users_scenario_is_refused_with_the_command_that_replays_it() {
     advises(&format!("{test} {place} --test sums"));
     write("Cargo.toml", "autotests = false");
     advises(&format!("{test} {place}"));
+    let note = std::path::Path::new(log).with_extension("test");
+    let note = format!("target/stormglass/{}", note.file_name().expect("it has one").display());
+    for hostile in ["bank\nsums; touch x\n", "bank\n--config\n", "bank\nsums\ntouch\n"] {
+        write(&note, hostile);
+        advises(&format!("{test} {place}"));
+    }
+    write(&note, "bank\nsums::ledger\n");
+    for (command, variable) in [("replay", "LOG"), ("explain", "EXPLAIN"), ("walk", "WALK")] {
+        let line = format!("STORMGLASS_{variable}={log} cargo test {place}");
+        refused(&[command, log], &[&format!(": {line} -p bank sums::ledger -- --exact\n")]);
+    }
     write("examples/simulate/main.rs", r#"cli::main(&registry.with("ledger"))"#);
     advises(&format!("cargo run {place} --example simulate -- shrink {log} --prove"));
 }

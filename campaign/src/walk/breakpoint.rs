@@ -3,8 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use stormglass_campaign::Replay;
-use stormglass_replay::Step;
+use stormglass_replay::{Step, Timeline};
+
+/// The steps of a run, and the property that it violates.
+type Run<'r> = (&'r Timeline, Option<&'r str>);
 
 /// The steps that receive a kind of message, enter a state, or violate a property.
 pub(super) struct Breakpoint {
@@ -14,12 +16,12 @@ pub(super) struct Breakpoint {
 
 impl Breakpoint {
     /// Reads a description such as `state Leader`. Without a name, any name matches.
-    pub(super) fn new(text: &str, replay: &Replay, steps: &[Step<'_>]) -> Result<Self, String> {
+    pub(super) fn new(text: &str, run: Run<'_>, steps: &[Step<'_>]) -> Result<Self, String> {
         let (sort, wanted) = text.split_once(' ').unwrap_or((text, ""));
         let wanted = wanted.trim();
         let (mut numbers, mut names) = (BTreeSet::new(), BTreeSet::new());
         for step in steps {
-            let Some(name) = name_at(sort, replay, step.number)? else { continue };
+            let Some(name) = name_at(sort, run, step.number)? else { continue };
             names.insert(name);
             if wanted.is_empty() || name.eq_ignore_ascii_case(wanted) {
                 numbers.insert(step.number);
@@ -41,12 +43,12 @@ impl Breakpoint {
 }
 
 /// The message, state or property of a step.
-fn name_at<'r>(sort: &str, replay: &'r Replay, number: usize) -> Result<Option<&'r str>, String> {
-    let Replay { timeline, property, .. } = replay;
+fn name_at<'r>(sort: &str, run: Run<'r>, number: usize) -> Result<Option<&'r str>, String> {
+    let (timeline, property) = run;
     match sort {
         "message" => Ok(timeline.message_of(number)),
         "state" => Ok(timeline.state_entered(number)),
-        "property" => Ok(property.as_deref().filter(|_| timeline.violating_step() == Some(number))),
+        "property" => Ok(property.filter(|_| timeline.violating_step() == Some(number))),
         _ => Err("write b message KIND, b state NAME or b property NAME".to_owned()),
     }
 }
