@@ -11,7 +11,7 @@ use crate::options::Options;
 use crate::progress::{capture, note, of_test, phase};
 use crate::report::Report;
 use crate::results::Searched;
-use crate::search::{Deadline, USUAL_LIMIT, after_baseline, search, triage};
+use crate::search::{Deadline, after_baseline, search, triage};
 use crate::tested::Tested;
 use crate::words::counted;
 use crate::worker::{Answer, Launch, Order, Polled, Shown, Task, serve_check, step_limit_of, task};
@@ -208,7 +208,7 @@ pub(crate) fn run_check(
         launch: Launch::of_test(nth),
         out: environment::out(),
         limit: step_limit_of(scenario)?,
-        deadline: Deadline::new(shrink_for.unwrap_or(USUAL_LIMIT)),
+        deadline: Deadline::new(shrink_for),
         swept_runs: environment::swept_runs()?,
         running: None,
     };

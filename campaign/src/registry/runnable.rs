@@ -250,6 +250,7 @@ pub trait Runnable {
         let interim = Interim::new((tested, world), deviations.len(), progress, &save);
         let effort = Effort {
             only_removes: false,
+            ends_soon: false,
             cost: u64::MAX,
             threads: threads.or_else(|| available_parallelism().ok()).map_or(1, usize::from),
         };

@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::clock::Stopwatch;
 
 /// The default limit. The rest of a minute is left for the log and its page.
-pub(crate) const USUAL_LIMIT: Duration = Duration::from_secs(50);
+const USUAL_LIMIT: Duration = Duration::from_secs(50);
 
 /// The cost that shrinking may have for each second of the limit, in events of a state machine.
 const COST_PER_SECOND: u64 = 2_000_000;
@@ -15,12 +15,16 @@ const COST_PER_SECOND: u64 = 2_000_000;
 #[derive(Debug)]
 pub(crate) struct Deadline {
     pub(crate) limit: Duration,
+    /// The user has set the limit.
+    pub(super) is_chosen: bool,
     since_failure: OnceLock<Stopwatch>,
 }
 
 impl Deadline {
-    pub(crate) fn new(limit: Duration) -> Deadline {
-        Deadline { limit, since_failure: OnceLock::new() }
+    /// Has the user's limit, or else the default one.
+    pub(crate) fn new(chosen: Option<Duration>) -> Deadline {
+        let limit = chosen.unwrap_or(USUAL_LIMIT);
+        Deadline { limit, is_chosen: chosen.is_some(), since_failure: OnceLock::new() }
     }
 
     /// Starts the clock, unless an earlier failure has.

@@ -30,7 +30,7 @@ pub(crate) use baseline::after_baseline;
 pub use checkpoint::ResumeError;
 pub(crate) use context::Campaign;
 pub use context::Extras;
-pub(crate) use deadline::{Deadline, USUAL_LIMIT};
+pub(crate) use deadline::Deadline;
 pub(crate) use journal::Journal;
 pub use ranking::damage_of;
 pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};

@@ -196,8 +196,12 @@ impl<'r> Reducer<'r> {
         interim: &Interim<'_>,
     ) -> Option<(ShrunkLog, Option<String>)> {
         let Campaign { scenario, options, deadline, .. } = *self.campaign;
-        let cost = deadline.map_or(MOST_COST, Deadline::cost);
-        let effort = Effort { only_removes: self.only_removes, cost, threads: options.jobs.get() };
+        let effort = Effort {
+            cost: deadline.map_or(MOST_COST, Deadline::cost),
+            threads: options.jobs.get(),
+            only_removes: self.only_removes,
+            ends_soon: deadline.is_some_and(|deadline| !deadline.is_chosen),
+        };
         let watch = Stopwatch::start();
         let reduced =
             self.shrinker.shrink(world, (&first, leads), (attempts, effort), keep_going, interim);

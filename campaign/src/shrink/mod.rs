@@ -10,6 +10,7 @@ mod item;
 mod measure;
 mod observer;
 mod passes;
+mod patience;
 mod plain;
 mod proof;
 mod rank;

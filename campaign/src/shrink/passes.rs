@@ -17,6 +17,7 @@ use super::candidates::{Candidates, Failing, without};
 use super::cuts::lists_with_cut;
 use super::item::DeviationItem;
 use super::observer::Observer;
+use super::patience::Patience;
 use super::plain::{Burden, is_outage, rounded, shortened};
 use super::runs::Runs;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
@@ -93,8 +94,9 @@ pub(crate) fn shrink_plan(
         Forgotten::Needless(rest) => rest,
         Forgotten::Absent | Forgotten::Suspected => deviations,
     };
+    let patience = Patience::new(runs, deviations.len());
     let mut shrinking =
-        Shrinking { seed, signature, runs, most_events, budget, attempts: 0, observer };
+        Shrinking { seed, signature, runs, most_events, budget, attempts: 0, observer, patience };
     let (mut best, mut minimal) = shrinking.passes(deviations.clone(), false)?;
     while minimal && let Some(other) = shrinking.replacement(&best) {
         let (smaller, is_minimal) = shrinking.passes(other, false)?;
@@ -133,6 +135,7 @@ struct Shrinking<'b> {
     most_events: u64,
     budget: Budget<'b>,
     attempts: u64,
+    patience: Patience<'b>,
 }
 
 impl Shrinking<'_> {
@@ -162,6 +165,7 @@ impl Shrinking<'_> {
             let verdict = failing.verdict(&candidate, within(items.len()), ahead);
             if let Verdict::FailsAt { cost, .. } = verdict {
                 (fewest, events, burden) = (items.len(), cost, Burden::of(&candidate));
+                self.patience.note(fewest);
                 observer.better(seed, &candidate);
             }
             verdict
@@ -285,28 +289,35 @@ impl Shrinking<'_> {
 
     /// True if a replacement may be looked for. The other half of the budget is for the passes, so that what is
     /// found becomes minimal, too.
-    fn may_replace(&self) -> bool {
-        self.runs.is_below(50) && self.budget.half().allows(self.attempts)
+    fn may_replace(&self, best: &Best) -> bool {
+        self.runs.is_below(50)
+            && self.patience.lasts(self.full_cost(best.events))
+            && self.budget.half().allows(self.attempts)
+    }
+
+    /// The cost of a full search for one kind of replacement, with runs of so many events.
+    fn full_cost(&self, events: u64) -> u64 {
+        let cost = self.runs.world().cost(events);
+        (REPLACEMENT_COST / cost).min(REPLACEMENT_EVENTS / events.max(1)) * cost
     }
 
     /// The number of runs of so many events that look for one kind of replacement.
     fn replacement_runs(&self, events: u64) -> usize {
-        let affordable = REPLACEMENT_COST / self.runs.world().cost(events);
-        affordable.min(REPLACEMENT_EVENTS / events.max(1)) as usize
+        (self.patience.share(self.full_cost(events)) / self.runs.world().cost(events)) as usize
     }
 
     /// A list in which a cut replaces two successive faults, if it fails within this number of events.
     fn cut(&mut self, best: &Best, within: u64) -> Option<Vec<Deviation>> {
         let Shrinking { seed, observer, ref signature, runs, .. } = *self;
         let is_long = best.deviations.len() > SHORT_LIST && within <= LONGEST_RUN;
-        if !is_long || !runs.world().scenario().settings().faults.cut || !self.may_replace() {
+        if !is_long || !runs.world().scenario().settings().faults.cut || !self.may_replace(best) {
             return None;
         }
         let failing = Failing::new(runs, (seed, &best.deviations), signature, observer);
-        let lists = lists_with_cut(&failing, best.events, &|| self.may_replace());
+        let lists = lists_with_cut(&failing, best.events, &|| self.may_replace(best));
         let lists = lists.filter(|list| keeps_need(runs.world(), &best.deviations, list));
         for list in lists.take(self.replacement_runs(within)) {
-            if !self.may_replace() {
+            if !self.may_replace(best) {
                 break;
             }
             self.attempts += 1;
@@ -340,7 +351,7 @@ impl Shrinking<'_> {
             let with = |place: &usize| [&base[..], &[offers[*place].deviation.clone()]].concat();
             let places = Vec::from_iter(scattered(offers.len()).take(each));
             for (nth, place) in places.iter().enumerate() {
-                if !self.may_replace() {
+                if !self.may_replace(best) {
                     return None;
                 }
                 self.attempts += 1;

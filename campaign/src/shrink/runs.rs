@@ -26,6 +26,8 @@ pub(crate) struct Effort {
     pub(crate) threads: usize,
     /// Deviations are [removed](super::removal), and not simplified.
     pub(crate) only_removes: bool,
+    /// Shrinking [ends soon](super::patience) after its last gain.
+    pub(crate) ends_soon: bool,
 }
 
 /// The plans that are probably run next, each with its limit of events.
@@ -36,6 +38,7 @@ pub(crate) struct Runs<'w> {
     world: &'w (dyn AnyWorld + 'w),
     limit: u64,
     pub(super) only_removes: bool,
+    pub(super) ends_soon: bool,
     spent: Cell<u64>,
     helpers: Vec<Helper>,
     /// The latest run of this thread took long enough to use the helpers.
@@ -48,8 +51,8 @@ impl<'w> Runs<'w> {
     /// Runs on this thread, at any cost.
     pub(crate) fn unlimited(world: &'w dyn AnyWorld) -> Self {
         world.use_snapshots();
-        let (spent, helpers, is_slow, ready) = Default::default();
-        Runs { world, limit: u64::MAX, only_removes: false, spent, helpers, is_slow, ready }
+        let (only_removes, ends_soon, spent, helpers, is_slow, ready) = Default::default();
+        Runs { world, limit: u64::MAX, only_removes, ends_soon, spent, helpers, is_slow, ready }
     }
 
     /// Does some work with these resources. The world must be within the tolerance of the scenario.
@@ -60,10 +63,11 @@ impl<'w> Runs<'w> {
     ) -> T {
         std::thread::scope(|scope| {
             let helpers = (1..effort.threads).map_while(|_| Helper::start(scope, scenario));
-            let Effort { cost: limit, only_removes, .. } = effort;
+            let Effort { cost: limit, only_removes, ends_soon, .. } = effort;
             work(&Runs {
                 limit,
                 only_removes,
+                ends_soon,
                 helpers: helpers.collect(),
                 ..Runs::unlimited(world)
             })
@@ -72,6 +76,11 @@ impl<'w> Runs<'w> {
 
     pub(crate) fn world(&self) -> &'w (dyn AnyWorld + 'w) {
         self.world
+    }
+
+    /// The cost of the runs so far.
+    pub(super) fn spent(&self) -> u64 {
+        self.spent.get()
     }
 
     /// True if the runs so far have cost less than this percentage of the limit.
