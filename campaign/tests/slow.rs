@@ -10,7 +10,7 @@ use std::time::Duration;
 use stormglass_campaign::{Options, check, shrink};
 use stormglass_machine::{Env, Input, NodeId};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::{Faults, Plain, ensure};
+use stormglass_simulator::{Faults, Plain, Settings, ensure};
 
 use crate::support::{
     NO_WORKERS, Node, QUICK, SHOWN, Subject, TICK, adds, asked, assert_has, check_one_seed,
@@ -156,6 +156,34 @@ fn a_long_minimal_list_takes_no_runs_beyond_its_attempts() {
         size.minimal && RUNS.load(Ordering::Relaxed) < size.attempts + 200,
         "{size:?}, {RUNS:?}"
     );
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_test_ends_soon_after_its_last_gain_unless_its_user_has_set_a_time() {
+    static STARTS: AtomicU64 = AtomicU64::new(0);
+    if is_subject() {
+        let count = || _ = STARTS.fetch_add(1, Ordering::Relaxed);
+        let sums = sums(8, 10, 200, count).settings(Settings::default());
+        // This thread has no workers, so all runs count here.
+        let failed = std::thread::scope(|scope| scope.spawn(|| check(&sums, 0..10)).join());
+        return println!(
+            "\nstarts: {}",
+            failed.map_or_else(|_| STARTS.load(Ordering::Relaxed), |()| 0)
+        );
+    }
+    let shrunk = |time| {
+        let test = Subject::new(
+            "slow::a_test_ends_soon_after_its_last_gain_unless_its_user_has_set_a_time",
+        );
+        let text = test.passes(&[SHOWN, ("STORMGLASS_SHRINK_FOR", time)]);
+        assert!(!text.contains("To shrink it further"), "{text}");
+        assert_eq!(deviations(&test.log()), 2, "{text}");
+        let starts = text.lines().find_map(|line| line.strip_prefix("starts: ")).expect(&text);
+        starts.parse::<u64>().expect("it is a number")
+    };
+    let (usual, patient) = (shrunk(""), shrunk("10min"));
+    assert!(usual * 3 < patient, "{usual} and {patient}");
 }
 
 #[cfg(unix)]
