@@ -17,6 +17,8 @@ use crate::worker::{is_worker, picture_of};
 
 /// Number of the last printed lines of a new failure that its message lists.
 const MOST_PRINTED: usize = 40;
+/// A log with more deviations is worth the full search for replacements.
+const SHORT_LOG: usize = 5;
 
 impl Check<'_> {
     /// The message for a failure that a search of so many seeds has found.
@@ -102,7 +104,7 @@ impl Check<'_> {
         )
     }
 
-    /// The lines that continue to shrink a log, if a limit has ended that.
+    /// The lines that continue to shrink a log, if a limit has ended that, or if a long log has had a short search.
     fn shrinks(&self, found: &Found, log: &Path) -> Option<String> {
         let size = found.shrunk?;
         let reason = match &found.trouble {
@@ -111,6 +113,7 @@ impl Check<'_> {
                 let runs = counted(size.attempts, "run");
                 format!("The log is not yet minimal: its budget has ended after {runs}. ")
             }
+            None if !self.deadline.is_chosen && size.after.deviations > SHORT_LOG => String::new(),
             _ => return None,
         };
         let (time, replays) = (self.more_time(), self.replays(log));

@@ -16,7 +16,7 @@ const COST_PER_SECOND: u64 = 2_000_000;
 pub(crate) struct Deadline {
     pub(crate) limit: Duration,
     /// The user has set the limit.
-    pub(super) is_chosen: bool,
+    pub(crate) is_chosen: bool,
     since_failure: OnceLock<Stopwatch>,
 }
 
