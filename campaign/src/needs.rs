@@ -127,7 +127,7 @@ impl Severity {
             (Some(SiteKind::Forgotten), _) => Severity::Forgotten,
             (Some(SiteKind::Reset), _) => Severity::Reset,
             (Some(SiteKind::Preemption(_)), _) => Severity::Preemption,
-            (Some(SiteKind::Noise), _)
+            (Some(SiteKind::Noise | SiteKind::TaskOrder(_)), _)
             | (_, Clock(_) | Flush(_) | Timer(_))
             | (_, Message(MessageFault { fate: Fate::Delayed { .. }, .. })) => Severity::Noise,
             _ if Harsh::Crashes.includes(world, deviation) => Severity::Crash,

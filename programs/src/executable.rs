@@ -7,13 +7,14 @@ use std::future::Future;
 use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
 use std::path::{Path, PathBuf};
+use std::pin::pin;
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::NodeLimits;
 use stormglass_kernel::internal::Owners;
-use stormglass_symbols::internal::{export, import, last_published};
+use stormglass_symbols::internal::{export, import, last_published, main_task};
 use tokio::runtime::Builder;
 
 use crate::installations::Installations;
@@ -429,5 +430,5 @@ pub(crate) fn block_on<F: Future>(main: impl FnOnce() -> F) -> F::Output {
         None => Builder::new_current_thread().enable_all().build(),
     };
     let runtime = runtime.expect("the simulated system has all that a runtime needs");
-    tokio::task::LocalSet::new().block_on(&runtime, main())
+    tokio::task::LocalSet::new().block_on(&runtime, main_task(pin!(main())))
 }

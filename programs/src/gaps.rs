@@ -4,9 +4,11 @@ use std::fmt::Debug;
 use std::hash::Hash;
 
 use stormglass_host::internal::Untraced;
+use stormglass_kernel::faults::TASK_ORDER;
 use stormglass_machine::Kind;
 use stormglass_simulator::internal::{AnyHooks as _, ScopePart};
 use stormglass_simulator::{Checker, Cluster, Counters, Faults, GapKind, LoggedRequest};
+use stormglass_symbols::internal::knows_tokio;
 
 use crate::groups::nodes_of;
 use crate::running::Running;
@@ -41,11 +43,32 @@ where
                 counters.raise(GapKind::Unsimulated.of(&text, ""));
             }
             count_untraced(group, running, counters);
+            self.count_fixed_order(group, running, counters);
             let programs = self.servers.common.tables.without_sites(running.loaded());
             for name in programs.into_iter().filter_map(|path| path.file_name()) {
                 counters.raise(ScopePart::WithoutSites.of(&name.to_string_lossy(), ""));
             }
         }
+    }
+
+    /// Raises a gap if a node's tasks have only one order, and the test has not chosen that.
+    fn count_fixed_order(&self, group: &str, running: &Running, counters: &mut Counters) {
+        let Running::Function(process) = running else { return };
+        let is_default = self.setup.settings.faults.sites && self.servers.common.workers.is_none();
+        let (text, remedy) = match self.switch_of(TASK_ORDER) {
+            Some(true) if !knows_tokio() => (
+                format!(
+                    "the tasks of {group} keep one order, since Stormglass does not know the layout of this tokio"
+                ),
+                "update Stormglass, or use an earlier tokio",
+            ),
+            None if is_default && process.has_several_tasks() => (
+                format!("it has tried only one order of the tasks of {group}"),
+                "add `.switch(TASK_ORDER.on())`, or `.switch(TASK_ORDER.off())` to accept that",
+            ),
+            _ => return,
+        };
+        counters.raise(GapKind::Unfaulted.of(&text, remedy));
     }
 }
 

@@ -11,6 +11,7 @@ use stormglass_simulator::internal::{
     Activity, AtBreakpoint, Breakpoint, Connection, FileAccess, FileCall, Gravity, Payload,
     ProgramInfo, Stacks, Unsynced,
 };
+use stormglass_symbols::Process;
 
 use crate::Program;
 use crate::output::lines_of;
@@ -20,6 +21,7 @@ use crate::preemption::notes::{Stops, has_few_preemptions};
 use crate::preemption::priorities;
 use crate::program::Shared;
 use crate::running::Running;
+use crate::tasks::waits::{Waits, end_with_waits};
 
 /// Most functions that are listed of a stack.
 const MOST_FRAMES: usize = 6;
@@ -214,6 +216,7 @@ fn payload(packet: &Packet) -> Payload {
             Payload::Data { text, is_opaque, is_reply: packet.is_reply(), connection }
         }
         None if matches!(packet.segment, Segment::Reset(_)) => Payload::Reset,
+        None if packet.is_probe() => Payload::Probe,
         None => Payload::Handshake,
     }
 }
@@ -243,16 +246,45 @@ fn connections(running: &mut Running) -> impl Iterator<Item = Connection> {
         is_service: it.is_service,
         is_forgotten: it.is_forgotten,
         is_awaited: it.is_awaited,
+        is_full: it.is_full,
+        unread: it.unread,
     })
 }
 
 fn threads(running: &Running) -> Stacks {
     let [interpreted, native] = match running {
-        Running::Function(process) => [Vec::new(), process.stacks()],
+        Running::Function(process) => return threads_and_tasks(process),
         Running::Executable(processes) => [processes.interpreted_stacks(), processes.stacks()],
         Running::Waiting(..) => Default::default(),
     };
     Stacks { interpreted: describe_stacks(interpreted), native: describe_stacks(native) }
+}
+
+/// If a function has waiting tasks, they replace the idle threads of its runtimes.
+fn threads_and_tasks(process: &Process) -> Stacks {
+    let threads = process.stacks();
+    let Waits { lines: tasks, has_socket } = end_with_waits(process);
+    let mut interpreted = Vec::new();
+    if !tasks.is_empty() {
+        let is_idle = |stack: &[String]| !stack.is_empty() && stack.iter().all(is_of_runtime);
+        let (idle, busy): (Vec<_>, _) = threads.iter().cloned().partition(|it| is_idle(&it.1));
+        let polls = |stack: &[String]| {
+            stack.iter().any(|it| it.contains("mio::") || it.contains("::driver::"))
+        };
+        let sockets = idle.into_iter().filter(|(_, stack)| has_socket && polls(stack));
+        interpreted = [describe_stacks(busy), tasks].concat();
+        interpreted.extend(sockets.map(|(wait, _)| wait));
+    }
+    Stacks { interpreted, native: describe_stacks(threads) }
+}
+
+/// True for a function in which a thread of tokio may wait for work.
+fn is_of_runtime(frame: &String) -> bool {
+    let crates = ["tokio::", "mio::", "parking_lot", "std::"];
+    // With line tables alone, only its file tells the crate of an inlined function.
+    let files = [" at tokio-", " at mio-", " at parking_lot"];
+    crates.iter().any(|name| frame.trim_start_matches('<').starts_with(name))
+        || files.iter().any(|file| frame.contains(file))
 }
 
 /// Describes each thread with its stack. Threads with equal stacks are counted.

@@ -70,6 +70,7 @@ mod stalls;
 mod startup;
 mod stop;
 mod strategy;
+mod tasks;
 mod temporary;
 mod testing;
 mod timed_work;

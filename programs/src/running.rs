@@ -9,6 +9,7 @@ use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::endings::{PANIC_OF_GO, PANIC_OF_RUST};
 use stormglass_machine::Time;
 use stormglass_machine::internal::Point;
+use stormglass_symbols::internal::FOREIGN_WAKE;
 use stormglass_symbols::{Ended, Panic, Process};
 
 use crate::stop::SIGTERM;
@@ -119,6 +120,9 @@ impl From<Ended> for End {
         match ended {
             Ended::Panicked(panic) => End::Panicked(panic),
             Ended::Exited(status) => End::Exited(status),
+            Ended::Escaped { call, caller } if call == FOREIGN_WAKE => {
+                End::Refused { place: caller, message: format!("{call} is not simulated") }
+            }
             Ended::Escaped { call, caller } => End::Refused {
                 place: caller,
                 message: format!("the system call {call} is not simulated"),

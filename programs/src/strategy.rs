@@ -195,6 +195,7 @@ fn kind_of(site: &str) -> Option<SiteKind> {
             Some(SiteKind::Reset)
         }
         Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
+        Family::TASK_ORDER => crate::tasks::order::key_of(site).map(SiteKind::TaskOrder),
         Family::RANDOM_CHOICE | Family::SHARED_PORT => Some(SiteKind::Choice),
         family => (!matches!(family.row().class, Class::Error)).then_some(SiteKind::Noise),
     }

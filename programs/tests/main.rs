@@ -34,6 +34,7 @@ mod snapshots;
 mod summaries;
 mod support;
 mod sweeps;
+mod tasks;
 mod temporary;
 mod threads;
 mod ticks;

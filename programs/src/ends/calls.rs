@@ -31,9 +31,13 @@ impl Ends {
         } else {
             ", unless it starts a process: that needs an executable"
         };
-        let hint = format!(
-            "This is a limit of Stormglass, and no bug of the program. {switch} lets the call fail with an error instead{exception}."
-        );
+        let remedy = if message.starts_with(stormglass_symbols::internal::FOREIGN_WAKE) {
+            "Nodes cannot share a channel, a lock or a task: let them talk through sockets"
+                .to_owned()
+        } else {
+            format!("{switch} lets the call fail with an error instead{exception}")
+        };
+        let hint = format!("This is a limit of Stormglass, and no bug of the program. {remedy}.");
         self.has_failed = true;
         self.add(CaughtPanic::Unsimulated { place, message, hint });
     }

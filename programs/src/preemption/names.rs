@@ -140,7 +140,7 @@ pub(crate) fn switch_of_hold(name: &str) -> Option<String> {
 }
 
 /// The path of a source file from the working directory, or else from its package.
-pub(super) fn in_project(file: &str) -> String {
+pub(crate) fn in_project(file: &str) -> String {
     let folder = format!("{}/", std::env::current_dir().unwrap_or_default().display());
     portable_path(file.strip_prefix(&folder).unwrap_or(file)).to_owned()
 }

@@ -20,8 +20,9 @@ use stormglass_host::Processes;
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::internal::SharedVolumes;
-use stormglass_machine::{Env, Kind, Machine, NodeId, RequestId, Rng, Time};
+use stormglass_machine::{Env, Kind, Machine, NodeId, RequestId, Rng, Sites, Time};
 use stormglass_simulator::{Counters, Violation};
+use stormglass_symbols::internal::{Polls, Tasks};
 use stormglass_symbols::{Process, publish};
 
 use self::jobs::Jobs;
@@ -41,6 +42,7 @@ use crate::places::Places;
 use crate::preemption::Preemptor;
 use crate::running::{End, Running, file_name};
 use crate::stop::Stop;
+use crate::tasks::order::TaskOrder;
 use crate::testing::board::Board;
 use crate::{Executable, deadlock, executable};
 
@@ -76,6 +78,9 @@ pub struct Program<Q, A> {
     operated: Operated<A>,
     jobs: Jobs<A>,
     preemptor: Option<Preemptor>,
+    /// Set if the order of its tasks varies.
+    polls: OnceCell<Polls>,
+    task_order: Option<TaskOrder>,
     pub(crate) places: Places,
     /// No thread can ever run again.
     pub(crate) is_inert: bool,
@@ -136,6 +141,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             preemptor: boot
                 .preemption
                 .map(|limits| Preemptor::new(boot.node, limits, boot.common.tables.clone())),
+            polls: OnceCell::new(),
+            task_order: None,
             places: Places::default(),
             jobs: Jobs::new(),
             boot,
@@ -335,6 +342,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let ends = self.ends.clone();
         process
             .tolerate_panics(move |panic, kernel| ends.borrow_mut().tolerate_panic(panic, kernel));
+        let order = |polls: &Polls| TaskOrder::new(self.boot.node, process.tasks(), polls.clone());
+        self.task_order = self.polls.get().map(order);
         self.running = Some(Running::Function(process));
     }
 
@@ -399,6 +408,21 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         result
     }
 
+    /// Calls a method of its [`TaskOrder`], if it is a function with that fault.
+    #[inline(always)]
+    fn order_tasks<M: Machine>(
+        &mut self,
+        env: &mut Env<'_, M>,
+        method: fn(&mut TaskOrder, &mut Tasks, &mut Sites),
+    ) {
+        if let Some(order) = &mut self.task_order
+            && let (Some(Running::Function(process)), Some(sites)) =
+                (&mut self.running, env.sites())
+        {
+            method(order, process.tasks(), sites);
+        }
+    }
+
     /// Runs the program until all its threads wait. False if the run fails.
     fn run<M: Machine>(&mut self, env: &mut Env<'_, M>) -> bool {
         let now = env.now();
@@ -412,7 +436,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             self.ends.borrow_mut().fail("start".to_owned(), message);
             return false;
         }
+        self.order_tasks(env, TaskOrder::begin);
         let result = self.run_threads(env);
+        self.order_tasks(env, TaskOrder::end);
         let running = self.running.as_mut().expect("it has been started");
         self.inspection.collect(running);
         let loaded = running.loaded().count();

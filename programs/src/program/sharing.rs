@@ -1,9 +1,13 @@
 //! The steps and the crashes of a node that shares volumes with others.
 
+use std::collections::BTreeMap;
+use std::sync::{Mutex, PoisonError};
+
 use stormglass_kernel::files::{Change, Files};
-use stormglass_kernel::internal::SharedVolumes;
+use stormglass_kernel::internal::{Family, SharedVolumes};
 use stormglass_kernel::{Action, Packet};
-use stormglass_machine::{Effect, Env, Machine};
+use stormglass_machine::{Effect, Env, Machine, NodeId};
+use stormglass_symbols::internal::Polls;
 
 use super::Program;
 use crate::lookups::Lookups;
@@ -18,6 +22,8 @@ pub(crate) struct Shared {
     pub(crate) wiretap: Wiretap,
     pub(crate) lookups: Lookups,
     pub(crate) board: Board,
+    /// The polls of each node's tasks, if their order varies.
+    polls: Mutex<BTreeMap<NodeId, Polls>>,
 }
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
@@ -28,6 +34,10 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         }
         if self.boot.is_directed {
             self.board.get_or_init(|| shared.board.clone());
+        }
+        if self.boot.families.has(Family::TASK_ORDER) {
+            let mut polls = shared.polls.lock().unwrap_or_else(PoisonError::into_inner);
+            self.polls.get_or_init(|| polls.entry(self.node()).or_default().clone());
         }
         self.places.tap.join(&shared.wiretap);
         if self.places.tap.is_always_on {

@@ -39,6 +39,7 @@ mod preemption;
 #[cfg(target_arch = "x86_64")]
 mod process;
 mod system;
+mod tasks;
 
 #[cfg(target_arch = "aarch64")]
 use aarch64::process;
@@ -55,7 +56,7 @@ pub use system::paths::{new_files, portable_path};
 #[doc(hidden)]
 pub mod internal {
     #[cfg(target_arch = "aarch64")]
-    pub use crate::aarch64::{export, import, repeat};
+    pub use crate::aarch64::{export, import, knows_tokio, main_task, repeat};
     pub use crate::copies::fork::fork_until;
     pub use crate::copies::fork_server::{Connection, ForkServer, Listener};
     #[cfg(target_arch = "x86_64")]
@@ -67,6 +68,11 @@ pub mod internal {
     pub use crate::system::forked::has_other_threads;
     pub use crate::system::paths::OWN_EXECUTABLE;
     pub use crate::system::temporary::temporary_folders;
+    pub use crate::tasks::list::{
+        Delay, Delayed, Entries, FOREIGN_WAKE, MAIN_TASK, Plan, Polls, Tasks, WaitingTask,
+    };
+    #[cfg(target_arch = "x86_64")]
+    pub use crate::tasks::{main_task::main_task, spawned::knows_tokio};
 }
 
 /// Private parts that the tests need. Unit tests would compile the library a second time.

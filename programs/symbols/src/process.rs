@@ -24,6 +24,7 @@ use crate::node::state::{State, Work};
 use crate::system::forked;
 use crate::system::forked::TURN;
 use crate::system::switches::is_simulated;
+use crate::tasks::list::Tasks;
 
 /// A running program with its threads, on a simulated operating system.
 ///
@@ -115,6 +116,21 @@ impl Process {
     pub fn peek_kernel(&self) -> &Kernel {
         // SAFETY: no thread of the process runs while the simulation does.
         unsafe { &(*self.0).kernel }
+    }
+
+    /// Its async tasks.
+    #[doc(hidden)]
+    #[inline]
+    pub fn tasks(&mut self) -> &mut Tasks {
+        // SAFETY: no thread of the process runs while the simulation does, and it has this reference only.
+        unsafe { &mut (*self.0).tasks }
+    }
+
+    /// True if it has had more than one async task.
+    #[doc(hidden)]
+    pub fn has_several_tasks(&self) -> bool {
+        // SAFETY: no thread of the process runs while the simulation does.
+        unsafe { (*self.0).tasks.are_several() }
     }
 
     /// See [`Kernel::copy_files`].

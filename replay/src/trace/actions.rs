@@ -112,6 +112,10 @@ impl Action {
     }
 
     /// True for a call on a file, and for the work of the disk.
+    pub(crate) fn sends_probe(&self) -> bool {
+        matches!(self.verb, Verb::Send { payload: Some(Payload::Probe), .. })
+    }
+
     pub(crate) fn uses_disk(&self) -> bool {
         matches!(self.verb, Verb::FileCall { .. } | Verb::Write | Verb::Checkpoint | Verb::Flush)
     }

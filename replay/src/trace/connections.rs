@@ -1,4 +1,4 @@
-//! Finds the connections for which a program still waits at the end of a failing run, although they are dead.
+//! Finds the connections for which a program still waits at the end of a failing run, although they are dead or full.
 
 use stormglass_simulator::internal::{Connection, Payload};
 
@@ -10,6 +10,10 @@ use crate::text::wrap::shortened;
 /// Most connections that are named, and most characters of their last data.
 const MOST_NAMED: usize = 3;
 const LONGEST_DATA: usize = 80;
+
+fn other_side<'c>(own: &Connection, all: &'c [Connection]) -> Option<&'c Connection> {
+    all.iter().find(|it| (it.node, it.peer, it.number) == (own.peer, own.node, own.number))
+}
 
 impl Trace {
     /// Describes the dead connections among `all`, if the run fails after the faults without an exit or a panic.
@@ -28,15 +32,38 @@ impl Trace {
         if dead.iter().any(|(is_unanswered, _)| *is_unanswered) {
             dead.retain(|(is_unanswered, _)| *is_unanswered);
         }
-        self.dead_connections = dead.into_iter().map(|(_, text)| text).take(MOST_NAMED).collect();
+        let is_stuck = violation.at.is_none();
+        let full = all.iter().filter(|_| is_stuck).filter_map(|it| self.describe_full(it, &all));
+        let texts = dead.into_iter().map(|(_, text)| text).chain(full);
+        self.dead_connections = texts.take(MOST_NAMED).collect();
+    }
+
+    /// Describes a connection whose send buffer is full because the other side does not read. If both are, it does so once.
+    fn describe_full(&self, own: &Connection, all: &[Connection]) -> Option<String> {
+        let is_blocked =
+            |writer: &Connection, reader: &Connection| writer.is_full && reader.unread > 0;
+        let other = other_side(own, all).filter(|other| is_blocked(own, other))?;
+        let [node, peer] = [own.node, own.peer].map(|node| self.name(Actor::Node(node.0)));
+        let (port, [left, unread]) = (own.port, [own.unread, other.unread]);
+        if !is_blocked(other, own) {
+            return Some(format!(
+                "the send buffer of {node} on its connection with {peer} (port {port}) is full: \
+                 {peer} has not read {unread} bytes"
+            ));
+        }
+        (!own.is_service).then(|| {
+            format!(
+                "both send buffers of the connection from {node} to {peer} (port {port}) are full: \
+                 {node} has not read {left} bytes, and {peer} has not read {unread}"
+            )
+        })
     }
 
     /// Whether the last data of a dead connection is a request of this side, and the wait in words.
     fn describe_dead(&self, own: &Connection, all: &[Connection]) -> Option<(bool, String)> {
         let ends = [own.node, own.peer].map(|node| Actor::Node(node.0));
         let [node, peer] = ends.map(|actor| self.name(actor));
-        let other =
-            all.iter().find(|it| (it.node, it.peer, it.number) == (own.peer, own.node, own.number));
+        let other = other_side(own, all);
         let may_close =
             |it: &Message| [it.to, it.from] == ends && it.delivery == Delivery::InFlight;
         let state = match other {

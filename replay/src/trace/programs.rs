@@ -168,7 +168,9 @@ impl Trace {
         let entry = self.entry(number);
         let passes_on = match entry.kind {
             EntryKind::Request | EntryKind::Continue => true,
-            EntryKind::Message => entry.payload() == Some(&Payload::Handshake),
+            EntryKind::Message => {
+                matches!(entry.payload(), Some(Payload::Handshake | Payload::Probe))
+            }
             _ => false,
         };
         let is_violating = self.violation.as_ref().is_some_and(|it| it.at == Some(number));

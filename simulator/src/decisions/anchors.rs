@@ -98,7 +98,7 @@ enum Counter {
     Timers(String),
     /// The calls of a point, by its description.
     Calls(String),
-    /// The passes of a place at which threads are preempted.
+    /// The passes of a place at which threads are preempted, or the polls of a task.
     Passes(u64),
 }
 
@@ -113,7 +113,9 @@ impl Counter {
             Change::Timer { node, kind, nth, .. } => (node, Counter::Timers(kind.to_owned()), nth),
             Change::Site { node, site, nth } => match strategy.and_then(|it| it.site_kind(fault)) {
                 Some(SiteKind::Choice) => return None,
-                Some(SiteKind::Preemption(place)) => (node, Counter::Passes(place), nth),
+                Some(SiteKind::Preemption(place) | SiteKind::TaskOrder(place)) => {
+                    (node, Counter::Passes(place), nth)
+                }
                 _ => (node, Counter::Calls(point_of(site)), nth),
             },
             _ => return None,

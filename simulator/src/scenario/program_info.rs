@@ -27,7 +27,7 @@ pub struct ProgramInfo<M: Machine> {
     pub gravity: fn(&str) -> Gravity,
     /// The TCP connections of a program.
     pub connections: fn(&mut M) -> Vec<Connection>,
-    /// Describes each thread that waits, with its stack.
+    /// Describes each thread or task that waits, with its stack. The program must not run afterwards.
     pub threads: fn(&M) -> Stacks,
     /// Calls the function before any further code of the program runs.
     pub before_it_runs: fn(&M, AtBreakpoint),
@@ -101,6 +101,10 @@ pub struct Connection {
     pub is_forgotten: bool,
     /// It is open, and a thread waits for it.
     pub is_awaited: bool,
+    /// Its send buffer takes no more data.
+    pub is_full: bool,
+    /// Number of the bytes that have arrived, and that the program has not read.
+    pub unread: usize,
 }
 
 /// A program's call on a file.
@@ -131,6 +135,8 @@ pub enum FileAccess {
 pub enum Payload {
     /// It only opens, maintains or closes a connection.
     Handshake,
+    /// It asks whether the other side is alive or has room, or answers that. No program has sent it.
+    Probe,
     /// It refuses or breaks a connection.
     Reset,
     /// It has data of the application.
@@ -163,6 +169,7 @@ pub struct Breakpoint {
 #[derive(Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Stacks {
     /// Those that have frames of Python or JavaScript, with these frames. The tasks of asyncio count as threads.
+    /// For a Rust function with waiting tasks, those tasks and the threads that are no idle part of a runtime.
     pub interpreted: Vec<String>,
     /// All threads, with the frames of their machine code.
     pub native: Vec<String>,

@@ -196,6 +196,8 @@ pub enum SiteKind {
     Choice,
     /// A thread is held or gives way, at the place with this key.
     Preemption(u64),
+    /// An async task lets others run first. The passes with this key count its polls.
+    TaskOrder(u64),
     /// It changes only timing, or the state that a crash leaves.
     Noise,
 }

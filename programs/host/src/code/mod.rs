@@ -12,3 +12,4 @@ pub(crate) mod scan;
 pub(crate) mod sites;
 pub(crate) mod source;
 mod stripped;
+mod tasks;

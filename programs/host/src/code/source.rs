@@ -27,7 +27,7 @@ const LARGEST: u64 = 4 << 30;
 
 /// The symbols and the debug information of a file. The latter is never freed.
 pub struct Source {
-    elf: Elf,
+    pub(super) elf: Elf,
     symbols: Option<Symbols>,
     /// The addresses and symbols of the functions, in ascending order.
     functions: Vec<(Range<u64>, u32)>,
@@ -44,6 +44,13 @@ pub struct Frame {
     /// The file and the line, if there is debug information or a table of Go.
     pub line: Option<(String, u32)>,
     pub(super) origin: Origin,
+}
+
+impl Frame {
+    /// False for the standard library, runtimes and the simulator.
+    pub fn is_of_program(&self) -> bool {
+        self.origin == Origin::Program
+    }
 }
 
 impl Source {
@@ -80,8 +87,15 @@ impl Source {
         other
     }
 
+    /// Number of bytes of the function that begins at an address.
+    pub(super) fn length_of_function(&self, start: u64) -> Option<u64> {
+        let position =
+            self.functions.binary_search_by_key(&start, |(range, _)| range.start).ok()?;
+        Some(self.functions[position].0.end - start)
+    }
+
     /// The functions at an address, the inlined ones first.
-    pub(super) fn frames(&self, address: u64) -> Vec<Frame> {
+    pub fn frames(&self, address: u64) -> Vec<Frame> {
         let frame = |symbol: &str, line| {
             let (function, origin) = name_of(symbol, self.is_shared);
             Frame { function, address, line, origin }
@@ -99,11 +113,18 @@ impl Source {
         {
             frames.push(frame(&function, Some((file, line))));
         }
-        if let Some(symbols) = self.symbols.as_ref().filter(|_| frames.is_empty()) {
+        // Rust's line tables alone have names without their paths.
+        let lacks_path = |last: &Frame| self.is_shared && !last.function.contains("::");
+        if let Some(symbols) =
+            self.symbols.as_ref().filter(|_| frames.last().is_none_or(lacks_path))
+        {
             let after = self.functions.partition_point(|(range, _)| range.start <= address);
             let function =
                 self.functions[..after].last().filter(|(range, _)| range.contains(&address));
-            frames.extend(function.map(|(_, symbol)| frame(&symbols.name(*symbol), None)));
+            if let Some((_, symbol)) = function {
+                let line = frames.pop().and_then(|last| last.line);
+                frames.push(frame(&symbols.name(*symbol), line));
+            }
         }
         frames
     }

@@ -141,6 +141,11 @@ row::families! {
     /// Of two threads that can run, the second one runs first.
     Timing THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
 
+    /// A ready task of tokio waits behind the other ready tasks, for up to 100 of their turns or until none is
+    /// ready. It takes no time. Only Rust functions have this fault.
+    Timing TASK_ORDER: FaultFamily<1> =
+        FaultFamily::new("a {}-turn delay lets other tasks run first", [1..=100]).off_by_default();
+
     /// Before or after a system call, a thread waits until all others of its node do.
     Timing GIVE_WAY_AT_CALL: FaultFamily = FaultFamily::new("a thread gives way at a call", []);
 

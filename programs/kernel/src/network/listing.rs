@@ -23,6 +23,10 @@ pub struct ListedConnection {
     pub is_ended: bool,
     /// It is open, and a thread waits for it.
     pub is_awaited: bool,
+    /// Its send buffer takes no more data.
+    pub is_full: bool,
+    /// Number of the bytes that have arrived, and that the program has not read.
+    pub unread: usize,
 }
 
 impl Kernel {
@@ -41,6 +45,8 @@ impl Kernel {
                 port: if stream.is_service { route.local } else { route.remote }.port(),
                 is_service: stream.is_service,
                 is_forgotten: stream.is_forgotten,
+                is_full: stream.is_connected() && !stream.output.is_ended && stream.room() == 0,
+                unread: stream.unread(),
                 is_ended: stream.input.is_ended,
                 is_awaited: is_watched && stream.phase == Phase::Open && !stream.input.is_ended,
             })

@@ -89,6 +89,12 @@ impl Packet {
             .then(|| Subject::of(Some(self.kind)).stream_faults())
     }
 
+    /// True if TCP only asks whether the other side is alive or has room, or answers that.
+    #[doc(hidden)]
+    pub fn is_probe(&self) -> bool {
+        matches!(wire::head(self).2, Some(Content::Notice(_, Notice::Probe | Notice::Alive)))
+    }
+
     /// The answer of an operating system without a process that uses the port.
     pub fn refusal(&self) -> Option<Packet> {
         if self.is_letter() {

@@ -41,3 +41,13 @@ pub fn import<F>(function: &std::sync::Arc<F>) -> &F {
 
 /// Leaves the value as it is, for the same reason.
 pub fn export<T>(_: &mut T) {}
+
+/// Returns the future, since no node has tasks.
+pub fn main_task<F: Future>(future: std::pin::Pin<&mut F>) -> impl Future<Output = F::Output> {
+    future
+}
+
+/// False, since no node has tasks.
+pub fn knows_tokio() -> bool {
+    false
+}

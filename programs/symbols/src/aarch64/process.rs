@@ -8,12 +8,13 @@ use stormglass_machine::FaultFamily;
 use stormglass_machine::internal::Point;
 
 use crate::ends::{Ended, Panic};
+use crate::tasks::list::{Tasks, WaitingTask};
 
 const REFUSAL: &str = "functions as nodes run only on x86-64, and this computer has an ARM processor. Build the \
     program as an executable, and start it with `Executable::new`";
 
 /// A program that cannot [run](Process::run) on this processor.
-pub struct Process(Box<Kernel>);
+pub struct Process(Box<Kernel>, Tasks);
 
 /// Does nothing outside of a function that is a node.
 pub fn publish<T: Any>(_: T) {}
@@ -41,7 +42,7 @@ pub fn is_stopping() -> bool {
 #[allow(missing_docs, reason = "x86-64 has the same methods, and describes them")]
 impl Process {
     pub fn new(kernel: Kernel, _: impl FnOnce() + 'static) -> Process {
-        Process(kernel.into())
+        Process(kernel.into(), Tasks::default())
     }
 
     /// # Errors
@@ -72,6 +73,21 @@ impl Process {
     }
 
     pub fn stacks(&self) -> Vec<(String, Vec<String>)> {
+        Vec::new()
+    }
+
+    #[doc(hidden)]
+    pub fn tasks(&mut self) -> &mut Tasks {
+        &mut self.1
+    }
+
+    #[doc(hidden)]
+    pub fn has_several_tasks(&self) -> bool {
+        false
+    }
+
+    #[doc(hidden)]
+    pub fn end_with_waiting_tasks(&self) -> Vec<WaitingTask> {
         Vec::new()
     }
 

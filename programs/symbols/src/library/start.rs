@@ -9,6 +9,7 @@ use crate::memory::{breakpoints, environment, statics};
 use crate::node::panics;
 use crate::system::real::real;
 use crate::system::{glibc, objects, random, vdso};
+use crate::tasks::spawned;
 
 type Main = unsafe extern "C-unwind" fn(c_int, *mut *mut c_char, *mut *mut c_char) -> c_int;
 
@@ -49,6 +50,9 @@ unsafe extern "C-unwind" fn before_main(
     unsafe {
         let _ = OBSTACLE.set(prepare(count as usize, arguments as usize).err());
         statics::copy();
+        if obstacle().is_none() {
+            spawned::take_over();
+        }
         MAIN.get().expect("the entry point has passed it")(count, arguments, variables)
     }
 }
@@ -59,6 +63,7 @@ unsafe extern "C-unwind" fn before_main(
 unsafe fn prepare(count: usize, arguments: usize) -> Result<(), String> {
     objects::find();
     breakpoints::prepare();
+    spawned::prepare();
     if !allocates_with_malloc() {
         return Err("the state of the test's allocator would be mixed up between nodes. Only that of the system works, and \
             mimalloc or jemalloc unless it overrides `malloc`. Put the `#[global_allocator]` into `main.rs`, or \

@@ -154,6 +154,23 @@ pub(crate) fn place_for_stack(size: usize) -> (usize, bool) {
     })
 }
 
+/// Replaces each word of the heap that has a value.
+///
+/// # Safety
+///
+/// No node runs, and the programs are correct with either value.
+pub(crate) unsafe fn replace_words(old: usize, new: usize) {
+    // SAFETY: the caller's. The pages are mapped up to the last block.
+    unsafe {
+        let Heap { next, mapped, .. } = *HEAP.with(UnsafeCell::get);
+        for address in (START..next.min(mapped)).step_by(size_of::<usize>()) {
+            if *(address as *const usize) == old {
+                *(address as *mut usize) = new;
+            }
+        }
+    }
+}
+
 /// True for an address of the heap.
 #[inline(always)]
 pub(crate) fn contains(address: usize) -> bool {

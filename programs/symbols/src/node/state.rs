@@ -17,6 +17,7 @@ use crate::memory::environment::Environment;
 use crate::memory::heap;
 use crate::memory::mappings::Shared;
 use crate::memory::statics::Statics;
+use crate::tasks::list::Tasks;
 
 /// Work for a thread of a process.
 pub(crate) type Work = Box<dyn FnOnce()>;
@@ -52,6 +53,7 @@ pub(crate) struct State {
     pub(crate) calls: VecDeque<Work>,
     /// There is such a thread.
     pub(crate) answers_calls: bool,
+    pub(crate) tasks: Tasks,
     pub(crate) statics: Statics,
     pub(crate) has_own_statics: bool,
     pub(crate) environment: Environment,
@@ -93,6 +95,7 @@ impl State {
             fibers: Vec::new(),
             calls: VecDeque::new(),
             answers_calls: false,
+            tasks: Tasks::default(),
             statics,
             has_own_statics,
             shared: Shared::default(),

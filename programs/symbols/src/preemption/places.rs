@@ -83,7 +83,7 @@ unsafe extern "C" {
 
 /// The address of the current instruction in each frame of the calling thread, the innermost first. The backtraces
 /// of Rust take a lock, which a preempted thread may hold.
-fn stack() -> Vec<usize> {
+pub(crate) fn stack() -> Vec<usize> {
     extern "C" fn visit(context: *mut c_void, frames: *mut c_void) -> c_int {
         let mut is_exact = 0;
         // SAFETY: the unwinder passes its context, and the address of the list.

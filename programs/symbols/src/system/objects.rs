@@ -33,6 +33,9 @@ pub(crate) struct Object {
     /// The distance of its relocation.
     base: usize,
     addresses: Range<usize>,
+    code: Range<usize>,
+    /// Its constants that have pointers.
+    constants: Range<usize>,
     /// Its statics that can change.
     pub(crate) statics: Range<usize>,
 }
@@ -69,13 +72,16 @@ unsafe extern "C" fn add(info: *mut dl_phdr_info, _: usize, objects: *mut c_void
     };
     let all = segments(libc::PT_LOAD, 0).reduce(|first, last| first.start..last.end);
     // This part becomes constant after the object is loaded.
-    let constant_end = segments(libc::PT_GNU_RELRO, 0).next().map_or(0, |range| range.end);
+    let constants = segments(libc::PT_GNU_RELRO, 0).next().unwrap_or_default();
+    let constant_end = constants.end;
     let writable = segments(libc::PT_LOAD, libc::PF_W).rfind(|range| range.end > constant_end);
     let name = path.rsplit('/').next().unwrap_or_default();
     objects.push(Object {
         is_shared: SHARED.iter().any(|start| name.starts_with(start)),
         base: base as usize,
         addresses: all.unwrap_or_default(),
+        code: segments(libc::PT_LOAD, libc::PF_X).next().unwrap_or_default(),
+        constants,
         statics: writable.map_or(0..0, |range| range.start.max(constant_end)..range.end),
     });
     0
@@ -126,6 +132,16 @@ pub(crate) fn in_file(address: usize) -> Option<u64> {
 /// The address in memory for one in the file of the executable.
 pub(crate) fn in_memory(address: u64) -> usize {
     all().first().map_or(0, |executable| executable.base) + address as usize
+}
+
+/// The addresses of the executable's functions.
+pub(crate) fn code() -> Range<usize> {
+    all().first().map_or(0..0, |executable| executable.code.clone())
+}
+
+/// The addresses of the executable's constants that have pointers.
+pub(crate) fn constants() -> Range<usize> {
+    all().first().map_or(0..0, |executable| executable.constants.clone())
 }
 
 pub(crate) fn statics_of_executable() -> Range<usize> {

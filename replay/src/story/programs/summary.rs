@@ -7,13 +7,14 @@ use stormglass_simulator::internal::quotes::strip_quote;
 use stormglass_simulator::internal::{DEADLOCK, Payload, Stacks};
 
 use super::analysis::Analysis;
-use super::choice::chosen;
+use super::choice::{acts, chosen};
 use super::interleaving::Interleaving;
 use super::output::{Passage, unusual};
 use super::words::{describe, losses, pattern, without_output};
 use crate::story::stored::numbered;
 use crate::text::escape::shown;
 use crate::text::plural::counted;
+use crate::trace::actions::Action;
 use crate::trace::entries::{Actor, EntryKind, Trace};
 use crate::trace::programs::Content;
 
@@ -179,7 +180,13 @@ pub(crate) fn repeats(trace: &Trace) -> Vec<String> {
         .take_while(|it| trace.entry(*it).kind != EntryKind::Heal)
         .filter(|it| !trace.is_of_check(*it));
     let has_effects = |number: &usize| trace.is_stuck() && !trace.entry(*number).summary.is_empty();
-    let steps = Vec::from_iter(recovery.filter(has_effects).take(200));
+    // The kernel repeats these for any connection that waits.
+    let only_probes = |number: &usize| {
+        let entry = trace.entry(*number);
+        entry.actions.iter().any(Action::sends_probe) && !acts(entry)
+    };
+    let steps = recovery.filter(|it| has_effects(it) && !only_probes(it));
+    let steps = Vec::from_iter(steps.take(200));
     let shape = |step: &usize| {
         let Content { actor, input, effects, .. } = trace.entry(*step).content();
         (actor, pattern(input), Vec::from_iter(effects.iter().map(|(_, value)| pattern(value))))

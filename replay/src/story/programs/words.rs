@@ -57,7 +57,9 @@ fn sentence(trace: &Trace, number: usize, has_files: bool) -> String {
         Verb::Send { payload: Some(Payload::Data { text, .. }), .. } => {
             Some(action.with_value(text, names))
         }
-        Verb::Send { payload: Some(Payload::Handshake), .. } if entry.sends_data() || is_served => {
+        Verb::Send { payload: Some(Payload::Handshake | Payload::Probe), .. }
+            if entry.sends_data() || is_served =>
+        {
             None
         }
         Verb::FileCall { brief, .. } => has_files.then(|| brief.clone()),

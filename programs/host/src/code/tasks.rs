@@ -1,0 +1,77 @@
+//! Finds the async function of a task in the machine code of tokio's function that polls it.
+//!
+//! Symbols lack the types of generic functions. So this follows the calls through the runtime, up to the first future of
+//! another crate.
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use stormglass_kernel::calls::Value as _;
+
+use super::names::Origin;
+use super::source::{Frame, Source};
+
+/// The beginnings of the names of the functions between a queue and a future.
+const BETWEEN: [&str; 9] = [
+    "tokio::runtime::task::harness::",
+    "tokio::runtime::task::core::",
+    "tokio::runtime::task::raw::poll",
+    "tokio::loom::std::unsafe_cell::",
+    "std::panic",
+    "core::panic::unwind_safe::",
+    "core::ops::function::",
+    "core::pin::",
+    "__rust_try",
+];
+
+impl Source {
+    /// The function of a future, from the address of a function that polls it. `None` if an optimised build without debug
+    /// information has left no name.
+    pub fn future_polled_by(&self, entry: u64) -> Option<Frame> {
+        let imports = self.relocations();
+        let (mut seen, mut waiting) = (BTreeSet::from([entry]), VecDeque::from([entry]));
+        while let Some(function) = waiting.pop_front() {
+            let Some(outermost) = self.frames(function).pop() else { continue };
+            let name = outermost.function.trim_start_matches('<');
+            if !BETWEEN.iter().any(|start| name.starts_with(start)) {
+                if is_future(&outermost) {
+                    return Some(outermost);
+                }
+                continue;
+            }
+            for (place, target) in self.references(function, &imports) {
+                // The future may be inlined.
+                if let Some(frame) = self.frames(place).into_iter().rfind(is_future) {
+                    return Some(frame);
+                }
+                waiting.extend(seen.insert(target).then_some(target));
+            }
+        }
+        None
+    }
+
+    /// The value that the loader gives each pointer, by its address.
+    fn relocations(&self) -> BTreeMap<u64, u64> {
+        let table = self.elf.section_named(b".rela.dyn").and_then(|it| self.elf.read(&it));
+        let table = table.unwrap_or_default();
+        let entries = table.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+        entries.map(|[place, _, value]| (place, value)).collect()
+    }
+
+    /// The places in a function whose four bytes are the distance to another function or to its pointer, each with that function.
+    fn references(&self, function: u64, pointers: &BTreeMap<u64, u64>) -> Vec<(u64, u64)> {
+        let length = self.length_of_function(function).zip(self.elf.offset_of(function));
+        let code = length.and_then(|(length, offset)| self.elf.content.read(offset, length));
+        let target_of = |(distance, place): (&[u8], u64)| {
+            let target = (place + 4).checked_add_signed(i32::decode(distance).into())?;
+            let target = pointers.get(&target).copied().unwrap_or(target);
+            self.length_of_function(target).map(|_| (place, target))
+        };
+        code.unwrap_or_default().windows(4).zip(function..).filter_map(target_of).collect()
+    }
+}
+
+/// True for an async block or function, and for the method of another future, outside of the runtime.
+fn is_future(frame: &Frame) -> bool {
+    let name = &frame.function;
+    frame.origin == Origin::Program && (name.ends_with(']') || name.ends_with("Future>::poll"))
+}
