@@ -57,8 +57,31 @@ async fn a_body_has_all_the_time_that_it_needs() -> Result<(), String> {
 fn a_late_panic_a_hang_and_an_error_fail() {
     let test = "a_body_has_all_the_time_that_it_needs";
     assert_finds(test, "late panic", &["after 30 days", "main.rs"]);
-    assert_finds(test, "hang", &["programs end in time"]);
+    assert_finds(test, "hang", &["programs end in time", "the main task waits for a channel"]);
     assert_finds(test, "error", &["Error: \"no luck\""]);
+}
+
+#[stormglass::test(seeds = 0..64)]
+async fn a_task_sees_the_write_of_one_that_it_has_awaited() {
+    let value = Arc::new(AtomicU64::new(0));
+    let shared = value.clone();
+    let writer = tokio::spawn(async move { shared.store(7, SeqCst) });
+    let reader = tokio::spawn(async move {
+        if has_bug("task order") {
+            tokio::task::yield_now().await
+        } else {
+            writer.await.unwrap()
+        }
+        assert_eq!(value.load(SeqCst), 7, "read before the write");
+    });
+    reader.await.unwrap();
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_task_that_assumes_an_order_fails() {
+    let test = "a_task_sees_the_write_of_one_that_it_has_awaited";
+    assert_finds(test, "task order", &["read before the write", "task 1: a 2-turn delay"]);
 }
 
 #[stormglass::test(start_paused = true, seeds = 0..4)]

@@ -2,11 +2,12 @@
 
 use std::any::Any;
 use std::panic::{AssertUnwindSafe, catch_unwind, resume_unwind};
-use std::pin::Pin;
+use std::pin::{Pin, pin};
 use std::process::ExitCode;
 use std::sync::Arc;
 
 use stormglass_simulator::internal::Act;
+use stormglass_symbols::internal::main_task;
 use stormglass_symbols::publish;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
@@ -51,9 +52,9 @@ impl Body {
         let runtime = builder.build().expect("the simulated system has all that a runtime needs");
         if is_multi_thread {
             // `block_in_place` panics within a `LocalSet`.
-            runtime.block_on(body())
+            runtime.block_on(main_task(pin!(body())))
         } else {
-            LocalSet::new().block_on(&runtime, body())
+            LocalSet::new().block_on(&runtime, main_task(pin!(body())))
         }
     }
 }

@@ -12,11 +12,13 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::LONGEST_SPAN;
 use stormglass_simulator::internal::Act;
 use stormglass_symbols::internal::{export, is_stopping, last_published};
+use stormglass_symbols::publish;
 
 use super::board::{BODY, Board, Cast, Main, Notes};
 use crate::Executable;
 use crate::executable::{Code, block_on, exit};
 use crate::groups::check_host_name;
+use crate::must_end::Returned;
 
 /// Interval at which a test looks whether a host is ready.
 const POLL: Duration = Duration::from_millis(10);
@@ -55,6 +57,7 @@ impl<M: Fn() -> F + Send + Sync + 'static, F: Future<Output: Termination>> seale
                 // Large futures do not fit on the stack.
                 let code = Box::pin(self()).await.report();
                 if code == ExitCode::SUCCESS && !is_stopping() {
+                    publish(Returned);
                     pending::<()>().await;
                 }
                 code

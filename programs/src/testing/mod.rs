@@ -14,7 +14,7 @@ mod outline;
 use std::sync::Arc;
 use std::time::Duration;
 
-use stormglass_kernel::faults::GIVE_WAY_IN_CODE;
+use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, TASK_ORDER};
 use stormglass_kernel::internal::Family;
 use stormglass_simulator::{Faults, LONGEST_SPAN, Settings};
 
@@ -26,10 +26,11 @@ use crate::executable::Code;
 use crate::must_end::USUAL_TIME_TO_END;
 use crate::{Executable, Programs};
 
-/// The faults that any correct program survives. `stormglass test` has them, too.
-const MILD: [Family; 7] = {
+/// The faults that any correct program survives. `stormglass test` has those of executables, too.
+const MILD: [Family; 8] = {
     use Family::*;
     [
+        TASK_ORDER,
         THREAD_ORDER,
         GIVE_WAY_AT_CALL,
         GIVE_WAY_IN_CODE,
@@ -181,5 +182,6 @@ fn with_mild_faults(mut programs: Programs, outline: &Outline) -> Programs {
 fn with_all_faults(programs: Programs, (begins, lasts): (Duration, Duration)) -> Programs {
     let (clock_offset, clock_step) = (Duration::ZERO, Duration::ZERO);
     let faults = Faults { clock_offset, clock_step, clock_drift_ppm: 0, ..Faults::ALL };
+    let programs = programs.switch(TASK_ORDER.on());
     programs.settings(Settings { faults, storm: lasts, ..Settings::default() }).warm_up(begins)
 }
