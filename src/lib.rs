@@ -170,8 +170,8 @@ pub mod clients {
 pub mod faults {
     pub use stormglass_machine::{FaultFamily, FaultSwitch};
     pub use stormglass_simulator::{
-        AIMED_FAULTS, Candidates, Deviation, Family, LONGEST_SPAN, MAX_DRIFT_PPM, Nonsense,
-        RequestNumber, simpler,
+        AIMED_FAULTS, Candidates, Deviation, Family, LONG_OUTAGES, LONGEST_SPAN, MAX_DRIFT_PPM,
+        Nonsense, RequestNumber, simpler,
     };
     // Network.
     pub use stormglass_simulator::{

@@ -9,6 +9,7 @@ use stormglass_machine::Kind;
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::{LoggedRequest, Reply};
 use stormglass_symbols::internal::import;
+use tokio::task::spawn_local;
 
 use crate::Programs;
 use crate::desk::Desk;
@@ -36,7 +37,7 @@ impl<A> Debug for Answers<A> {
 
 impl Programs {
     /// Adds `count` nodes with a client each. `client` handles one request, by asking the other nodes
-    /// with whatever library real clients use.
+    /// with whatever library real clients use. Some seeds [cancel](crate::faults::CANCELLATION) its future.
     ///
     /// Each node has its own statics. So `client` captures no more than a program of [`new`](Programs::new) may,
     /// and no request or answer may have a reference into a changeable static, such as a `OnceLock`.
@@ -86,9 +87,14 @@ impl Programs {
             block_on(|| async {
                 let client = import(&client);
                 loop {
-                    let ((id, request), desk) = (desk.next().await, desk.clone());
-                    let answers = Answers(Box::new(move |answer| desk.answer(id, answer)));
-                    tokio::task::spawn_local(client(request, answers));
+                    let (id, request, cancellation) = desk.next().await;
+                    let (answering, desk) = (desk.clone(), desk.clone());
+                    let answers = Answers(Box::new(move |answer| answering.answer(id, answer)));
+                    let call = client(request, answers);
+                    match cancellation {
+                        Some(it) => spawn_local(it.cut_short(call, move || desk.give_up(id))),
+                        None => spawn_local(call),
+                    };
                 }
             })
         });

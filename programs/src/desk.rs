@@ -12,10 +12,16 @@ use std::task::{Poll, Waker};
 use stormglass_machine::RequestId;
 use stormglass_machine::internal::hash_of;
 
+use crate::cancellation::Cancellation;
+
 /// The place where the simulation leaves requests for a program, and the program its answers.
 pub(crate) struct Desk<Q, A> {
-    /// Each with its hash in the simulation.
-    requests: RefCell<VecDeque<(RequestId, Q, u64)>>,
+    /// Each with its hash in the simulation, and its fault.
+    requests: RefCell<VecDeque<(RequestId, Q, u64, Option<Cancellation>)>>,
+    /// The requests whose calls may still be cancelled.
+    pub(crate) cancellable: RefCell<Vec<RequestId>>,
+    /// The requests whose calls were cancelled, until the simulation learns of it.
+    pub(crate) abandoned: RefCell<Vec<RequestId>>,
     pub(crate) answers: RefCell<Vec<(RequestId, A)>>,
     /// The hashes of a function's answers in its node.
     hashes: RefCell<Vec<u64>>,
@@ -34,35 +40,47 @@ impl<Q, A> Desk<Q, A> {
     pub(crate) fn new() -> Self {
         Desk {
             requests: RefCell::default(),
+            cancellable: RefCell::default(),
+            abandoned: RefCell::default(),
             answers: RefCell::default(),
             hashes: RefCell::default(),
             waiting: RefCell::default(),
         }
     }
+
+    /// Gives a request up. False if it has an answer, or if the fault phase is over.
+    pub(crate) fn give_up(&self, id: RequestId) -> bool {
+        let is_cancellable = self.cancellable.borrow().contains(&id);
+        self.abandoned.borrow_mut().extend(is_cancellable.then_some(id));
+        is_cancellable
+    }
 }
 
 impl<Q: Hash, A: Hash> Desk<Q, A> {
-    pub(crate) fn leave(&self, id: RequestId, request: Q) {
+    pub(crate) fn leave(&self, id: RequestId, request: Q, cancellation: Option<Cancellation>) {
         let hash = hash_of(&request);
-        self.requests.borrow_mut().push_back((id, request, hash));
+        self.requests.borrow_mut().push_back((id, request, hash, cancellation));
+        self.cancellable.borrow_mut().extend(cancellation.map(|_| id));
     }
 
     /// Waits for the next request.
-    pub(crate) async fn next(&self) -> (RequestId, Q) {
-        let (id, request, hash) = poll_fn(|context| match self.requests.borrow_mut().pop_front() {
-            Some(request) => Poll::Ready(request),
-            None => {
-                self.waiting.replace(Some(context.waker().clone()));
-                Poll::Pending
-            }
-        })
-        .await;
+    pub(crate) async fn next(&self) -> (RequestId, Q, Option<Cancellation>) {
+        let (id, request, hash, cancellation) =
+            poll_fn(|context| match self.requests.borrow_mut().pop_front() {
+                Some(request) => Poll::Ready(request),
+                None => {
+                    self.waiting.replace(Some(context.waker().clone()));
+                    Poll::Pending
+                }
+            })
+            .await;
         assert!(hash_of(&request) == hash, "{}", has_changed("a request"));
-        (id, request)
+        (id, request, cancellation)
     }
 
     pub(crate) fn answer(&self, id: RequestId, answer: A) {
         let hash = hash_of(&answer);
+        self.cancellable.borrow_mut().retain(|it| *it != id);
         self.hashes.borrow_mut().push(hash);
         self.answers.borrow_mut().push((id, answer));
     }

@@ -4,7 +4,7 @@ use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Duration;
 
-use stormglass_machine::{Kind, NodeId, Rng, Time};
+use stormglass_machine::{Kind, NodeId, RequestId, Rng, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::strategy::{Baseline, Learner, Profile, Strategy};
 use stormglass_simulator::internal::{
@@ -82,6 +82,12 @@ where
     fn clock_lead(&self, node: NodeId) -> Duration {
         let most = self.setup.settings.latency / *self.nodes().end();
         most.clamp(Duration::from_nanos(1), CLOCK_LEAD) * node.0
+    }
+
+    /// A manifest aims its outages at timeouts by its profile. A node that must end has its time counted from the start.
+    fn has_long_outages(&self) -> bool {
+        let has_end = self.ending_nodes().next().is_some();
+        self.driver.is_none() && !self.servers.waits_out_outages && !has_end
     }
 
     fn times_work(&self) -> bool {
@@ -164,6 +170,10 @@ where
             return None;
         }
         self.driver.as_ref()?.meet_defect(ghost, cluster, failure)
+    }
+
+    fn take_abandoned(&self, cluster: &Cluster<Program<Q, A>>, node: NodeId) -> Option<RequestId> {
+        cluster.get(node)?.desk.abandoned.borrow_mut().pop()
     }
 
     fn last_requests(&self) -> Option<&dyn LastRequests<Program<Q, A>, C>> {

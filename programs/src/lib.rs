@@ -32,6 +32,7 @@ mod antithesis;
 mod boot;
 mod cache;
 mod calendar;
+mod cancellation;
 mod checkers;
 mod clients;
 mod damage;
@@ -90,10 +91,19 @@ pub use program::{NoRequest, Program, Wake};
 pub use programs::Programs;
 pub use published::Published;
 pub use stormglass_kernel::files::Files;
-pub use stormglass_kernel::{Classifier, CrashModel, NodeLimits, faults};
+pub use stormglass_kernel::{Classifier, CrashModel, NodeLimits};
 pub use stormglass_symbols::{fault, publish};
 pub use testing::{FaultPhase, Host, HostProgram, host, inject_faults};
 pub use volumes::Volume;
+
+/// The fault families of programs. Each has its own switch, as in `.switch(CONNECTION_RESET.off())`.
+///
+/// The page *Programs* of the manual's reference lists the setting of `Faults` that each needs without its switch.
+pub mod faults {
+    pub use stormglass_kernel::faults::*;
+
+    pub use crate::cancellation::CANCELLATION;
+}
 
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]

@@ -13,7 +13,7 @@ use stormglass_machine::{FaultFamily, FaultSwitch, Input, Kind, Machine as _, No
 use stormglass_simulator::internal::{AnyHooks as _, CounterKind, USUAL_STEP_LIMIT};
 use stormglass_simulator::{
     AIMED_FAULTS, Asked, Checker, Clients, Cluster, Counters, Event, Faults, Isolation, Knob,
-    Knobs, LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
+    Knobs, LONG_OUTAGES, LoggedRequest, MachineInfo, Property, Scenario, Settings, World, panic_at,
 };
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
@@ -141,7 +141,8 @@ where
                     prepared.of_clients.clone(),
                 );
                 let preemption = Some(self.preemption(id, None, families));
-                (Boot { preemption, ..boot }, Code::Client(Rc::new(move |desk| client(desk))))
+                let main = Rc::new(move |desk| client(desk));
+                (Boot { preemption, ..boot }, Code::Client(main, self.setup.settings.latency))
             }
         };
         let times_work = boot.times_work && !is_instant;
@@ -289,8 +290,11 @@ where
             program.elapsed.set(cluster.now().since(Time::ZERO));
             program.follow_moves(cluster);
             program.watch_lookups(cluster.common());
-            // An aimed partition may end sooner than its search knows.
-            if self.servers.waits_out_outages && !self.is_on(AIMED_FAULTS) {
+            // An aimed partition may end sooner than its search knows, and a long outage later.
+            if self.servers.waits_out_outages
+                && !self.is_on(AIMED_FAULTS)
+                && !self.is_on(LONG_OUTAGES)
+            {
                 program.restarts.rest_of_outage.set(Some(cluster.rest_of_outage()));
             }
             let is_warm = cluster.now() >= cluster.end_of_warm_up();

@@ -13,6 +13,7 @@ use stormglass_simulator::internal::strategy::{
 use stormglass_simulator::internal::{AnyHooks as _, Names};
 use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
 
+use crate::cancellation::CANCELLATION;
 use crate::last::{CHANGES, EFFECTS};
 use crate::preemption::{place_of, priorities};
 use crate::{Program, Programs, must_end};
@@ -104,6 +105,7 @@ where
         limits.longest_stall = self.servers.common.longest_stall;
         limits.longest_delay = self.servers.common.longest_delay;
         let themed = |it: &Family| (it.row().switch(true), theme_of(*it, &self.setup.switches));
+        let cancellation = self.client.as_ref().map(|_| (CANCELLATION.on(), Theme::Order));
         let is_driven = self.driver.is_some();
         let is_prompt = learns && is_driven && self.load().is_none();
         let first_operator = self.driver.as_ref().and_then(|it| it.first_operator());
@@ -114,7 +116,7 @@ where
             is_dense: wishes.is_dense,
             has_aims: !self.servers.aims.is_empty(),
             limits,
-            families: Family::ALL.iter().map(themed).collect(),
+            families: Family::ALL.iter().map(themed).chain(cancellation).collect(),
             slack: self
                 .driver
                 .as_ref()

@@ -4,18 +4,36 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_checkers::{Bank, Identifiers, Set, Stream};
+use stormglass_history::Outcome;
+use stormglass_process::faults::CANCELLATION;
 use stormglass_process::{
-    Answers, BankAnswer, BankRequest, Programs, SetAnswer, SetRequest, StreamAnswer, StreamRequest,
+    Answers, BankAnswer, BankRequest, CounterAnswer, CounterRequest, Programs, SetAnswer,
+    SetRequest, StoreAnswer, StoreRequest, StreamAnswer, StreamRequest,
 };
 use stormglass_simulator::Scenario;
 
 use crate::journal::{append, read, with_each_server};
-use crate::search;
+use crate::{each_seed, search};
+
+/// No seed fails, although clients give up. The server may still carry out their requests.
+fn assert_passes_with_cancellations(scenario: impl Scenario) {
+    let unknown = each_seed(&scenario, 12, |world, seed| {
+        assert_eq!(world.search(seed).failure, None);
+        world
+            .history()
+            .calls()
+            .iter()
+            .filter(|it| matches!(it.outcome, Outcome::Unknown { .. }))
+            .count()
+    });
+    assert!(unknown.sum::<usize>() > 0);
+}
 
 /// Only this property fails, and only if `scenario` gets true for the bug.
 fn assert_finds<S: Scenario>(property: &str, scenario: impl Fn(Programs, bool) -> S) {
     with_each_server(|server| {
         assert_eq!(search(&scenario(server(), false), 3), []);
+        assert_passes_with_cancellations(scenario(server().switch(CANCELLATION.on()), false));
         let failures = search(&scenario(server(), true), 3).into_iter();
         assert_eq!(
             BTreeSet::from_iter(failures.map(|it| it.property)),
@@ -107,5 +125,31 @@ async fn stream(request: StreamRequest, answers: Answers<StreamAnswer>, has_bug:
 fn a_stream_notices_a_gap_between_the_answers_of_a_watch() {
     assert_finds(Stream::COMPLETE, |server, has_bug| {
         server.stream(30, move |request, answers| stream(request, answers, has_bug))
+    });
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_store_and_a_counter_allow_for_cancelled_calls() {
+    let store = async |request| match request {
+        StoreRequest::Write { key, value } => {
+            append(value << 8 | key).await;
+            StoreAnswer::Written
+        }
+        StoreRequest::Read { key } => {
+            let latest = read().await.into_iter().rfind(|entry| entry & 255 == key);
+            StoreAnswer::Value(latest.map(|entry| entry >> 8))
+        }
+    };
+    let counter = async |request| match request {
+        CounterRequest::Read => CounterAnswer::Count(read().await.len() as i64),
+        _ => {
+            append(1).await;
+            CounterAnswer::Incremented
+        }
+    };
+    with_each_server(|server| {
+        assert_passes_with_cancellations(server().switch(CANCELLATION.on()).store(20, store));
+        assert_passes_with_cancellations(server().switch(CANCELLATION.on()).counter(20, counter));
     });
 }

@@ -32,7 +32,7 @@ async fn serve() {
         if let Ok(number @ 1..) = client.read_u64_le().await {
             numbers.extend(number.to_le_bytes());
         }
-        client.write_all(&numbers).await.unwrap();
+        _ = client.write_all(&numbers).await;
     }
 }
 

@@ -155,7 +155,7 @@ pub mod internal {
     pub use crate::checks::property::{NAMELY, covers};
     pub use crate::decisions::anchors::{Anchor, Anchors};
     pub use crate::decisions::margin::Margin;
-    pub use crate::faults::{LONGEST_DELAY, point_of};
+    pub use crate::faults::{FIRST_LOAD_CLIENT, LONGEST_DELAY, point_of};
     pub use crate::io_errors::is_disk_full;
     pub use crate::scenario::builder;
     pub use crate::scenario::hooks::{AnyHooks, Hooks, KeptRuns, Witness};

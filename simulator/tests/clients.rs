@@ -320,7 +320,7 @@ fn histories_are_recorded_and_replayed_alike_and_show_every_end() {
     let scenario = busy();
     let mut world = World::new(&scenario);
     let (mut done, mut failed, mut unknown, mut faults) = (0, 0, 0, 0);
-    for seed in 0..200 {
+    for seed in 0..220 {
         let outcome = world.search(seed);
         let history = world.history().clone();
         let recorded = world.record(seed);

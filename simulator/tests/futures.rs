@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::{
-    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, Signature, Tuned, World, ensure,
+    BOUNDED_EVENTS, Deviation, Faults, KnownFailure, LONG_OUTAGES, Signature, Tuned, World, ensure,
 };
 
 use crate::toy::{Behaviour, Input, MS, Toys, from_fn, peer, toys, under};
@@ -39,7 +39,8 @@ fn sums() -> Toys {
 
 #[test]
 fn a_future_from_the_start_is_the_run_of_the_other_seed() {
-    let scenario = sums();
+    // A future keeps the phases of its list.
+    let scenario = sums().switch(LONG_OUTAGES.off());
     let mut world = World::new(&scenario);
     for other in 0..300 {
         let future = world.future_of(7, &[], 0, other, u64::MAX, None);

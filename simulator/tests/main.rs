@@ -18,6 +18,7 @@ mod futures;
 mod gossip;
 mod large;
 mod law;
+mod long_outages;
 mod network;
 mod only;
 mod ping_pong;

@@ -30,6 +30,7 @@ pub(crate) use self::restarts::LONGEST_DELAY;
 use self::restarts::Restarts;
 pub(crate) use self::sharing::Shared;
 use crate::boot::Boot;
+use crate::cancellation::Cancellation;
 use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
 use crate::ends::{Ends, Rules, Verdict};
@@ -69,7 +70,7 @@ pub struct Program<Q, A> {
     board: OnceCell<Board>,
     /// Number of the names that its kernel has from the board.
     added_names: usize,
-    desk: Rc<Desk<Q, A>>,
+    pub(crate) desk: Rc<Desk<Q, A>>,
     /// The time for which the timer is set.
     armed: Option<Time>,
     stop: Stop,
@@ -106,8 +107,8 @@ pub(crate) enum Code<Q, A> {
     /// The executable of the launch.
     File,
     Server(Rc<dyn Fn()>),
-    /// A function that answers requests.
-    Client(Rc<Answer<Q, A>>),
+    /// A function that answers requests, and the latency of its packets.
+    Client(Rc<Answer<Q, A>>, Duration),
 }
 
 type Answer<Q, A> = dyn Fn(Rc<Desk<Q, A>>);
@@ -128,7 +129,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let executable = String::from_utf8_lossy(&boot.launch.executable);
         let name = matches!(code, Code::File).then(|| file_name(&executable).to_owned());
         let mut ends = Ends::new(boot.common.rules.clone(), name);
-        ends.is_of_test = matches!(code, Code::Client(_));
+        ends.is_of_test = matches!(code, Code::Client(..));
         Program {
             ends: Rc::new(ends.into()),
             restarts: Restarts::default(),
@@ -316,7 +317,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
                 return;
             }
             Code::Server(main) => main.clone(),
-            Code::Client(main) => {
+            Code::Client(main, _) => {
                 let (main, desk) = (main.clone(), self.desk.clone());
                 Rc::new(move || main(desk.clone()))
             }
@@ -491,7 +492,12 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// Leaves a request for the client's function, or passes it to the executable.
     #[inline(never)]
-    fn take_request(&mut self, id: RequestId, request: Q) -> Result<(), String>
+    fn take_request(
+        &mut self,
+        id: RequestId,
+        request: Q,
+        cancellation: Option<Cancellation>,
+    ) -> Result<(), String>
     where
         Q: Hash,
         A: Hash,
@@ -506,11 +512,11 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
                 .ok_or_else(|| "this node takes other requests".to_owned());
         }
         // The shrinker tries requests at other nodes. Silence there would look like a stuck service.
-        let (Code::Client(_), Some(Running::Function(process))) = (&self.code, &mut self.running)
+        let (Code::Client(..), Some(Running::Function(process))) = (&self.code, &mut self.running)
         else {
             return Err("only the nodes of clients take requests".to_owned());
         };
-        self.desk.leave(id, request);
+        self.desk.leave(id, request, cancellation);
         if let Some(waker) = self.desk.waiting.take() {
             process.call(|| waker.wake());
         }

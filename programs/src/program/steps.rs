@@ -13,6 +13,7 @@ use stormglass_machine::{CaughtPanic, Effect, Env, Input, Kind, Machine, Time};
 use stormglass_simulator::{Cluster, LoggedRequest};
 
 use super::{Code, Program, Wake};
+use crate::cancellation::{Call, Cancellation};
 use crate::damage::damage;
 use crate::ends::Verdict;
 use crate::running::Running;
@@ -68,6 +69,9 @@ where
         self.output.is_new = false;
         if !self.output.edges.is_empty() {
             self.output.edges.clear();
+        }
+        if matches!(self.code, Code::Client(..)) && env.sites().is_some_and(|it| !it.is_open()) {
+            self.desk.cancellable.borrow_mut().clear();
         }
         self.places.begin_step(self.elapsed.get(), env.sites());
         let packet = if let Input::Message { message, .. } = input { Some(message) } else { None };
@@ -148,7 +152,14 @@ where
                 Ok(())
             }
             Input::Request { id, request } => {
-                self.take_request(id, request).map_err(|message| ("request", message))
+                let call = Call { node: env.node(), id, kind: request.kind(), request: &request };
+                let cancellation = match (&self.code, env.sites()) {
+                    (Code::Client(_, latency), Some(sites)) => {
+                        Cancellation::decide(&call, *latency, sites)
+                    }
+                    _ => None,
+                };
+                self.take_request(id, request, cancellation).map_err(|message| ("request", message))
             }
         }
     }

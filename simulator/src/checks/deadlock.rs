@@ -33,7 +33,7 @@ impl<M: Machine> Cluster<M> {
                 Some(operation) => self.stays_down(operation.node),
                 None => !self.in_fault_phase(),
             },
-            QueuedEvent::Moved | QueuedEvent::Idle { .. } => true,
+            QueuedEvent::Moved | QueuedEvent::Lengthen | QueuedEvent::Idle { .. } => true,
             QueuedEvent::ImpairmentEnds(position) => !self.network.is_impaired_by(position),
             QueuedEvent::BadDiskEnds(position) => !self.bad_disks.contains(&position),
             QueuedEvent::PauseEnds { node, plan } => {

@@ -171,6 +171,7 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::FollowUp(client) => client.hash(chain),
             QueuedEvent::Sequel => {}
             QueuedEvent::Moved
+            | QueuedEvent::Lengthen
             | QueuedEvent::Idle { .. }
             | QueuedEvent::Heal
             | QueuedEvent::End => {}
@@ -202,7 +203,9 @@ impl<M: Machine> Cluster<M> {
             },
             QueuedEvent::FollowUp(_) => "a last request".to_owned(),
             QueuedEvent::Sequel => "a request that follows from the run".to_owned(),
-            QueuedEvent::Moved | QueuedEvent::Idle { .. } => "nothing".to_owned(),
+            QueuedEvent::Moved | QueuedEvent::Lengthen | QueuedEvent::Idle { .. } => {
+                "nothing".to_owned()
+            }
             QueuedEvent::Load { .. } => "a request of the load".to_owned(),
             QueuedEvent::Flushed { node, .. } => format!("a flush of node {node}"),
             QueuedEvent::ImpairmentEnds(_) => "links are whole again".to_owned(),

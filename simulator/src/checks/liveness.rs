@@ -85,6 +85,10 @@ impl<S: Scenario> Liveness<S> {
         self.goals[nth].asked.check.verdict(world)
     }
 
+    pub(crate) fn has_goals(&self) -> bool {
+        !self.goals.is_empty()
+    }
+
     pub(crate) fn begin(&mut self, heal: Time) {
         self.goals.iter_mut().for_each(|goal| goal.since = None);
         self.check_from = heal;

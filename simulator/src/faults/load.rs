@@ -15,7 +15,7 @@ pub(crate) const LOAD: &str = "steady load per second";
 pub(crate) const MOST_LOAD: u32 = 1_000_000;
 
 /// Each request of the load has a client of its own, so that none waits for another. This is the first one.
-pub(crate) const FIRST_LOAD_CLIENT: u32 = 1_000_000;
+pub const FIRST_LOAD_CLIENT: u32 = 1_000_000;
 
 /// The time between two requests at this rate. `None` if the rate is out of range.
 pub(crate) fn load_gap(rate: u64) -> Option<Duration> {

@@ -200,7 +200,7 @@ impl Planner {
     }
 
     /// A copy of a text, in a string that was used before if there is one.
-    pub(super) fn name(&mut self, text: &str) -> String {
+    pub(crate) fn name(&mut self, text: &str) -> String {
         let mut name = self.names.pop().unwrap_or_default();
         name.clear();
         name.push_str(text);
@@ -230,6 +230,13 @@ impl Planner {
         side.clear();
         side.reserve(count as usize);
         side
+    }
+
+    /// A list of one node.
+    pub(super) fn only(&mut self, node: NodeId) -> Vec<NodeId> {
+        let mut nodes = self.side(1);
+        nodes.push(node);
+        nodes
     }
 
     /// Adds the restarts of an operator to the plan, in lists that were used before.

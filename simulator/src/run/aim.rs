@@ -17,9 +17,15 @@ use crate::{Cluster, Deviation, Scenario, World};
 impl<S: Scenario> Run<'_, '_, S> {
     /// Lets the seed aim at the step that a node has just made. Its effects are still to come.
     #[inline(never)]
-    pub(super) fn aim_at(&mut self, node: NodeId, is_start: bool) {
+    pub(super) fn aim_at(&mut self, node: NodeId, (is_start, is_timer): (bool, bool)) {
         let World { cluster, effects, .. } = &*self.world;
         let Some(aim) = self.decisions.aim().filter(|_| cluster.in_fault_phase()) else { return };
+        if let Some(outage) = &mut aim.long_outage {
+            if cluster.now >= cluster.warm {
+                outage.note(cluster.now, is_timer);
+            }
+            return;
+        }
         let step = cluster.step_of(node, is_start, effects);
         let earlier = aim.note(&step);
         if cluster.now > cluster.warm && !cluster.paced.is_paused {

@@ -173,6 +173,18 @@ impl<S: Scenario> Run<'_, '_, S> {
         self.client_goes_on(attempt.client, step, Some((attempt, response)));
     }
 
+    /// Lets the timeouts of the requests end at once that a node has given up in its step.
+    #[inline(never)]
+    pub(super) fn end_abandoned(&mut self, node: NodeId) {
+        while let Some(id) = self.scenario.hooks().take_abandoned(&self.cluster, node) {
+            let (attempt, cluster) = (Attempt::of(id), &mut self.world.cluster);
+            if let Some(open) = cluster.clients.awaiting(attempt) {
+                let (position, attempt) = (open.position as u32, attempt.attempt);
+                cluster.queue.push(cluster.now, QueuedEvent::Wake { position, attempt });
+            }
+        }
+    }
+
     /// Ends the pause or the timeout of a client, unless it has gone on since.
     #[cold]
     #[inline(never)]

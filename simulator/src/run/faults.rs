@@ -46,6 +46,7 @@ impl<S: Scenario> Run<'_, '_, S> {
             cluster.paced.postponed.extend(cluster.plan[position].impairment().map(|_| position));
         } else if cluster.in_fault_phase() {
             self.begin_episode(position);
+            self.note_long_outage(position);
         }
         None
     }

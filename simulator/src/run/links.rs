@@ -145,14 +145,17 @@ impl<S: Scenario> Run<'_, '_, S> {
         arrives: Time,
     ) -> Option<Time> {
         let latency = self.settings.latency;
-        let cluster = &mut self.world.cluster;
-        let (count, heal) = (cluster.count(), cluster.heal);
         // A link that is cut after the fault phase stays so.
-        let is_retransmitted = message.is_retransmitted() && cluster.in_fault_phase();
+        let is_retransmitted = message.is_retransmitted() && self.cluster.in_fault_phase();
         if is_retransmitted && let Some(aim) = self.decisions.aim() {
             // The arrival depends on the end of the cut, so that must stay.
             aim.last_cut = None;
+            if aim.long_outage.is_some() && !self.cluster.network.is_whole() {
+                self.lengthen_outage();
+            }
         }
+        let cluster = &mut self.world.cluster;
+        let (count, heal) = (cluster.count(), cluster.heal);
         let plane = message.plane();
         let sent = Sent { from, to, plane, arrives, latency, is_retransmitted };
         cluster.network.through(&cluster.plan, sent, count, heal)

@@ -27,6 +27,7 @@ mod idle;
 mod last;
 mod links;
 mod load;
+mod long_outage;
 mod pacing;
 mod panics;
 mod places;
@@ -249,6 +250,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
                 None => return,
             },
             QueuedEvent::Moved => return,
+            QueuedEvent::Lengthen => return self.lengthen_outage(),
             QueuedEvent::Heal => return self.heal(),
             QueuedEvent::End => unreachable!("the event loop handles the end"),
         };
@@ -328,7 +330,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         self.count_event(node);
         self.emit(Event::Input { node, input: &input });
         input.hash(&mut self.world.chain);
-        let is_start = matches!(input, Input::Start);
+        let cause = (matches!(input, Input::Start), matches!(input, Input::Timer(_)));
         self.follow_anchors(node, || Occasion::Input(&input));
 
         let World { cluster, coverage, effects, .. } = &mut *self.world;
@@ -348,7 +350,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             return self.restart_after_defect(node);
         }
         if self.decisions.aim().is_some() {
-            self.aim_at(node, is_start);
+            self.aim_at(node, cause);
         }
         let World { cluster, chain, effects, .. } = &mut *self.world;
         let slot = &mut cluster.nodes[node.index()];
@@ -365,6 +367,9 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
         self.world.effects.reverse();
         if fired {
             self.points_fired();
+        }
+        if self.cluster.clients.clients.is_some() {
+            self.end_abandoned(node);
         }
         self.carry_out(node, crash);
         if has_stopped && self.cluster.nodes[node.index()].takes_input() {

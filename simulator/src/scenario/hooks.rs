@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Duration;
 
-use stormglass_machine::{Machine, NodeId, Rng, Time};
+use stormglass_machine::{Machine, NodeId, RequestId, Rng, Time};
 
 use super::isolation::Sharing;
 use super::names::Names;
@@ -105,6 +105,11 @@ pub trait AnyHooks {
         false
     }
 
+    /// True if [long outages](crate::LONG_OUTAGES) need no switch.
+    fn has_long_outages(&self) -> bool {
+        false
+    }
+
     /// True if each request of the fault phase could as well have been drawn for any other time and node.
     fn has_movable_requests(&self) -> bool {
         false
@@ -181,6 +186,11 @@ pub trait Hooks<S: Scenario>: AnyHooks {
         _cluster: &Cluster<S::Machine>,
         _failure: &Failure,
     ) -> Option<Duration> {
+        None
+    }
+
+    /// Removes the next request that a node has given up without an answer.
+    fn take_abandoned(&self, _cluster: &Cluster<S::Machine>, _node: NodeId) -> Option<RequestId> {
         None
     }
 

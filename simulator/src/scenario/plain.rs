@@ -300,6 +300,10 @@ impl<M: Machine<Request: LoggedRequest>, C: Checker<M>> AnyHooks for Plain<M, C>
         true
     }
 
+    fn has_long_outages(&self) -> bool {
+        true
+    }
+
     fn has_movable_requests(&self) -> bool {
         matches!(self.workload.receivers, Receivers::Random) && self.workload.burst.is_none()
     }

@@ -7,7 +7,7 @@ use stormglass_machine::{Machine, Time};
 use super::times::times_of_requests;
 use super::{Profile, Strategy};
 use crate::decisions::span::LONGEST;
-use crate::faults::span_in_words;
+use crate::faults::{Planner, span_in_words};
 use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 
 /// Further milliseconds of the fault phase.
@@ -23,9 +23,9 @@ const UNLEARNED: &str = "seeds per start, without a learned plan";
 /// Marks the run of a log that was made while no work took time.
 pub(crate) const INSTANT_WORK: &str = "work takes no time";
 
-/// The longest extension of any run. The sweep needs it to outlast a token.
-const LONGEST_PAUSE: Duration = Duration::from_secs(30 * 60);
-/// The longest extension of a seed.
+/// The longest extension of any run. A long outage needs most of it, with its time to recover.
+const LONGEST_PAUSE: Duration = Duration::from_hours(12);
+/// The longest extension of a seed that has a profile.
 pub const LONGEST_EXTENSION: Duration = Duration::from_secs(180);
 
 /// The values of these knobs in one run.
@@ -39,7 +39,9 @@ pub(crate) struct Timing {
 
 impl Timing {
     pub(crate) fn of(strategy: Option<&Strategy>, plan: &[Deviation]) -> Timing {
-        let Some(strategy) = strategy else { return Timing::default() };
+        let Some(strategy) = strategy else {
+            return Timing { extension: Deviation::extension(plan), ..Timing::default() };
+        };
         let unlearned = value_of(UNLEARNED, plan);
         Timing {
             extension: Deviation::extension(plan),
@@ -74,6 +76,17 @@ impl<R> Deviation<R> {
 }
 
 impl Deviation {
+    /// Lengthens the fault phase of a list that has an [extension](Tuned::extension).
+    pub(crate) fn extend(all: &mut [Self], by: Duration) {
+        for deviation in all {
+            if let Deviation::Knob(knob) = deviation
+                && knob.name == EXTENSION
+            {
+                knob.value += by.as_millis() as u64;
+            }
+        }
+    }
+
     /// Moves the requests of a list that follow the `end` of the faults, and the end of its run with them.
     #[doc(hidden)]
     pub fn postpone_last_requests(all: &mut Vec<Self>, end: Duration, by: Duration) {
@@ -83,6 +96,11 @@ impl Deviation {
 }
 
 impl Tuned {
+    /// The knob that lengthens the fault phase.
+    pub(crate) fn extension(by: Duration, planner: &mut Planner) -> Tuned {
+        Tuned { name: planner.name(EXTENSION), value: by.as_millis() as u64 }
+    }
+
     /// The knobs by which a search passes the extension of its fault phase, and its profile, to a replay.
     pub(crate) fn of_search(
         extension: Duration,

@@ -86,9 +86,8 @@ impl<S: Scenario> World<'_, S> {
                         knobs.is_work_instant = true;
                         true
                     }
-                    _ if knob.changes_only_end() || knob.keeps_log() => {
-                        self.scenario.hooks().strategy().is_some()
-                    }
+                    _ if knob.changes_only_end() => true,
+                    _ if knob.keeps_log() => self.scenario.hooks().strategy().is_some(),
                     LOAD if made.gap.is_none() && self.scenario.load().is_some() => {
                         made.gap = load_gap(knob.value);
                         made.gap.is_some()

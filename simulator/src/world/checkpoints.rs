@@ -223,7 +223,6 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
     fn restore(&mut self, saved: &Saved<S>, seed: u64, most_events: u64) {
         let cluster = &mut self.cluster;
         cluster.now = saved.now;
-        cluster.heal = Time::ZERO + self.settings.storm;
         cluster.nodes.clone_from(&saved.nodes);
         cluster.network = saved.network.clone();
         cluster.unhealed.clone_from(&saved.unhealed);
@@ -236,7 +235,7 @@ impl<S: Scenario<Machine: Clone, Ghost: Clone>> World<'_, S> {
         self.chain = saved.chain;
         self.events = saved.events;
         self.set_bounds(most_events);
-        self.liveness.begin(if self.cluster.beyond { Time::MAX } else { self.cluster.heal });
+        self.set_phases();
         self.failure = None;
         self.excused.clear();
         self.undecided.set(saved.undecided);

@@ -44,8 +44,12 @@ impl<S: Scenario> World<'_, S> {
     #[inline(never)]
     fn draw_with(&mut self, spec: &Spec<'_>, shared: Option<Vec<Deviation>>) -> Search {
         let (seed, hooks) = (spec.seed, self.scenario.hooks());
-        // A run without a kind has no faults.
-        let mut kind = matches!(spec.plan, Plan::Drawn)
+        let is_drawn = matches!(spec.plan, Plan::Drawn);
+        // A run that has begun keeps its phases.
+        let is_new = is_drawn && self.planner.kept_extension.is_none();
+        let long_outages = self.long_outages.filter(|it| is_new && it.include(seed));
+        // A run without a kind has no random faults.
+        let mut kind = (is_drawn && long_outages.is_none())
             .then(|| hooks.strategy().map_or(SeedKind::Random, |it| it.plan(seed).kind));
         let aim = self.aims.then(|| Aim::of(seed, &self.settings, hooks.has_movable_requests()));
         let aim = aim.flatten().filter(|_| is_random(kind));
@@ -57,6 +61,9 @@ impl<S: Scenario> World<'_, S> {
             odds.longest = odds.longest.min(longest);
         }
         self.complete_plan(spec, shared);
+        let long_outage = long_outages.and_then(|it| {
+            it.draw((self.scenario, &settings), seed, &mut self.planner, &mut self.cluster.plan)
+        });
         let faults = if is_random(kind) { &settings.faults } else { &Faults::NONE };
         let links = match &self.cluster.clients.clients {
             Some(clients) if faults.client_link => ClientChances::new(seed, clients.timeout),
@@ -72,6 +79,7 @@ impl<S: Scenario> World<'_, S> {
             self.begin_aims(spec, kind, sites)
         });
         self.planner.focus.clear();
+        let aim = aim.or(long_outage.map(|it| Aim::of_long_outage(it, seed, &self.settings)));
         let aim = aim.or_else(|| has_places.then(|| Aim::without_rules(seed, &self.settings)));
         search.with_lies(Lies::of(seed, &self.cluster.plan, self.settings.storm)).with_aim(aim)
     }

@@ -39,11 +39,12 @@ use crate::checks::liveness::Liveness;
 use crate::checks::panic;
 use crate::checks::property::{Check, Failure, bounds_events};
 use crate::decisions::deviation::Deviation;
-use crate::faults::{AIMED_FAULTS, Planner, RequestOf};
+use crate::faults::{AIMED_FAULTS, LONG_OUTAGES, LongOutages, Planner, RequestOf};
 use crate::scenario::closures::{NodeCheck, NodeCondition, WorldCheck};
 use crate::scenario::knob::Knobs;
 use crate::scenario::{Asked, Scenario, Settings};
 use crate::world::cluster::Cluster;
+use crate::world::queued::QueuedEvent;
 use crate::world::run_hash::Chain;
 use crate::{GapKind, KnownFailure, Signature};
 
@@ -68,7 +69,7 @@ pub struct World<'s, S: Scenario> {
     pub(crate) events: u64,
     pub(crate) most_events: u64,
     /// With more events than this at one moment, a machine is taken to loop.
-    most_at_once: u64,
+    pub(crate) most_at_once: u64,
     /// Number of events before this moment.
     pub(crate) moment_began: u64,
     /// With fewer events than this, neither the bound of the run nor that of a moment is reached.
@@ -89,6 +90,9 @@ pub struct World<'s, S: Scenario> {
     pub(crate) sites: Option<Box<Sites>>,
     /// Seeds may draw aimed faults.
     pub(crate) aims: bool,
+    long_outages: Option<LongOutages>,
+    /// Buffer for the events of the queue, in their order, while a seed lengthens its outage.
+    pub(crate) unqueued: Vec<(Time, QueuedEvent<S::Machine>)>,
     pub(crate) counters: Counters,
     pub(crate) liveness: Liveness<S>,
     /// Number of histories of this run that could not be checked within the bounds.
@@ -182,6 +186,8 @@ impl<'s, S: Scenario> World<'s, S> {
             coverage: Coverage::default(),
             sites,
             aims,
+            long_outages: None,
+            unqueued: Vec::new(),
             counters: Counters::default(),
             liveness: Liveness::default(),
             undecided: Cell::new(0),
@@ -195,6 +201,8 @@ impl<'s, S: Scenario> World<'s, S> {
         world.cluster.warm = Time::ZERO + warm_up;
         world.cluster.time_to_start =
             scenario.hooks().strategy().map_or(warm_up, |it| it.time_to_start(warm_up));
+        let switch = LONG_OUTAGES.switched_by(&scenario.fault_switches());
+        world.long_outages = LongOutages::of(scenario, &world.settings, switch);
         world.declare_properties();
         world
     }

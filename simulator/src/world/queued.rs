@@ -55,6 +55,8 @@ pub(crate) enum QueuedEvent<M: Machine> {
     },
     /// The former place of a request that a seed has moved to an earlier time.
     Moved,
+    /// A seed decides the length of its long outage.
+    Lengthen,
     /// A [sequel](crate::internal::Pacing::sequel) may be due.
     Sequel,
     Heal,
@@ -105,6 +107,7 @@ impl<M: Machine> Clone for QueuedEvent<M> {
             QueuedEvent::FollowUp(client) => QueuedEvent::FollowUp(client),
             QueuedEvent::Idle { node, boot } => QueuedEvent::Idle { node, boot },
             QueuedEvent::Moved => QueuedEvent::Moved,
+            QueuedEvent::Lengthen => QueuedEvent::Lengthen,
             QueuedEvent::Sequel => QueuedEvent::Sequel,
             QueuedEvent::Heal => QueuedEvent::Heal,
             QueuedEvent::End => QueuedEvent::End,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_simulator::{Clients, Faults, Reply, Settings};
+use stormglass_simulator::{Clients, Faults, LONG_OUTAGES, Reply, Settings};
 
 use crate::only::{only_finds, without_other_crashes};
 use crate::toy::{Behaviour, Input, SECOND, from_fn, toys, under};
@@ -32,6 +32,7 @@ fn only_the_links_of_clients_find_a_server_that_does_again_what_it_has_done() {
             .stamp(|attempt, _| u64::from(attempt.client) << 32 | u64::from(attempt.nth))
             .timeout(11 * SECOND);
         let settings = Settings { calm: 20 * SECOND, ..under(faults) };
-        toys(1, settings, move || counter(planted)).ask(8, |_| 0).clients(2, clients)
+        let counters = toys(1, settings, move || counter(planted)).switch(LONG_OUTAGES.off());
+        counters.ask(8, |_| 0).clients(2, clients)
     });
 }

@@ -14,7 +14,7 @@ use smallvec::SmallVec;
 use stormglass_machine::{FaultFamily, NodeId, Rng, Time};
 
 use self::rules::{Action, Moment, Rule, Rules};
-use super::{Clog, Crash, Cut, Fate, Faults, LONGEST_DELAY, Planner, Shape};
+use super::{Clog, Crash, Cut, Fate, Faults, LONGEST_DELAY, LongOutage, Planner, Shape};
 use crate::{Deviation, Settings};
 
 /// The switch of aimed faults, as in `switch(AIMED_FAULTS.off())`.
@@ -104,6 +104,8 @@ pub(crate) struct Aim {
     interception: Option<Interception>,
     /// Position in the plan of the aimed cut that the next one ends.
     pub(crate) last_cut: Option<usize>,
+    /// The outage that the run will lengthen.
+    pub(crate) long_outage: Option<LongOutage>,
 }
 
 impl Aim {
@@ -118,6 +120,11 @@ impl Aim {
         Aim::new(Rules::default(), Rng::new(seed, "aim", 0), settings)
     }
 
+    /// The state of a seed whose only fault is a long outage.
+    pub(crate) fn of_long_outage(outage: LongOutage, seed: u64, settings: &Settings) -> Aim {
+        Aim { long_outage: Some(outage), ..Aim::without_rules(seed, settings) }
+    }
+
     fn new(rules: Rules, rng: Rng, settings: &Settings) -> Aim {
         Aim {
             rules,
@@ -128,6 +135,7 @@ impl Aim {
             latest: SmallVec::new(),
             interception: None,
             last_cut: None,
+            long_outage: None,
         }
     }
 
