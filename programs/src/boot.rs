@@ -122,7 +122,7 @@ impl Boot {
             .with_loopback_faults(self.common.has_loopback_faults)
             .with_divided_small_writes(self.common.divides_small_writes)
             .with_crash_model(self.common.crash_model)
-            .with_names(self.names.hosts.clone())
+            .with_shared_names(self.names.hosts.clone())
             .with_zone(self.names.zone.clone())
             .with_launch(self.launch.clone())
     }

@@ -40,6 +40,11 @@ impl Group {
         }
     }
 
+    /// One of its nodes, if the `first` has this number.
+    fn node(&self, first: u32, id: NodeId) -> Node {
+        Node { id, group: self.name, first, count: self.count, is_service: self.is_service }
+    }
+
     /// The program of one of its nodes in a version.
     pub(crate) fn program(&self, node: Node, version: usize, knobs: &Tunables) -> Executable {
         let (_, describe) = self.versions.range(..=version).next_back().expect("there is a first");
@@ -57,22 +62,28 @@ impl Group {
 pub(crate) fn nodes_of(groups: &[Group]) -> impl Iterator<Item = (&Group, Node)> {
     let mut next = 0;
     groups.iter().flat_map(move |group| {
-        let first = Node {
-            id: NodeId(next),
-            group: group.name,
-            first: next,
-            count: group.count,
-            is_service: group.is_service,
-        };
+        let first = group.node(next, NodeId(next));
         next += group.count;
         first.all().map(move |node| (group, node))
     })
 }
 
+/// The node with a number, unless it is that of a client.
+pub(crate) fn node_at(mut groups: &[Group], id: NodeId) -> Option<(&Group, Node)> {
+    let mut first = 0;
+    while let [group, rest @ ..] = groups {
+        if id.0 < first + group.count {
+            return Some((group, group.node(first, id)));
+        }
+        (groups, first) = (rest, first + group.count);
+    }
+    None
+}
+
 /// The names by which nodes are found, besides `node-0` and the like.
 #[derive(Clone, Default, Hash)]
 pub(crate) struct Names {
-    pub(crate) hosts: Vec<(String, NodeId)>,
+    pub(crate) hosts: Arc<Vec<(String, NodeId)>>,
     pub(crate) zone: Arc<Zone>,
     /// The nodes that come back with a new address.
     pub(crate) moving: Vec<NodeId>,
@@ -109,7 +120,7 @@ impl Names {
             let address = same.map(|(_, other)| stormglass_kernel::address_of(*other));
             match address.or_else(|| stormglass_kernel::resolve(&name).filter(|_| !node.is_service))
             {
-                None => self.hosts.push((name, node.id)),
+                None => Arc::make_mut(&mut self.hosts).push((name, node.id)),
                 Some(address) if address == node.ip() => {}
                 Some(address) => {
                     return Err(format!(

@@ -151,12 +151,14 @@ where
 
     /// Such a node meets the faults of clients, and the errors of calls that the test has switched on.
     pub(crate) fn families_of_ending_node(&self, all: Families) -> Families {
+        let of_clients = all.of_clients();
         let is_spared = |family: &&Family| {
             let is_asked_for = family.row().switched_by(&self.setup.switches) == Some(true);
             matches!(family, Family::GRACEFUL_STOP | Family::KILLED_WORKER)
-                || !is_asked_for && !all.of_clients().has(**family)
+                || !is_asked_for && !of_clients.has(**family)
         };
-        let spared = Family::ALL.iter().filter(is_spared).map(|family| family.row().switch(false));
+        let asked = Family::ALL.iter().filter(|family| all.has(**family));
+        let spared = asked.filter(is_spared).map(|family| family.row().switch(false));
         all.without(&Vec::from_iter(spared))
     }
 

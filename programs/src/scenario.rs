@@ -20,7 +20,7 @@ use stormglass_symbols::internal::OWN_EXECUTABLE;
 use crate::boot::Boot;
 use crate::driver::Duty;
 use crate::executable::Code as Source;
-use crate::groups::nodes_of;
+use crate::groups::{node_at, nodes_of};
 use crate::isolation::{Forked, Mix};
 use crate::node::Tunables;
 use crate::places::Places;
@@ -84,17 +84,21 @@ where
 
     /// True if a node runs an executable file, or is prepared by one.
     pub(crate) fn has_executables(&self) -> bool {
+        let is_file =
+            |it: Executable| matches!(it.code, Source::File(_)) || !it.commands.is_empty();
+        *self.servers.derived.has_executables.get_or_init(|| self.has_program(is_file))
+    }
+
+    fn has_program(&self, fits: impl Fn(Executable) -> bool) -> bool {
         let (groups, knobs) = (&self.servers.groups, self.usual_knobs());
-        let mut programs = nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs));
-        programs.any(|it| matches!(it.code, Source::File(_)) || !it.commands.is_empty())
+        nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs)).any(fits)
     }
 
     pub(crate) fn mix(&self) -> Mix {
-        let (groups, knobs) = (&self.servers.groups, self.usual_knobs());
-        let mut programs = nodes_of(groups).flat_map(|(group, node)| group.programs(node, &knobs));
         if !self.has_executables() {
             Mix::Functions
-        } else if self.client.is_some() || programs.any(|it| matches!(it.code, Source::Function(_)))
+        } else if self.client.is_some()
+            || self.has_program(|it| matches!(it.code, Source::Function(_)))
         {
             Mix::Both
         } else {
@@ -114,12 +118,13 @@ where
         // The run of an older log has neither timed work nor lines of Python.
         let is_instant = matches!(knobs, Tunables::Drawn(knobs) if knobs.is_work_instant());
         let mut duty = self.driver.as_ref().and_then(|driver| driver.duty(id));
-        let (boot, code) = match nodes_of(&self.servers.groups).nth(id.index()) {
+        let (boot, code) = match node_at(&self.servers.groups, id) {
             Some((group, node)) => {
                 let program = group.program(node, version, knobs);
                 duty = duty.or_else(|| program.outside_duty());
-                let boot =
-                    prepared.boot((node, count), &program, &group.programs(node, knobs), common);
+                let all = (group.versions.len() > 1).then(|| group.programs(node, knobs));
+                let all = all.as_deref().unwrap_or(std::slice::from_ref(&program));
+                let boot = prepared.boot((node, count), &program, all, common);
                 // Only unusual knobs can lead here.
                 let boot = boot.unwrap_or_else(|error| panic_at("start", &error.problem));
                 let has_lines = !is_instant && self.has_lines(&program, node, families);
@@ -161,7 +166,7 @@ where
             let boot = Boot { stops: None, preemption, families, ..boot };
             return Program::new(boot, code).on_duty(duty).with_places(places, self.is_tapped());
         }
-        let places = match nodes_of(&self.servers.groups).nth(id.index()) {
+        let places = match node_at(&self.servers.groups, id) {
             Some((group, _)) => Places::new(group.name, families, &self.servers.aims),
             None => Places::of_client(families),
         };
@@ -174,17 +179,17 @@ where
         *self.servers.derived.is_tapped.get_or_init(|| learns() || self.has_executables())
     }
 
+    /// The fault families for which any node may ask.
+    pub(crate) fn all_families(&self) -> Families {
+        let all = || families_of(&self.setup.settings.faults, &self.setup.switches);
+        *self.servers.derived.families.get_or_init(all)
+    }
+
     /// The fault families for which a node asks.
     fn families(&self, node: NodeId) -> Families {
-        let all = || families_of(&self.setup.settings.faults, &self.setup.switches);
         let own = self.strategy().and_then(|it| it.limits.nodes.get(node.index()));
-        let families = self
-            .servers
-            .derived
-            .families
-            .get_or_init(all)
-            .without(own.map_or(&[], |it| &it.spared));
-        match self.ending_nodes().any(|(_, ending)| ending.id == node) {
+        let families = self.all_families().without(own.map_or(&[], |it| &it.spared));
+        match node_at(&self.servers.groups, node).is_some_and(|(it, _)| it.time_to_end.is_some()) {
             true => self.families_of_ending_node(families),
             false => families,
         }

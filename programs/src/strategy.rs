@@ -45,6 +45,7 @@ pub(crate) struct Wishes {
 #[derive(Default)]
 pub(crate) struct Derived {
     pub(crate) families: OnceLock<Families>,
+    pub(crate) has_executables: OnceLock<bool>,
     pub(crate) is_tapped: OnceLock<bool>,
     pub(crate) strategy: OnceLock<Strategy>,
     pub(crate) profile: OnceLock<Profile>,

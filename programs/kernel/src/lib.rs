@@ -81,7 +81,7 @@ pub mod internal {
     pub use crate::kernel::earlier;
     pub use crate::limits::Excess;
     pub use crate::network::dialed::{Dialed, Listening};
-    pub use crate::network::hosts::Zone;
+    pub use crate::network::hosts::{O_LOOKUP, Zone};
     pub use crate::network::kinds::is_unclassified;
     pub use crate::network::listing::ListedConnection;
     pub use crate::process::commands::CommandEnd;

@@ -331,23 +331,26 @@ impl Base {
         stage: &Stage<'_>,
     ) -> Result<Vec<Base>, Unprepared> {
         let (mountings, mut bases) = (volumes::plan(all)?, BTreeMap::<usize, Base>::new());
+        let mut waiting = Vec::from_iter(0..all.len());
         // The first node of a shared volume fills it, and Compose creates containers in this order.
-        while let Some(next) = (0..all.len()).find(|next| {
-            !bases.contains_key(next)
-                && (!all[*next].1[0].disks.is_twin || bases.contains_key(&(next - 1)))
+        while let Some(position) = waiting.iter().position(|next| {
+            (!all[*next].1[0].disks.is_twin || bases.contains_key(&(next - 1)))
                 && dependencies[*next].iter().all(|(it, _)| bases.contains_key(&it.index()))
         }) {
+            let next = waiting.remove(position);
             let (node, programs) = &all[next];
             if programs[0].disks.is_twin {
                 bases.insert(next, bases[&(next - 1)].clone());
                 continue;
             }
-            let earlier = Vec::from_iter(bases.values().map(|base: &Base| &base.layout));
+            // A node without volumes shares no files with the earlier ones.
+            let sharing = if mountings[next].is_empty() { 0 } else { bases.len() };
+            let earlier = Vec::from_iter(bases.values().take(sharing).map(|base| &base.layout));
             let base = volumes::mount(&programs[0], &mountings[next], &earlier)
                 .map_err(Unprepared::from)
                 .and_then(|layout| Base::new(*node, programs, layout, stage, order.clone()));
             let base = base.map_err(|error| error.in_node(node.name()))?;
-            bases.values_mut().for_each(|earlier| earlier.layout.adopt_volumes(&base.layout));
+            bases.values_mut().take(sharing).for_each(|it| it.layout.adopt_volumes(&base.layout));
             bases.insert(next, base);
         }
         Ok(bases.into_values().collect())

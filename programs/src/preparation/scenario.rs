@@ -45,6 +45,8 @@ where
 
     pub(crate) fn preparation(&self) -> &Result<Prepared, Unprepared> {
         self.servers.prepared.get_or_init(|| {
+            // A rewound process would forget them after each run.
+            self.all_families();
             let stage = Stage {
                 scenario: self.setup.name,
                 nodes: *self.nodes().end(),

@@ -11,6 +11,7 @@ use crate::descriptors::{Object, ObjectId};
 use crate::files::watches::Inotify;
 use crate::files::{FileId, S_IFDIR, WRITE};
 use crate::internal::{Family, Reason};
+use crate::network::hosts::O_LOOKUP;
 use crate::process::threads::Answer;
 use crate::{DiskCall, Errno, Result};
 
@@ -50,6 +51,9 @@ pub(super) fn openat(
         // The C library turns `EAGAIN` into `EAI_AGAIN`.
         let answer = call.ask(call.kernel.lookup_faults(), About::Nothing)?;
         call.kernel.network.is_stale = matches!(answer, Answer::Chosen(_));
+        if flags == O_LOOKUP {
+            return Ok(call.kernel.open(Object::Null)?);
+        }
     }
     let only_reads = flags & !(O_CLOEXEC | libc::O_NONBLOCK) == libc::O_RDONLY;
     let is_loader = call.memory.is_loader();

@@ -37,6 +37,28 @@ pub struct Zone {
 pub(super) const LOOKUP_FAULTS: [Family; 3] =
     [Family::SLOW_LOOKUP, Family::FAILING_LOOKUP, Family::STALE_LOOKUP];
 
+/// The flags with which the resolver of functions opens `/etc/hosts`. It only meets the faults of lookups there, so the file
+/// is not generated. Linux ignores `O_ASYNC` beside `O_PATH`, so no program passes both.
+pub const O_LOOKUP: i32 = crate::files::O_PATH | 0o20000;
+
+/// The entries of a list that have a name. Without optimisation, these patterns skip the others several times as fast as
+/// an iterator and a comparison of texts.
+fn entries_named<'l>(mut list: &'l [(String, NodeId)], name: &str) -> Vec<&'l (String, NodeId)> {
+    const LOWER_CASE: u8 = 0x20;
+    let mut found = Vec::new();
+    let [.., last] = *name.as_bytes() else { return found };
+    while let [entry, rest @ ..] = list {
+        if let [.., other] = *entry.0.as_bytes()
+            && other | LOWER_CASE == last | LOWER_CASE
+            && entry.0.eq_ignore_ascii_case(name)
+        {
+            found.push(entry);
+        }
+        list = rest;
+    }
+    found
+}
+
 impl Kernel {
     /// Adds the names of groups and services.
     #[doc(hidden)]
@@ -76,7 +98,14 @@ impl Kernel {
 
     /// Gives nodes further names. Each resolves to the IPv4 address of its node.
     #[must_use]
-    pub fn with_names(mut self, names: Vec<(String, NodeId)>) -> Self {
+    pub fn with_names(self, names: Vec<(String, NodeId)>) -> Self {
+        self.with_shared_names(Arc::new(names))
+    }
+
+    /// Like [`with_names`](Kernel::with_names), with one list for all nodes.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_shared_names(mut self, names: Arc<Vec<(String, NodeId)>>) -> Self {
         self.network.names = names;
         self
     }
@@ -84,7 +113,7 @@ impl Kernel {
     /// Gives a node a further name, while programs run.
     #[doc(hidden)]
     pub fn add_name(&mut self, name: &str, node: NodeId) {
-        self.network.names.insert(0, (name.to_owned(), node));
+        Arc::make_mut(&mut self.network.names).insert(0, (name.to_owned(), node));
     }
 
     /// The canonical host name of a node, or else `node 3`.
@@ -107,7 +136,7 @@ impl Kernel {
     pub(super) fn named_nodes(&self) -> impl Iterator<Item = (String, NodeId)> {
         let (own, members) = (&self.network.names, &self.network.zone.members);
         let has = |names: &[(String, NodeId)], name: &str| {
-            names.iter().any(|it| it.0.eq_ignore_ascii_case(name) && self.reaches(it.1))
+            entries_named(names, name).iter().any(|it| self.reaches(it.1))
         };
         let numbered = (0..self.nodes).map(|node| (format!("node-{node}"), NodeId(node)));
         let numbered = numbered.filter(move |(name, _)| !has(own, name) && !has(members, name));
@@ -123,22 +152,20 @@ impl Kernel {
     /// The nodes that have a name.
     pub(super) fn nodes_named(&self, name: &str) -> Vec<NodeId> {
         let among = |names: &[(String, NodeId)]| {
+            let named = entries_named(names, name).into_iter();
             Vec::from_iter(
-                names
-                    .iter()
-                    .filter(|it| it.0.eq_ignore_ascii_case(name) && self.reaches(it.1))
-                    .filter(|it| self.serves(it, names))
-                    .map(|it| it.1),
+                named.filter(|it| self.reaches(it.1) && self.serves(it, names)).map(|it| it.1),
             )
         };
+        for names in [&*self.network.names, &self.network.zone.members, &self.network.zone.unlisted]
+        {
+            let nodes = among(names);
+            if !nodes.is_empty() {
+                return nodes;
+            }
+        }
         let numbered = resolve(name).filter(|_| name.starts_with("node-")).and_then(node_at);
-        let all = [
-            among(&self.network.names),
-            among(&self.network.zone.members),
-            among(&self.network.zone.unlisted),
-            Vec::from_iter(numbered.filter(|it| it.0 < self.nodes && self.reaches(*it))),
-        ];
-        all.into_iter().find(|nodes| !nodes.is_empty()).unwrap_or_default()
+        Vec::from_iter(numbered.filter(|it| it.0 < self.nodes && self.reaches(*it)))
     }
 
     /// The address of a host name, or of an address in digits. For a group it is that of the first member.

@@ -46,7 +46,7 @@ pub(crate) struct Network {
     /// The time of this step.
     now: Time,
     /// Further names of nodes.
-    names: Vec<(String, NodeId)>,
+    names: Arc<Vec<(String, NodeId)>>,
     zone: Arc<hosts::Zone>,
     /// Number of new addresses that each node has got. Empty if none can get one.
     moves: Vec<u8>,
@@ -80,7 +80,7 @@ impl Network {
     pub(crate) fn new() -> Network {
         Network {
             now: Time::ZERO,
-            names: Vec::new(),
+            names: Arc::default(),
             zone: Arc::default(),
             moves: Vec::new(),
             is_stale: false,

@@ -5,6 +5,7 @@ use std::net::IpAddr;
 use std::ptr::null;
 
 use libc::{addrinfo, c_char, c_int};
+use stormglass_kernel::internal::O_LOOKUP;
 
 use crate::library::define::symbols;
 use crate::library::fast::call;
@@ -18,8 +19,8 @@ fn addresses_of(name: &CStr, family: c_int) -> Vec<CString> {
         true => "::1".to_owned(),
         false => address.to_string(),
     };
-    let addresses = (0..).map_while(|nth| ask(|kernel| kernel.look_up_all(name).get(nth).copied()));
-    addresses.filter_map(|address| CString::new(text(address)).ok()).collect()
+    let addresses = ask(|kernel| kernel.look_up_all(name));
+    addresses.iter().filter_map(|address| CString::new(text(*address)).ok()).collect()
 }
 
 /// Opens `/etc/hosts` as the resolver of an executable does, and so meets the faults of lookups. False if the
@@ -31,7 +32,7 @@ fn reaches_resolver(name: &CStr) -> bool {
     }
     // SAFETY: the path is a C string, and the descriptor is new.
     unsafe {
-        let file = call(libc::SYS_open, [c"/etc/hosts".as_ptr() as u64, libc::O_PATH as u64]);
+        let file = call(libc::SYS_open, [c"/etc/hosts".as_ptr() as u64, O_LOOKUP as u64]);
         if file >= 0 {
             call(libc::SYS_close, [file as u64]);
         }
