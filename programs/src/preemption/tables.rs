@@ -53,7 +53,8 @@ impl Tables {
         random: u64,
         one_in: [Option<u64>; 3],
     ) -> Vec<Breakpoint> {
-        if Library::open(path).is_some_and(|library| !library.is_drawn(random)) {
+        let is_own = path.as_os_str() == OWN_EXECUTABLE;
+        if !is_own && Library::open(path).is_some_and(|library| !library.is_drawn(random)) {
             return Vec::new();
         }
         let sites = self.of(path);

@@ -27,11 +27,15 @@ use stormglass_kernel::{Errno, Kernel};
 
 use crate::system::linux::{Handler, PAGE, die_of, on_linux, set_action, unblock};
 use crate::system::objects;
+use crate::system::switches::outlive_run;
 
 pub(crate) const INT3: u8 = 0xcc;
 
 /// An unused slot of [`Sample::positions`].
 const FREE: usize = 0;
+
+/// Sites are scattered over the whole code, so the one is prefetched that comes so many later.
+const AHEAD: usize = 8;
 
 /// An instruction with a breakpoint.
 #[derive(Clone, Copy)]
@@ -40,6 +44,7 @@ struct Site {
     place: PreemptionPoint,
     length: u8,
     first_byte: u8,
+    is_pause: bool,
 }
 
 /// The breakpoints that a node has chosen. The nodes of a search all choose the same. It is never freed.
@@ -107,6 +112,12 @@ fn sites_at(address: usize) -> impl Iterator<Item = (&'static Sample, usize)> {
     samples().filter_map(move |sample| Some((sample, sample.position(address)?)))
 }
 
+/// Lets the processor load a part of the code into its cache, without waiting for it.
+fn prefetch(address: usize) {
+    // SAFETY: the instruction accepts any address.
+    unsafe { asm!("prefetcht0 [{}]", in(reg) address, options(nostack, preserves_flags)) };
+}
+
 fn byte_at(address: usize) -> u8 {
     let byte;
     // SAFETY: callers pass the start of an instruction. `read_volatile` is slow with debug assertions.
@@ -153,22 +164,23 @@ impl Sample {
         }
         let sample = Sample::new(chosen, trap);
         if !sample.sites.is_empty() {
-            sample.protect(PROT_READ | PROT_WRITE)?;
+            sample.make_writable()?;
             let signal = if trap == INT3 { libc::SIGTRAP } else { libc::SIGILL };
             set_action(signal, handler as usize, libc::SA_NODEFER);
             unblock(signal);
         }
         let sample = &*Box::leak(Box::new(sample));
         shared().latest.store(std::ptr::from_ref(sample).cast_mut(), Release);
-        for (position, site) in sample.sites.iter().enumerate() {
-            let is_lifted = |(sample, position): (&Sample, usize)| sample.is_lifted(position);
-            if sample.is_lifted(position)
-                || sample.earlier.is_some() && sites_at(site.address).any(is_lifted)
-            {
+        let is_lifted = |(sample, position): (&Sample, usize)| sample.is_lifted(position);
+        let (mut sites, mut position, has_earlier) =
+            (&sample.sites[..], 0, sample.earlier.is_some());
+        while let [site, rest @ ..] = sites {
+            if site.is_pause || has_earlier && sites_at(site.address).any(is_lifted) {
                 sample.mark_as_lifted(position);
             } else {
                 set_byte(site.address, trap);
             }
+            (sites, position) = (rest, position + 1);
         }
         Ok(sample)
     }
@@ -178,35 +190,46 @@ impl Sample {
         let mut sites = Vec::with_capacity(chosen.len());
         let mut positions = vec![FREE; 2 * chosen.len() + 1].into_boxed_slice();
         let (mut start, mut end) = (usize::MAX, 0);
-        for &Breakpoint { address, length, place } in &chosen {
-            let address = base + address as usize;
-            let first_byte = match earlier.and_then(|_| sites_at(address).next()) {
-                Some((sample, position)) => sample.sites[position].first_byte,
-                None => byte_at(address),
+        let (mut pauses, mut list) = (vec![0; chosen.len().div_ceil(64)], chosen.as_slice());
+        // A seed has thousands of sites. Without optimisation, patterns are several times as fast as iterators.
+        while let &[Breakpoint { address, length, place }, ref rest @ ..] = list {
+            if rest.len() > AHEAD {
+                prefetch(base + rest[AHEAD].address as usize);
+            }
+            let (address, is_pause) = (base + address as usize, place == PreemptionPoint::PAUSE);
+            let first_byte = match earlier {
+                Some(_) if let Some((sample, position)) = sites_at(address).next() => {
+                    sample.sites[position].first_byte
+                }
+                _ => byte_at(address),
             };
-            sites.push(Site { address, place, length, first_byte });
+            if is_pause {
+                let (word, bit) = bit_of(sites.len());
+                pauses[word] |= bit;
+            }
+            sites.push(Site { address, place, length, first_byte, is_pause });
             positions[slot_of(address, &positions, &sites)] = sites.len();
-            (start, end) = (start.min(address), end.max(address + usize::from(length)));
+            if address < start {
+                start = address;
+            }
+            if address + length as usize > end {
+                end = address + length as usize;
+            }
+            list = rest;
         }
-        let pauses = Vec::from_iter(sites.chunks(64).map(|sites| {
-            sites
-                .iter()
-                .rfold(0, |bits, site| bits << 1 | u64::from(site.place == PreemptionPoint::PAUSE))
-        }));
         // Always trapping, pauses would make channels ten times as slow.
         let lifted = pauses.iter().copied().map(AtomicU64::new).collect();
         Sample { chosen, trap, sites, positions, span: start..end, pauses, lifted, earlier }
     }
 
-    /// Sets the permissions of the pages with its sites, which stay executable.
-    fn protect(&self, access: c_int) -> Result<(), Errno> {
-        if self.sites.is_empty() {
-            return Ok(());
-        }
+    /// Makes the pages with its sites writable. They stay so in later runs of the process, since Linux takes longer
+    /// for the change than a short run.
+    fn make_writable(&self) -> Result<(), Errno> {
         let (start, end) = (self.span.start / PAGE * PAGE, self.span.end);
-        let arguments = [start as u64, (end + 1 - start) as u64, (access | PROT_EXEC) as u64];
+        let access = PROT_READ | PROT_WRITE | PROT_EXEC;
+        let arguments = [start as u64, (end + 1 - start) as u64, access as u64];
         // SAFETY: the pages have code.
-        unsafe { on_linux(Sysno::mprotect, arguments) }.map(drop)
+        outlive_run(|| unsafe { on_linux(Sysno::mprotect, arguments) }.map(drop))
     }
 
     fn position(&self, address: usize) -> Option<usize> {
@@ -289,17 +312,18 @@ impl Wanted {
     }
 }
 
-/// Restores the code and its permissions. No node may run afterwards.
+/// Restores the code. No node may run afterwards.
 pub(crate) fn remove_all() {
     let Shared { next, next_byte, .. } = shared();
     if next.load(Relaxed) != 0 {
         set_byte(next.load(Relaxed), next_byte.load(Relaxed));
     }
     for sample in samples() {
-        sample.sites.iter().for_each(|site| set_byte(site.address, site.first_byte));
-    }
-    for sample in samples() {
-        let _ = sample.protect(PROT_READ);
+        let mut sites = sample.sites.as_slice();
+        while let [site, rest @ ..] = sites {
+            set_byte(site.address, site.first_byte);
+            sites = rest;
+        }
     }
 }
 

@@ -75,3 +75,12 @@ pub(crate) fn note_mapping(address: u64, length: u64, flags: i32) {
         note_change(address, length);
     }
 }
+
+/// Changes the permissions of code so that a rewind keeps them. The caller restores the content of those pages.
+pub(crate) fn outlive_run<T>(change: impl FnOnce() -> T) -> T {
+    // SAFETY: the switches outlive the caller, and no other code uses the start during a run.
+    match unsafe { (*switches()).start.get().as_mut() } {
+        Some(start) => start.memory.accept(change),
+        None => change(),
+    }
+}

@@ -124,6 +124,16 @@ impl Memory {
         address != 0 && !self.gaps.iter().any(|gap| gap.start <= address && end <= gap.end)
     }
 
+    /// Counts the pages that a change makes writable as a part of the start.
+    pub(crate) fn accept<T>(&mut self, change: impl FnOnce() -> T) -> T {
+        let before = self.sizes();
+        let result = change();
+        if let Some(([_, before], [_, after])) = before.zip(self.sizes()) {
+            self.sizes[1] += after.saturating_sub(before);
+        }
+        result
+    }
+
     /// Starts the keeper.
     ///
     /// # Safety
