@@ -70,6 +70,9 @@ where
     }
 
     fn measurements(&self) -> Option<String> {
+        if self.has_acts() {
+            return self.servers.outline.clone();
+        }
         let prepared =
             self.servers.prepared.get()?.as_ref().ok().filter(|_| self.has_executables())?;
         prepared

@@ -81,6 +81,8 @@ pub(crate) struct Servers {
     pub(crate) seeds_per_start: Option<u32>,
     /// Set if the first node runs the body of a test.
     pub(crate) directed: Option<Directed>,
+    /// The outline of that test, encoded for workers.
+    pub(crate) outline: Option<String>,
     pub(crate) wishes: Wishes,
     pub(crate) derived: Derived,
 }

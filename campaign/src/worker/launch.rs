@@ -49,12 +49,10 @@ impl Task {
         Task { scenario, planted, beyond, ..Task::default() }.with_measurements(tested)
     }
 
-    /// A test passes none on, since several of its scenarios may have the same name.
+    /// A test passes none on, since several of its scenarios may have the same name. One with the attribute has only one.
     pub(super) fn with_measurements(self, tested: Tested<'_>) -> Task {
-        Task {
-            measurements: Launch::of_command().and_then(|_| tested.hooks().measurements()),
-            ..self
-        }
+        let is_unique = Launch::of_command().is_some() || tested.hooks().has_acts();
+        Task { measurements: is_unique.then(|| tested.hooks().measurements()).flatten(), ..self }
     }
 
     pub(crate) fn of_campaign(tested: Tested<'_>, options: &Options) -> Task {

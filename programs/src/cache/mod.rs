@@ -198,6 +198,6 @@ pub(crate) fn encode(value: &impl Serialize) -> Vec<u8> {
 }
 
 /// Also returns the number of the bytes that it has read.
-fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, usize)> {
+pub(crate) fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Option<(T, usize)> {
     bincode::serde::decode_from_slice(bytes, bincode::config::standard()).ok()
 }

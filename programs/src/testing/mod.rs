@@ -4,7 +4,7 @@
 //! which the simulator reads after each step.
 //!
 //! A scenario must know its nodes and its phases before a run, and only the body knows them. So runs without faults first
-//! draw its [`outline`]. They are made again in each process, and give the same result there.
+//! draw its [`outline`]. Workers inherit it from their parent.
 
 pub(crate) mod board;
 mod body;
@@ -83,7 +83,7 @@ impl Test {
 
     /// Its scenario, after some runs without faults. If it `limits_seeds`, an expensive test gets fewer.
     pub fn scenario(self, limits_seeds: bool) -> Programs {
-        let outline = Outline::of(self);
+        let outline = Outline::inherited(self).unwrap_or_else(|| Outline::of(self));
         let mut programs = self.cluster(&outline).loopback(true);
         programs = match outline.fault_phase {
             Some(phase) => with_all_faults(programs, phase),
@@ -100,6 +100,7 @@ impl Test {
         common.rules.places_of_jobs.extend(outline.panics.iter().cloned());
         let affordable_seeds = limits_seeds.then(|| outline.affordable_seeds());
         programs.servers.directed = Some(Directed { least_events: 0, affordable_seeds });
+        programs.servers.outline = outline.encoded(self);
         let time_to_end = (USUAL_TIME_TO_END + 2 * outline.duration).min(LONGEST_SPAN / 2);
         self.changed_by_user(programs.must_end_within(BODY, time_to_end))
     }

@@ -7,10 +7,12 @@ use rustix::time::{ClockId, clock_gettime};
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::faults::GIVE_WAY_IN_CODE;
 use stormglass_machine::NodeId;
+use stormglass_simulator::internal::measurements;
 use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::{Cluster, Event, Scenario, Watch, World};
 
 use super::{Directed, Test};
+use crate::cache::{decode, encode};
 use crate::must_end::IN_TIME;
 use crate::preparation::{Steps, elsewhere};
 use crate::program::Shared;
@@ -46,6 +48,18 @@ pub(super) struct Outline {
 }
 
 impl Outline {
+    /// The outline of the parent, if this process is a worker for this test.
+    pub(super) fn inherited(test: Test) -> Option<Outline> {
+        let (name, bytes): (String, Vec<u8>) =
+            serde_json::from_str(&measurements::inherited()).ok()?;
+        decode(&bytes).filter(|_| name == test.name).map(|(outline, _)| outline)
+    }
+
+    /// The text from which workers [inherit](Outline::inherited) it. JSON has no paths as keys.
+    pub(super) fn encoded(&self, test: Test) -> Option<String> {
+        serde_json::to_string(&(test.name, encode(self))).ok()
+    }
+
     /// Runs a test until it has all its hosts. If a run cannot be made, the seeds report the reason.
     pub(super) fn of(test: Test) -> Outline {
         let mut outline = Outline::default();
