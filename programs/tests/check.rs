@@ -8,6 +8,8 @@ use std::time::Duration;
 use stormglass_campaign::check;
 use stormglass_machine::Kind;
 use stormglass_process::Programs;
+use stormglass_simulator::internal::pulse;
+use stormglass_simulator::{Faults, Settings, World};
 use tokio::time::sleep;
 
 use crate::{assert_contains, rerun};
@@ -57,6 +59,24 @@ fn a_program_that_aborts_fails_with_its_node() {
     let found = ["VIOLATED: nothing panics [exit]", "node 1 wakes", "SIGABRT"];
     assert_contains(&text, &found);
     assert_contains(&text, &["In a browser:"]);
+}
+
+#[test]
+fn a_run_of_many_steps_shows_that_it_is_alive() {
+    static BEATS: AtomicU64 = AtomicU64::new(0);
+    let beats = |steps: u32| {
+        let sleeper = Programs::new("sleeper", 1, move |_| async move {
+            for _ in 0..steps {
+                sleep(Duration::from_millis(1)).await;
+            }
+        });
+        let sleeper = sleeper.settings(Settings { faults: Faults::NONE, ..Settings::default() });
+        let beat = || _ = BEATS.fetch_add(1, Ordering::Relaxed);
+        pulse::during(beat, || World::new(&sleeper).search(0));
+        BEATS.swap(0, Ordering::Relaxed)
+    };
+    assert!(beats(1) <= 1);
+    assert!(beats(2_000) >= 7);
 }
 
 #[test]

@@ -74,6 +74,7 @@ mod decisions;
 mod execution;
 mod faults;
 mod io_errors;
+mod pulse;
 mod run;
 mod scenario;
 mod script;
@@ -174,6 +175,11 @@ pub mod internal {
 
     pub mod cancel {
         pub use crate::cancel::*;
+    }
+
+    /// Signs of life of long runs.
+    pub mod pulse {
+        pub use crate::pulse::during;
     }
 
     pub mod execution {

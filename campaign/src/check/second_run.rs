@@ -96,7 +96,7 @@ pub(super) fn run(
             Polled::Answer(Answer::Ended(ended)) => {
                 outcomes.extend(ended.into_iter().map(|ended| (ended.seed, ended.outcome)));
             }
-            Polled::Answer(Answer::Counted(_)) => {}
+            Polled::Answer(Answer::Counted(_) | Answer::Alive) => {}
             Polled::Nothing if !worker.is_silent(limit) => {}
             Polled::Answer(_) | Polled::Nothing | Polled::End => break,
         }

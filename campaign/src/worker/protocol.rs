@@ -100,6 +100,8 @@ pub(crate) enum Answer {
     Shrunk(Option<(Encoded, ShrunkSize)>),
     /// Another run begins that explains a failure.
     Explaining,
+    /// The steps of a long seed return.
+    Alive,
     /// A part of an explanation. Nothing if the log makes no sense.
     Explained(Option<Box<Content>>),
 }

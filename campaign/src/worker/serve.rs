@@ -9,10 +9,11 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{self, Receiver};
 use std::time::Duration;
 
+use cpu_time::ProcessTime;
 use stormglass_replay::internal::child::{GRACE, receive_orders, send_answer, send_event};
 use stormglass_replay::{AnyWorld, Log, RawLog, Reported, RunOf};
 use stormglass_shrinker::Budget;
-use stormglass_simulator::internal::measurements;
+use stormglass_simulator::internal::{measurements, pulse};
 use stormglass_simulator::{Deviation, Outcome};
 
 use super::gdb;
@@ -31,6 +32,9 @@ const COLLECTED: Duration = Duration::from_millis(10);
 const COUNTED: Duration = Duration::from_secs(1);
 /// Counters are sent after each seed that takes this long, since a time limit may kill the worker in the next one.
 const SLOW: Duration = Duration::from_millis(100);
+
+/// The processor time between two signs of life. The parent notices a cancellation only in a pause of its worker.
+const PULSE: Duration = Duration::from_millis(250);
 
 /// Runs the nth check of a test with these seeds. Returns its summary, or the message of its failure.
 type RunCheck = fn(Tested<'_>, Range<u64>, u64) -> Result<String, String>;
@@ -98,7 +102,8 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
     }
     let mut search =
         Search { scenario, task, world: task.world(scenario), counted: Stopwatch::start() };
-    let mut is_second = task.again;
+    // No state outlives a run that has a process of its own.
+    let mut is_second = task.again && scenario.isolation().is_none();
     // The explanation of an expensive failure reuses the snapshots and the runs of its shrinking.
     let mut shrunk_in = None;
     answer(&Answer::Ready);
@@ -108,7 +113,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                 if std::mem::take(&mut is_second) {
                     task.world(scenario).search(seeds.start);
                 }
-                search.run(seeds);
+                pulse::during(show_life, || search.run(seeds));
             }
             Order::Execute(spec) => {
                 answer(&Answer::Ended(vec![run_proposed(&*search.world, &spec)]))
@@ -183,8 +188,13 @@ impl Search<'_> {
 
     fn send(&mut self, ended: Vec<Ended>, since: Stopwatch) {
         answer(&Answer::Ended(ended));
-        let may_be_slow = since.elapsed() >= SLOW || self.scenario.isolation().is_some();
-        if may_be_slow || self.counted.elapsed() >= COUNTED {
+        let interval = match self.scenario.isolation() {
+            None => COUNTED,
+            // The seeds of functions may be quick.
+            Some(isolation) if isolation.snapshots().is_some_and(|it| it.rewinds()) => SLOW,
+            Some(_) => Duration::ZERO,
+        };
+        if since.elapsed() >= SLOW || self.counted.elapsed() >= interval {
             self.count();
         }
     }
@@ -310,6 +320,16 @@ impl Observer for Attempts<'_> {
 
     fn better(&self, seed: u64, deviations: &[Deviation]) {
         answer(&Answer::Better(Encoded::new(self.world, seed, deviations)));
+    }
+}
+
+/// Called in the process of a run, while the worker waits for it. The real clock would make `RDTSC` trap there.
+fn show_life() {
+    thread_local!(static SHOWN: Cell<Duration> = const { Cell::new(Duration::ZERO) });
+    let Ok(now) = ProcessTime::try_now().map(|it| it.as_duration()) else { return };
+    if now.abs_diff(SHOWN.get()) >= PULSE {
+        SHOWN.set(now);
+        answer(&Answer::Alive);
     }
 }
 

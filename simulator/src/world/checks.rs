@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 
 use crate::checks::property::{BOUNDED_EVENTS, Failure, TIME_GOES_ON, Violation, unlisted};
-use crate::{KnownFailure, Scenario, World, bounds_events, cancel};
+use crate::{KnownFailure, Scenario, World, bounds_events, cancel, pulse};
 
 /// Number of events between two checks for cancellation.
 const CANCEL_EVERY: u64 = 256;
@@ -125,10 +125,13 @@ impl<S: Scenario> World<'_, S> {
         events < self.bound
     }
 
-    /// Unwinds if the run is cancelled. A run in a process of its own is ended by the parent instead.
+    /// Unwinds if the run is cancelled. A run in a process of its own is ended by the parent instead, and shows that it
+    /// is alive.
     pub(crate) fn check_cancellation(&self) {
         if self.scenario.isolation().is_none() {
             cancel::check();
+        } else {
+            pulse::beat();
         }
     }
 
