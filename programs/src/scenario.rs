@@ -215,6 +215,7 @@ where
             longest_hold: self.servers.common.longest_stall.unwrap_or(Duration::MAX),
             is_job: is_file && workload.is_some_and(|it| it.jobs.contains(&id))
                 || program.is_some_and(|it| it.is_directed && it.must_end),
+            favours_synchronization: !is_file && program.is_some_and(|it| it.is_directed),
             helpers: program.is_none().into(),
             has_lines: false,
             until: self.setup.settings.storm + Scenario::warm_up(self),

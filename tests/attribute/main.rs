@@ -3,6 +3,7 @@
 #![expect(clippy::disallowed_methods, reason = "nodes have the virtual clock")]
 
 mod guide;
+mod hard_cases;
 
 use std::io;
 use std::sync::atomic::AtomicU64;

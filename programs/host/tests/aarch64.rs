@@ -11,7 +11,7 @@ use self::encoding::Word;
 /// The positions of the pauses, plain sites and atomic sites of a function. The function after it synchronizes.
 fn sites(words: &[u32]) -> [Vec<u64>; 3] {
     let (code, start) = (Vec::from_iter(words.iter().flat_map(|it| it.to_le_bytes())), 0x1000);
-    let found = sites::sites_in(&code, start, 0x2100, &[start + code.len() as u64]);
+    let [found @ .., _] = sites::sites_in(&code, start, 0x2100, &[start + code.len() as u64], &[]);
     found.map(|class| class.iter().map(|(address, _)| (address - start) / 4).collect())
 }
 

@@ -58,6 +58,8 @@ pub(crate) struct Limits {
     pub(crate) has_lines: bool,
     /// It is one of the [jobs](stormglass_simulator::internal::strategy::Workload::jobs).
     pub(crate) is_job: bool,
+    /// It is a function of a test that has the attribute.
+    pub(crate) favours_synchronization: bool,
 }
 
 impl Limits {
@@ -284,7 +286,24 @@ impl Preemptor {
         let breakpoints = in_code.map(|_| self.sample(2 << rarity, rng));
         let holds_in_code = self.limits.holds[1];
         let priorities = self.draw_priorities(seed, sites).filter(|_| rng.below(2) == 0);
-        Plan { at_calls, in_code, breakpoints, holds_in_code, priorities, ..Plan::default() }
+        let mut plan =
+            Plan { at_calls, in_code, breakpoints, holds_in_code, priorities, ..Plan::default() };
+        if self.limits.favours_synchronization {
+            self.favour_synchronization(&mut plan, &mut Rng::new(seed, "preemption", 2));
+        }
+        plan
+    }
+
+    /// Lets two of three seeds preempt only where the program calls a lock, a channel or an atomic operation. Safe Rust has no
+    /// data races, so those few places decide the order of its threads, and a seed can afford all of them.
+    fn favour_synchronization(&self, plan: &mut Plan, rng: &mut Rng) {
+        let Some(odds) = plan.in_code.as_mut().filter(|_| rng.below(3) > 0) else { return };
+        odds.one_in = 2 << rng.below(4);
+        // Frequent preemptions at calls would use up those of the run.
+        plan.at_calls =
+            plan.at_calls.map(|it| Odds { one_in: it.one_in.max(2 * odds.one_in), ..it });
+        let (random, tables) = (rng.next_u64(), self.tables.clone());
+        plan.breakpoints = Some(Box::new(move |path| tables.synchronizing(path, random)));
     }
 
     /// Most seeds favour the program's own code. Inlining also moves that into the functions of runtimes.

@@ -62,6 +62,14 @@ impl Tables {
         sample
     }
 
+    /// The [synchronizing](Sites::synchronizing) sites of a file, and its pauses.
+    pub(super) fn synchronizing(&self, path: &Path, random: u64) -> Vec<Breakpoint> {
+        let sites = self.of(path);
+        let mut sample = sites.synchronizing(random);
+        sample.extend(sites.pauses());
+        sample
+    }
+
     /// The breakpoints of a survey in a file. The many places of an interpreter would displace those of its program.
     pub(super) fn surveyed(&self, path: &Path) -> Vec<Breakpoint> {
         let is_swept = Library::open(path).is_none_or(|it| it.is_swept()) && !has_interpreter(path);

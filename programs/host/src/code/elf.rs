@@ -149,6 +149,17 @@ impl Elf {
         })
     }
 
+    /// The slots that the loader fills with one of these addresses. Both lists are in ascending order.
+    pub(crate) fn slots_of(&self, targets: &[u64]) -> Vec<u64> {
+        let table = self.section_named(b".rela.dyn").and_then(|it| self.read(&it));
+        let table = table.unwrap_or_default();
+        let all = table.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+        let wanted = all.filter(|[.., addend]| targets.binary_search(addend).is_ok());
+        let mut slots = Vec::from_iter(wanted.map(|[slot, ..]| slot));
+        slots.sort_unstable();
+        slots
+    }
+
     fn find_section(&self, fits: &dyn Fn(&[u8]) -> bool) -> Option<Section> {
         let table: u64 = self.content.get(40)?;
         let [size, count, names]: [u16; 3] = self.content.get(58)?;

@@ -22,6 +22,7 @@ use crate::processor::sites::sites_in;
 type Site = [[u8; 8]; 4];
 
 /// The position of a site, the number of sites in its function, its length and its class.
+#[derive(Clone, Copy)]
 struct Numbers {
     position: u16,
     count: u16,
@@ -48,6 +49,9 @@ const RUNTIME: u8 = 1;
 const ATOMIC: u8 = 2;
 /// The class of the instructions that mark busy loops, which are no sites.
 const PAUSE: u8 = 3;
+/// This class repeats the sites at which the program calls a lock, a channel or an atomic operation. Unoptimised Rust
+/// makes many such calls through slots, and replay logs name those sites as plain ones. Only a shared file has this class.
+const SYNCHRONIZING: u8 = 4;
 
 /// A sample has at least so many sites of a class, or half of them.
 const FEW: u64 = 16;
@@ -68,7 +72,22 @@ impl Sites {
             Vec::from_iter(sites.iter().zip(0..).map(|(site, nth)| rank_of(site) << 32 | nth));
         order.sort_unstable();
         let sorted = Vec::from_iter(order.into_iter().map(|it| sites[it as u32 as usize]));
-        Sites(sorted.into_flattened().into_flattened())
+        Sites(sorted.into_flattened().into_flattened()).with_whole_places()
+    }
+
+    /// Makes all sites of a synchronizing place synchronizing, since a replay counts the passes of all of them.
+    fn with_whole_places(mut self) -> Sites {
+        let found = self.range(SYNCHRONIZING, 0..u64::MAX);
+        let mut places = Vec::from_iter(found.iter().map(|site| breakpoint(site).place));
+        places.dedup();
+        let repeat = |site @ &[key, address, label, _]: &Site| {
+            [key, address, label, Numbers { class: SYNCHRONIZING, ..Numbers::of(site) }.encode()]
+        };
+        let whole = Vec::from_iter(places.iter().flat_map(|it| self.of_place(*it)).map(repeat));
+        // This class is the last one.
+        self.0.truncate(self.0.len() - size_of_val(found));
+        self.0.extend(whole.as_flattened().as_flattened());
+        self
     }
 
     /// The sites of a class whose keys lie in a range.
@@ -88,16 +107,27 @@ impl Sites {
         let classes = (PROGRAM..=ATOMIC).zip(one_in).filter_map(|(class, it)| Some((class, it?)));
         let mut sample = Vec::new();
         for (class, one_in) in classes {
-            let all = self.range(class, 0..u64::MAX).len() as u64;
-            let one_in = one_in.min((all / FEW).max(2)).max(all / MANY);
-            // Keys are hashes, so any range of them is a random sample.
-            let (end, wraps) = random.overflowing_add(u64::MAX / one_in);
-            let ranges = if wraps { [random..u64::MAX, 0..end] } else { [random..end, 0..0] };
-            for keys in ranges {
-                sample.extend(self.range(class, keys).iter().map(breakpoint));
-            }
+            self.add_sample(class, random, one_in, &mut sample);
         }
         sample
+    }
+
+    /// The sites at which the program synchronizes its threads, or a random sample if they are too many.
+    pub fn synchronizing(&self, random: u64) -> Vec<Breakpoint> {
+        let mut sample = Vec::new();
+        self.add_sample(SYNCHRONIZING, random, 1, &mut sample);
+        sample
+    }
+
+    fn add_sample(&self, class: u8, random: u64, one_in: u64, sample: &mut Vec<Breakpoint>) {
+        let all = self.range(class, 0..u64::MAX).len() as u64;
+        let one_in = one_in.min((all / FEW).max(2)).max(all / MANY);
+        // Keys are hashes, so any range of them is a random sample.
+        let (end, wraps) = random.overflowing_add(u64::MAX / one_in);
+        let ranges = if wraps { [random..u64::MAX, 0..end] } else { [random..end, 0..0] };
+        for keys in ranges {
+            sample.extend(self.range(class, keys).iter().map(breakpoint));
+        }
     }
 
     /// The breakpoints of all sites.
@@ -215,19 +245,25 @@ fn find(elf: &Elf, path: &Path, is_shared: bool) -> Option<Vec<Site>> {
         return None;
     }
     match elf.symbols() {
-        Some(symbols) => sites_of(elf, library, functions(&symbols, is_shared)),
+        Some(symbols) => sites_of(elf, library, functions(&symbols, is_shared), is_shared),
         // Only names tell the simulator's own code from that of a test.
         None if is_shared => None,
         // The threads of its callers may share the memory of a library that has no locks.
-        None if library.is_some() => sites_of(elf, library, stripped::functions(elf)?),
+        None if library.is_some() => sites_of(elf, library, stripped::functions(elf)?, false),
         // Shells and most other tools have neither locks nor atomic operations, since their processes share no memory.
-        None => sites_of(elf, None, stripped::functions(elf)?)
+        None => sites_of(elf, None, stripped::functions(elf)?, false)
             .filter(|all| all.iter().any(|site| Numbers::of(site).class == ATOMIC)),
     }
 }
 
-fn sites_of(elf: &Elf, library: Option<u64>, functions: Functions) -> Option<Vec<Site>> {
+fn sites_of(
+    elf: &Elf,
+    library: Option<u64>,
+    functions: Functions,
+    is_shared: bool,
+) -> Option<Vec<Site>> {
     let Functions { all, synchronizing } = functions;
+    let slots = if is_shared { elf.slots_of(&synchronizing) } else { Vec::new() };
     let writable = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_W != 0);
     // The table of imported functions lies before the statics.
     let constants =
@@ -246,7 +282,10 @@ fn sites_of(elf: &Elf, library: Option<u64>, functions: Functions) -> Option<Vec
             _ => (RUNTIME, &[][..]),
         };
         let is_in_runtime = origin == Origin::Runtime;
-        let [pauses, found @ ..] = sites_in(&code.unwrap_or_default(), start, statics, callees);
+        let repeats = is_shared && origin == Origin::Program;
+        let slots = if repeats { &slots[..] } else { &[] };
+        let [pauses, found @ .., indirect] =
+            sites_in(&code.unwrap_or_default(), start, statics, callees, slots);
         let mut add = |place: PreemptionPoint, address: u64, numbers: Numbers| {
             let key = place.key().to_le_bytes();
             sites.push([key, address.to_le_bytes(), label.encode(), numbers.encode()]);
@@ -264,7 +303,11 @@ fn sites_of(elf: &Elf, library: Option<u64>, functions: Functions) -> Option<Vec
             let Ok(count) = u16::try_from(found.len()) else { continue };
             for (position, (address, length)) in (1..=count).zip(found) {
                 let place = place((hash, library), class == ATOMIC, position, count);
-                add(place, address, Numbers { position, count, length, class, is_in_runtime });
+                let numbers = Numbers { position, count, length, class, is_in_runtime };
+                add(place, address, numbers);
+                if repeats && (class == ATOMIC || indirect.contains(&(address, length))) {
+                    add(place, address, Numbers { class: SYNCHRONIZING, ..numbers });
+                }
             }
         }
     }

@@ -24,13 +24,14 @@ enum Value {
 }
 
 /// The addresses and lengths of the pauses, plain sites and atomic sites of a function. A call of a `synchronizing`
-/// function counts as atomic.
+/// function counts as atomic. The last list is empty, since only functions on x86-64 need the calls through slots.
 pub(crate) fn sites_in(
     code: &[u8],
     start: u64,
     statics: u64,
     synchronizing: &[u64],
-) -> [Vec<(u64, u8)>; 3] {
+    _slots: &[u64],
+) -> [Vec<(u64, u8)>; 4] {
     let words = code.as_chunks().0.iter().map(|bytes| Word(u32::from_le_bytes(*bytes)));
     let all = Vec::from_iter((start..).step_by(4).zip(words).map(|(at, it)| (at, it, it.kind())));
     let (targets, data) = targets_and_data(&all);
@@ -61,7 +62,7 @@ pub(crate) fn sites_in(
         }
         follow(&mut values, address, word, kind);
     }
-    [pauses, plain, atomic]
+    [pauses, plain, atomic, Vec::new()]
 }
 
 /// The targets of a function's branches, and the addresses of the words in it that may be data.

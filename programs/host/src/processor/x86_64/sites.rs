@@ -3,16 +3,18 @@
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
 
 /// The addresses and lengths of the pauses, plain sites and atomic sites of a function. None if it contains data. A call
-/// of a `synchronizing` function counts as atomic.
+/// of a `synchronizing` function counts as atomic. The last list repeats the plain sites whose call goes through one of the `slots`.
 pub(crate) fn sites_in(
     code: &[u8],
     start: u64,
     statics: u64,
     synchronizing: &[u64],
-) -> [Vec<(u64, u8)>; 3] {
+    slots: &[u64],
+) -> [Vec<(u64, u8)>; 4] {
     let mut decoder = Decoder::with_ip(64, code, start, DecoderOptions::NONE);
     let (mut instruction, mut before_call) = (Instruction::default(), None);
     let [mut pauses, mut plain, mut atomic] = [Vec::new(), Vec::new(), Vec::new()];
+    let (mut indirect, mut loaded_slot) = (Vec::new(), 0);
     while decoder.can_decode() {
         decoder.decode_out(&mut instruction);
         let site = (instruction.ip(), instruction.len() as u8);
@@ -23,6 +25,10 @@ pub(crate) fn sites_in(
                     true => instruction.ip_rel_memory_address(),
                     false => instruction.near_branch_target(),
                 };
+                let slot = if target == 0 { std::mem::take(&mut loaded_slot) } else { target };
+                if slots.binary_search(&slot).is_ok() {
+                    indirect.extend(before_call);
+                }
                 match synchronizing.binary_search(&target) {
                     Ok(_) => atomic.extend(before_call.take()),
                     Err(_) => plain.extend(before_call.take()),
@@ -35,11 +41,15 @@ pub(crate) fn sites_in(
             _ if instruction.has_lock_prefix() => atomic.push(site),
             Mnemonic::Xchg if may_be_shared(&instruction, statics) => atomic.push(site),
             _ if may_be_shared(&instruction, statics) => plain.push(site),
+            // Unoptimised code loads the target of a call into a register.
+            Mnemonic::Mov if instruction.is_ip_rel_memory_operand() => {
+                (before_call, loaded_slot) = (Some(site), instruction.ip_rel_memory_address());
+            }
             Mnemonic::Mov | Mnemonic::Movzx | Mnemonic::Xor => before_call = Some(site),
             _ => {}
         }
     }
-    [pauses, plain, atomic]
+    [pauses, plain, atomic, indirect]
 }
 
 /// True if an instruction accesses memory, except for the stack, constants and thread-local storage.
