@@ -37,6 +37,7 @@ mod snapshots;
 mod summaries;
 mod support;
 mod sweeps;
+mod tasks;
 mod temporary;
 mod threads;
 mod ticks;
