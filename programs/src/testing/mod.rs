@@ -26,8 +26,8 @@ use crate::executable::Code;
 use crate::must_end::USUAL_TIME_TO_END;
 use crate::{Executable, Programs};
 
-/// The faults that any correct program survives. `stormglass test` has those of executables, too.
-const MILD: [Family; 8] = {
+/// The faults that any correct program survives.
+const MILD: [Family; 10] = {
     use Family::*;
     [
         TASK_ORDER,
@@ -36,6 +36,8 @@ const MILD: [Family; 8] = {
         GIVE_WAY_IN_CODE,
         HOLD_AT_CALL,
         SHORT_READ,
+        SHORT_WRITE,
+        SMALL_BUFFERS,
         SPLIT_SEGMENT,
         SLOW_SEGMENT,
     ]
