@@ -82,6 +82,22 @@ fn a_test_that_is_killed_has_shown_its_failure_and_kept_its_best_log() {
 
 #[test]
 #[ignore = "slow"]
+fn a_failure_counts_after_a_killed_test_and_beyond_the_time_limit() {
+    if is_subject() {
+        return check_one_seed(&sums(40, 100, 0, wait));
+    }
+    let test = Subject::new("slow::a_failure_counts_after_a_killed_test_and_beyond_the_time_limit");
+    let mut command = test.command(&[("SLOW", "30")]);
+    let mut process = command.stdout(Stdio::null()).stderr(Stdio::piped()).spawn().unwrap();
+    let errors = BufReader::new(process.stderr.take().expect("it is a pipe"));
+    assert!(errors.lines().map_while(Result::ok).any(|line| line.contains("VIOLATED")));
+    process.kill().and_then(|()| process.wait()).expect("it can be ended");
+    let text = test.fails(&[("SLOW", "30"), ("STORMGLASS_SHRINK_FOR", "1ms")]);
+    assert_has(&text, &["VIOLATED: the sum is small"]);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_time_limit_is_said_with_the_way_to_go_on() {
     if is_subject() {
         return check(&sums(40, 10, 0, wait), 0..100_000);

@@ -287,6 +287,9 @@ impl Check<'_> {
             // Otherwise the process was not ended by a step, but by Ctrl-C for example.
             if report.failures.iter().any(|found| found.property == STEP_RETURNS) {
                 self.running.iter().for_each(Running::keep);
+            }
+            // The time limit has begun with the first failure, so a second search might not reach it.
+            if !report.failures.is_empty() {
                 return report;
             }
         }
@@ -341,7 +344,8 @@ impl Check<'_> {
             ));
         }
         match report.mostly_undecided() {
-            None => Ok(()),
+            None if report.passed => Ok(()),
+            None => Err(report.verdict().to_string()),
             Some(undecided) => Err(format!(
                 "{scenario}: in {undecided} of {seeds} seeds the history of the clients could not be \
                  checked within the bounds\nRaise the bounds, or let the clients send fewer requests."
