@@ -60,7 +60,7 @@ fn keys(objects: Vec<ObjectMeta>) -> Vec<String> {
 
 #[test]
 fn objects_are_written_read_copied_and_deleted() {
-    check_calls("objects", async |store| {
+    check_calls("objects", |store| async move {
         let [path, copy, moved] = ["ä b/c+d&<e>%", "copy", "moved"].map(Path::from);
         assert!(matches!(store.head(&path).await, Err(Error::NotFound { .. })));
         let attributes = Attributes::from_iter([
@@ -95,7 +95,7 @@ fn objects_are_written_read_copied_and_deleted() {
 
 #[test]
 fn lists_have_delimiters_offsets_and_pages() {
-    check_calls("lists", async |store| {
+    check_calls("lists", |store| async move {
         let all = ["a/1", "a/2", "a/x/3", "b", "c/4"];
         for key in all {
             store.put(&key.into(), key.into()).await?;
@@ -127,7 +127,7 @@ fn lists_have_delimiters_offsets_and_pages() {
 
 #[test]
 fn an_upload_in_parts_appears_when_it_is_complete() {
-    check_calls("uploads", async |store| {
+    check_calls("uploads", |store| async move {
         let (path, parts) = (Path::from("large"), [vec![1; 300_000], vec![2; 10]]);
         let mut upload = store.put_multipart(&path).await?;
         let [first, second] = parts.clone().map(|part| upload.put_part(part.into()));
@@ -146,7 +146,7 @@ fn an_upload_in_parts_appears_when_it_is_complete() {
 
 #[test]
 fn puts_and_gets_obey_their_conditions() {
-    check_calls("conditions", async |store| {
+    check_calls("conditions", |store| async move {
         let path = Path::from("lease");
         let put = async |text: &'static str, mode: PutMode| {
             store.put_opts(&path, text.into(), mode.into()).await
