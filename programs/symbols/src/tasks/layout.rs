@@ -87,7 +87,8 @@ fn find_tables() -> Vec<(usize, Table)> {
     let (constants, code) = (objects::constants(), objects::code());
     let mut tables = Vec::new();
     let mut address = constants.start.next_multiple_of(WORD);
-    let last = constants.end.saturating_sub(size_of::<Table>());
+    // An executable without RELRO has no constants.
+    let Some(last) = constants.end.checked_sub(size_of::<Table>()) else { return tables };
     // Each test begins with this loop, often without optimisation. So most words cost one comparison.
     while address <= last {
         // SAFETY: the constants are readable, and these fields are numbers.

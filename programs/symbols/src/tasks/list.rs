@@ -45,7 +45,8 @@ impl Polls {
         if all.len() <= position {
             all.resize(position + 1, 0);
         }
-        all[position] = task.polls.get();
+        // A delay that has begun has its poll in the log already.
+        all[position] = task.polls.get() + u32::from(task.waiting.get().is_some());
     }
 }
 
