@@ -18,6 +18,7 @@ mod markdown;
 mod program;
 mod systems;
 mod table;
+mod test_program;
 #[path = "../../src/valgrind.rs"]
 mod valgrind;
 
@@ -44,7 +45,7 @@ struct Arguments {
           value_parser = clap::value_parser!(u32).range(1..))]
     rounds: u32,
     /// Size of each timed run: messages, in multiples of 20000, or for raft virtual seconds, in
-    /// multiples of 20, or for start runs [default: a size that takes some tenths of a second]
+    /// multiples of 20, or for start, small and hosts runs [default: a size that takes some tenths of a second]
     #[arg(long, value_name = "NUMBER", value_parser = clap::value_parser!(u64).range(1..))]
     size: Option<u64>,
     /// Measure only time, without counting allocations and instructions

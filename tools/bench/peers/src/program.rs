@@ -6,6 +6,7 @@ use std::process::{Command, Stdio};
 
 use serde::Deserialize;
 
+use crate::test_program::{self, TESTS};
 use crate::{System, Workload};
 
 const FOLDER: &str = env!("CARGO_MANIFEST_DIR");
@@ -36,7 +37,11 @@ impl Program {
         eprintln!("building {}", system.package);
         let cargo = std::env::var_os("CARGO").unwrap_or_else(|| OsString::from("cargo"));
         let mut command = Command::new(cargo);
-        command.current_dir(FOLDER).args(["build", "--release", "-p", system.package]);
+        let (verb, target) = match system.package {
+            TESTS => (&["test", "--no-run", "--test", system.way][..], system.way),
+            package => (&["build", "--release"][..], package),
+        };
+        command.current_dir(FOLDER).args(verb).args(["-p", system.package]);
         command.arg("--message-format=json-render-diagnostics").stderr(Stdio::inherit());
         if !system.rustflags.is_empty() {
             command.env("CARGO_ENCODED_RUSTFLAGS", rustflags_with(system.rustflags));
@@ -49,7 +54,7 @@ impl Program {
         let path = String::from_utf8_lossy(&output.stdout)
             .lines()
             .filter_map(|line| serde_json::from_str::<serde_json::Value>(line).ok())
-            .filter(|message| message["target"]["name"] == system.package)
+            .filter(|message| message["target"]["name"] == target)
             .find_map(|message| Some(PathBuf::from(message["executable"].as_str()?)))
             .ok_or_else(|| format!("cargo did not print the path of {}", system.package))?;
         Ok(Program { system, workload: workload.name, path })
@@ -67,6 +72,10 @@ impl Program {
 
     /// Runs it once.
     pub fn run(&self, size: u64, options: &[&str]) -> Result<Run, String> {
+        if self.system.package == TESTS {
+            let cpu_ns = test_program::run(&self.path, self.workload, size)?;
+            return Ok(Run { delivered: size, operations: 0, cpu_ns, allocations: 0 });
+        }
         let [program, arguments @ ..] = self.command_line(size);
         let output = Command::new(program)
             .args(arguments)

@@ -1,5 +1,7 @@
 //! Workloads, and the systems that can run them.
 
+use crate::test_program::TESTS;
+
 /// A workload.
 pub struct Workload {
     /// Name, here and in the programs.
@@ -20,7 +22,7 @@ pub struct System {
     pub release: Option<&'static str>,
     /// Package in `systems/`.
     pub package: &'static str,
-    /// Name of the way in that program.
+    /// Name of the way in that program, or of the test program.
     pub way: &'static str,
     /// Compiler flags that the system needs.
     pub rustflags: &'static [&'static str],
@@ -35,7 +37,7 @@ pub struct System {
 pub const STORMGLASS: &str = "Stormglass";
 
 /// All workloads.
-pub const WORKLOADS: &[Workload] = &[PING_PONG, RAFT, ECHO, HTTP, START];
+pub const WORKLOADS: &[Workload] = &[PING_PONG, RAFT, ECHO, HTTP, START, SMALL, HOSTS];
 
 const PING_PONG: Workload = Workload {
     name: "ping-pong",
@@ -301,6 +303,31 @@ const START: Workload = Workload {
         },
     ],
 };
+
+const SMALL: Workload = Workload {
+    name: "small",
+    about: "An unoptimised test with one server and ten requests, with the start of its processes.",
+    unit: "seed",
+    systems: &[on_stormglass(256), on_turmoil(256)],
+};
+
+const HOSTS: Workload = Workload {
+    name: "hosts",
+    about: "An unoptimised test in which 500 hosts gossip, with the start of its processes.",
+    unit: "seed",
+    systems: &[on_stormglass(2), on_turmoil(1)],
+};
+
+/// A test with so many seeds.
+const fn on_stormglass(size: u64) -> System {
+    let (name, way) = (STORMGLASS, "on_stormglass");
+    System { name, release: None, package: TESTS, way, rustflags: &[], size, counted: None }
+}
+
+const fn on_turmoil(size: u64) -> System {
+    let (name, way) = ("Turmoil, tick = latency", "on_turmoil");
+    System { name, release: Some("turmoil"), way, ..on_stormglass(size) }
+}
 
 /// Names of all workloads.
 pub fn names() -> Vec<&'static str> {
