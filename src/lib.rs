@@ -67,10 +67,10 @@
 //! | feature | adds |
 //! |---|---|
 //! | `cli` (default) | the modules `cli` and `incident`: the command for your scenarios; tests do without it |
-//! | `test` | `process`, and `#[stormglass::test]` with `host` and `inject_faults` |
-//! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes |
-//! | `s3` | `Executable::s3`: a simulated S3 as a node; it implies `process` |
-//! | `sql` (default) | with `process`: a parser that finds the tables of SQL statements for the sweep |
+//! | `test` | `#[stormglass::test]` with `host` and `inject_faults`, and the items of `process` |
+//! | `process` | `Programs`, `Executable` and the module `process`: unmodified programs as nodes; it implies `sql` |
+//! | `s3` | `Executable::s3`: a simulated S3 as a node, and the items of `process` |
+//! | `sql` | with `test` or `s3`: a parser that finds the tables of SQL statements for the sweep |
 //! | `proptest` | `checkers::strategy`: requests from the strategies of proptest |
 //! | `upgrades` | the module `upgrades`: clusters of several releases |
 //! | `nats` | campaigns over NATS |
@@ -82,7 +82,7 @@
 #![cfg_attr(doctest, doc = include_str!("../docs/machines/workflow.md"))]
 #![forbid(unsafe_code)]
 
-#[cfg(feature = "process")]
+#[cfg(feature = "_process")]
 #[doc(inline)]
 pub use process::Executable;
 #[cfg(feature = "test")]
@@ -91,7 +91,7 @@ pub use process::{host, inject_faults};
 pub use stormglass_campaign::check;
 pub use stormglass_machine::{Env, Input, Kind, Machine, NodeId, Time};
 #[cfg(all(
-    feature = "process",
+    feature = "_process",
     target_os = "linux",
     target_env = "gnu",
     any(target_arch = "x86_64", target_arch = "aarch64")
@@ -103,7 +103,7 @@ pub use stormglass_simulator::{
 };
 
 #[cfg(all(
-    feature = "process",
+    feature = "_process",
     target_os = "linux",
     target_env = "gnu",
     any(target_arch = "x86_64", target_arch = "aarch64")
@@ -144,7 +144,7 @@ pub use {stormglass_cli as cli, stormglass_incident as incident};
 /// | `with = \|it\| it.allow_panic("closed")` | A function that changes the test's `Programs`. |
 /// | `flavor`, `worker_threads`, `start_paused` | As for `#[tokio::test]`. |
 ///
-/// `#[should_panic]` and `#[ignore]` keep their meaning. Except on x86-64 Linux with glibc, the test is ignored.
+/// With `#[should_panic]`, the body must panic in each seed. Except on x86-64 Linux with glibc, the test is ignored.
 #[cfg(feature = "test")]
 #[doc(inline)]
 pub use stormglass_derive::simulated_test as test;
@@ -156,7 +156,7 @@ pub use stormglass_derive::simulated_test as test;
 pub mod internal;
 
 #[cfg(all(
-    feature = "process",
+    feature = "_process",
     not(all(
         target_os = "linux",
         target_env = "gnu",
@@ -269,7 +269,7 @@ pub mod logs {
 
 // Former paths.
 #[cfg(all(
-    feature = "process",
+    feature = "_process",
     target_os = "linux",
     target_env = "gnu",
     any(target_arch = "x86_64", target_arch = "aarch64")

@@ -25,7 +25,7 @@ mod released {
         Watch, World, campaign, check, checkers, ensure, history, is_worker, log_of, machine,
         replay, script, shrinker, simulator,
     };
-    #[cfg(feature = "process")]
+    #[cfg(feature = "_process")]
     use stormglass::{Node, Programs, process};
     #[cfg(feature = "cli")]
     use stormglass::{cli, incident};

@@ -338,11 +338,12 @@ const LINUX: &str = "x86_64-unknown-linux-gnu";
 #[test]
 fn a_test_of_programs_compiles_nothing_of_web_applications() {
     let all = compiled("test", LINUX);
+    assert!(!compiled("default,test", LINUX).contains("sqlparser"));
     assert!(all.contains("stormglass-searchers sweep"), "programs need their searchers");
     for name in ["sqlparser", "brotli-decompressor", "stormglass-findings", "stormglass-flows"] {
         assert!(!all.contains(name), "{name}");
     }
-    assert!(compiled("default,process", LINUX).contains("sqlparser"), "it is a default");
+    assert!(compiled("process", LINUX).contains("sqlparser"), "released tests keep the parser");
 }
 
 #[test]
@@ -383,7 +384,10 @@ fn a_library_is_built_for_unit_tests_exactly_if_it_has_some() {
             // Its tests belong to the projects that `stormglass new` writes.
             Ok(_) if path.ends_with("new/template") => false,
             Ok(mut entries) => entries.any(|entry| has_tests(&entry.expect("it is listed").path())),
-            Err(_) => std::fs::read_to_string(path).is_ok_and(|text| text.contains("#[test]")),
+            Err(_) => {
+                let text = std::fs::read_to_string(path).unwrap_or_default();
+                text.lines().any(|line| line.trim_start().starts_with("#[test]"))
+            }
         }
     }
     let metadata = metadata();

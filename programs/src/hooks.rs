@@ -88,9 +88,11 @@ where
     }
 
     /// A manifest aims its outages at timeouts by its profile. A node that must end has its time counted from the start.
+    /// Without clients and properties, the nodes check themselves, and they cannot learn when the faults have ended.
     fn has_long_outages(&self) -> bool {
         let has_end = self.ending_nodes().next().is_some();
-        self.driver.is_none() && !self.servers.waits_out_outages && !has_end
+        let is_observed = self.client.is_some() || !self.checks.properties.is_empty();
+        self.driver.is_none() && !self.servers.waits_out_outages && !has_end && is_observed
     }
 
     fn times_work(&self) -> bool {

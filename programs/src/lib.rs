@@ -99,7 +99,7 @@ pub use volumes::Volume;
 
 /// The fault families of programs. Each has its own switch, as in `.switch(CONNECTION_RESET.off())`.
 ///
-/// The page *Programs* of the manual's reference lists the setting of `Faults` that each needs without its switch.
+/// The page *Faults* of the manual's reference lists the setting of `Faults` that each needs without its switch.
 pub mod faults {
     pub use stormglass_kernel::faults::*;
 

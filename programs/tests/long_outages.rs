@@ -74,3 +74,14 @@ fn a_pause_of_a_minute_lets_a_token_expire() {
     // The pause, a request, and the longer fault phase.
     assert_eq!(shrunk.log.deviations.len(), 3, "{:?}", shrunk.log.deviations);
 }
+
+#[test]
+fn nodes_that_check_themselves_keep_the_usual_fault_phase() {
+    let has_long_outage = |scenario: Programs| {
+        let plan = forked(49, || World::new(&scenario).record(49).deviations);
+        format!("{plan:?}").contains("extension of the fault phase")
+    };
+    let idle = || Programs::new("idle", 2, |_| std::future::pending::<()>());
+    assert!(!has_long_outage(idle()));
+    assert!(has_long_outage(idle().finally("all is well", |_| Ok(()))));
+}

@@ -68,3 +68,17 @@ fn a_seed_that_runs_on_has_the_steady_load() {
         assert_eq!(world.run_on(seed, &mut ()).failure.is_none(), has_load);
     }
 }
+
+#[test]
+fn each_seed_runs_on_after_a_recording_that_is_longer_than_the_fault_phase() {
+    let idle = || from_fn(|_, _: Input, _| {});
+    let scenario = toys(1, Settings::default(), idle);
+    let at = Time::ZERO + SECOND * 60;
+    // A new run of these seeds has a long outage.
+    for seed in (149..1_000).step_by(50) {
+        let late = (at, NodeId(0), Happened::Input { input: Input::Start, now: at, wall: at });
+        let mut world = World::new(&scenario);
+        world.follow(1, vec![runs(idle()), late], &mut ());
+        assert_eq!(world.run_on(Some(seed), &mut ()).failure, None, "seed {seed}");
+    }
+}

@@ -7,7 +7,7 @@ use stormglass_machine::{NodeId, Time};
 
 use super::drawn::Drawn;
 use super::underway::{Course, Underway};
-use super::{Further, RunSpec, Spec};
+use super::{Further, RunSpec};
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decisions as _, Layers, Recorder, Search};
 use crate::faults::Lies;
@@ -56,10 +56,8 @@ impl<S: Scenario> World<'_, S> {
     /// Draws the decisions, the plan and the victims of a seed, and keeps the plan of the run under way.
     fn draw_beside(&mut self, seed: u64) -> (Search, Vec<Deviation>, Vec<NodeId>) {
         let (plan, victims) = (take(&mut self.cluster.plan), take(&mut self.planner.victims));
-        self.planner.kept_extension = Some(self.cluster.extension());
-        let search = self.draw(&Spec::of_seed(seed));
+        let search = self.draw_rest(seed, self.cluster.extension());
         self.cluster.requests.keep_all(&mut self.cluster.plan);
-        self.planner.kept_extension = None;
         (search, replace(&mut self.cluster.plan, plan), replace(&mut self.planner.victims, victims))
     }
 

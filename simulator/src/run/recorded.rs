@@ -11,7 +11,6 @@ use stormglass_machine::{AfterFlush, FlushError, Input, Machine, NodeId, Rng, Ti
 use super::Run;
 use crate::decisions::deviation::Deviation;
 use crate::decisions::{Decider, Replay};
-use crate::execution::Spec;
 use crate::faults::{Onset, load_gap};
 use crate::world::clock::Clock;
 use crate::world::cluster::Cluster;
@@ -106,7 +105,7 @@ impl<S: Scenario> World<'_, S> {
     ///
     /// Messages that are in flight are lost. Nodes start again if they have run before.
     pub fn run_on(&mut self, seed: Option<u64>, watch: &mut dyn Watch<S::Machine>) -> Outcome {
-        let mut search = self.draw(&Spec::of_seed(seed.unwrap_or(0)));
+        let mut search = self.draw_rest(seed.unwrap_or(0), Duration::ZERO);
         if seed.is_none() {
             self.cluster.plan.clear();
         }

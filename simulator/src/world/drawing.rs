@@ -1,5 +1,7 @@
 //! Draws the plan of a run from its seed.
 
+use std::time::Duration;
+
 use stormglass_machine::{Sites, Time};
 
 use crate::decisions::deviation::Deviation;
@@ -40,7 +42,15 @@ impl<S: Scenario> World<'_, S> {
         self.draw_with(spec, Some(settings))
     }
 
-    /// The same with the settings of another seed, at the beginning of the plan.
+    /// Draws a seed for a run that has begun. That run keeps the `extension` of its fault phase.
+    pub(crate) fn draw_rest(&mut self, seed: u64, extension: Duration) -> Search {
+        self.planner.kept_extension = Some(extension);
+        let search = self.draw(&Spec::of_seed(seed));
+        self.planner.kept_extension = None;
+        search
+    }
+
+    /// Draws a seed with the settings of another seed, at the beginning of the plan.
     #[inline(never)]
     fn draw_with(&mut self, spec: &Spec<'_>, shared: Option<Vec<Deviation>>) -> Search {
         let (seed, hooks) = (spec.seed, self.scenario.hooks());
