@@ -10,6 +10,7 @@ use libc::*;
 use super::net::*;
 use super::{Seen, as_node, same};
 
+/// Linux delivers a group to all sockets once any process has joined it. So a test that counts copies has a group of its own.
 const GROUP: &str = "239.1.2.3";
 const OTHER_GROUP: &str = "239.1.2.4";
 const GROUP_V6: &str = "ff05::123";
@@ -142,6 +143,7 @@ fn the_choice_of_an_interface_is_checked() {
 
 #[test]
 fn each_socket_of_a_group_gets_a_copy() {
+    const GROUP: &str = "239.1.3.1";
     same(|seen: &Seen| {
         for option in [SO_REUSEADDR, SO_REUSEPORT] {
             let (all, port) = receivers(option, [ANY, ANY, GROUP, OTHER_GROUP, LOCALHOST, "::"]);
@@ -167,6 +169,7 @@ fn each_socket_of_a_group_gets_a_copy() {
 
 #[test]
 fn connected_sockets_send_to_a_group_and_hear_one_sender() {
+    const GROUP: &str = "239.1.3.2";
     same(|seen: &Seen| {
         let (all, port) = receivers(SO_REUSEADDR, [GROUP, ANY]);
         let [from, other] = [(); 2].map(|()| bound(on_loopback()));
