@@ -14,10 +14,18 @@ use stormglass_machine::internal::hash_of;
 
 use crate::cancellation::Cancellation;
 
+/// A request that the program has not taken yet.
+struct Queued<Q> {
+    id: RequestId,
+    request: Q,
+    /// Its hash in the simulation.
+    hash: u64,
+    cancellation: Option<Cancellation>,
+}
+
 /// The place where the simulation leaves requests for a program, and the program its answers.
 pub(crate) struct Desk<Q, A> {
-    /// Each with its hash in the simulation, and its fault.
-    requests: RefCell<VecDeque<(RequestId, Q, u64, Option<Cancellation>)>>,
+    requests: RefCell<VecDeque<Queued<Q>>>,
     /// The requests whose calls may still be cancelled.
     pub(crate) cancellable: RefCell<Vec<RequestId>>,
     /// The requests whose calls were cancelled, until the simulation learns of it.
@@ -59,13 +67,13 @@ impl<Q, A> Desk<Q, A> {
 impl<Q: Hash, A: Hash> Desk<Q, A> {
     pub(crate) fn leave(&self, id: RequestId, request: Q, cancellation: Option<Cancellation>) {
         let hash = hash_of(&request);
-        self.requests.borrow_mut().push_back((id, request, hash, cancellation));
+        self.requests.borrow_mut().push_back(Queued { id, request, hash, cancellation });
         self.cancellable.borrow_mut().extend(cancellation.map(|_| id));
     }
 
     /// Waits for the next request.
     pub(crate) async fn next(&self) -> (RequestId, Q, Option<Cancellation>) {
-        let (id, request, hash, cancellation) =
+        let Queued { id, request, hash, cancellation } =
             poll_fn(|context| match self.requests.borrow_mut().pop_front() {
                 Some(request) => Poll::Ready(request),
                 None => {
