@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use stormglass_kernel::calls::Value as _;
 
+use super::distances::precedes_distance;
 use super::names::Origin;
 use super::source::{Frame, Source};
 
@@ -61,12 +62,18 @@ impl Source {
     fn references(&self, function: u64, pointers: &BTreeMap<u64, u64>) -> Vec<(u64, u64)> {
         let length = self.length_of_function(function).zip(self.elf.offset_of(function));
         let code = length.and_then(|(length, offset)| self.elf.content.read(offset, length));
-        let target_of = |(distance, place): (&[u8], u64)| {
+        let target_of = |(bytes, place): (&[u8], u64)| {
+            let (before, distance) = bytes.split_at(2);
+            if !precedes_distance([before[0], before[1]]) {
+                return None;
+            }
             let target = (place + 4).checked_add_signed(i32::decode(distance).into())?;
             let target = pointers.get(&target).copied().unwrap_or(target);
             self.length_of_function(target).map(|_| (place, target))
         };
-        code.unwrap_or_default().windows(4).zip(function..).filter_map(target_of).collect()
+        // A function may begin with an instruction that has only one byte before its distance.
+        let code = [&[0], &*code.unwrap_or_default()].concat();
+        code.windows(6).zip(function + 1..).filter_map(target_of).collect()
     }
 }
 
