@@ -21,6 +21,7 @@ use crate::preemption::notes::{Stops, has_few_preemptions};
 use crate::preemption::priorities;
 use crate::program::Shared;
 use crate::running::Running;
+use crate::tasks::idle::is_idle;
 use crate::tasks::waits::{Waits, end_with_waits};
 
 /// Most functions that are listed of a stack.
@@ -266,7 +267,6 @@ fn threads_and_tasks(process: &Process) -> Stacks {
     let Waits { lines: tasks, has_socket } = end_with_waits(process);
     let mut interpreted = Vec::new();
     if !tasks.is_empty() {
-        let is_idle = |stack: &[String]| !stack.is_empty() && stack.iter().all(is_of_runtime);
         let (idle, busy): (Vec<_>, _) = threads.iter().cloned().partition(|it| is_idle(&it.1));
         let polls = |stack: &[String]| {
             stack.iter().any(|it| it.contains("mio::") || it.contains("::driver::"))
@@ -276,15 +276,6 @@ fn threads_and_tasks(process: &Process) -> Stacks {
         interpreted.extend(sockets.map(|(wait, _)| wait));
     }
     Stacks { interpreted, native: describe_stacks(threads) }
-}
-
-/// True for a function in which a thread of tokio may wait for work.
-fn is_of_runtime(frame: &String) -> bool {
-    let crates = ["tokio::", "mio::", "parking_lot", "std::"];
-    // With line tables alone, only its file tells the crate of an inlined function.
-    let files = [" at tokio-", " at mio-", " at parking_lot"];
-    crates.iter().any(|name| frame.trim_start_matches('<').starts_with(name))
-        || files.iter().any(|file| frame.contains(file))
 }
 
 /// Describes each thread with its stack. Threads with equal stacks are counted.

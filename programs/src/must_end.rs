@@ -309,7 +309,14 @@ fn hang<Q: 'static, A: 'static>(
     problem: &str,
     remedy: &str,
 ) -> Violation {
-    let mut waits = program.running.as_ref().map(|it| it.waits()).unwrap_or_default();
+    let mut waits = match &program.running {
+        // An idle worker seems to wait for a lock, which would mislead the author of an async test.
+        Some(it) if program.rules().is_of_attribute && it.is_idle_runtime() => {
+            vec!["each of its tasks waits at an `.await`".to_owned()]
+        }
+        Some(it) => it.waits(),
+        None => Vec::new(),
+    };
     if let Some(more @ 1..) = waits.len().checked_sub(MOST_THREADS) {
         waits.truncate(MOST_THREADS);
         waits.push(format!("and {more} more"));

@@ -1,5 +1,8 @@
 //! The order of async tasks, their waits in summaries, and wake-ups between nodes.
 
+#[path = "../src/tasks/idle.rs"]
+mod idle;
+
 use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::sync::{Arc, Mutex};
@@ -280,4 +283,18 @@ fn a_channel_between_nodes_is_not_simulated() {
         let parts = ["a wake-up of another node's task is not simulated", "through sockets"];
         assert_contains(&failure(&programs, 1), &parts);
     }
+}
+
+#[test]
+fn a_worker_that_waits_through_parking_lot_is_idle() {
+    let worker = [
+        "parking_lot_core::parking_lot::park",
+        "lock_api::condvar::Condvar<C>::wait",
+        "wait at lock_api-0.4.14/src/condvar.rs:1",
+        "tokio::runtime::scheduler::multi_thread::park::Parker::park",
+    ];
+    let mut stack = Vec::from(worker.map(String::from));
+    assert!(idle::is_idle(&stack));
+    stack.insert(3, "shop::pay".to_owned());
+    assert!(!idle::is_idle(&stack));
 }
