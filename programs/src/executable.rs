@@ -435,5 +435,5 @@ pub(crate) fn block_on<F: Future>(main: impl FnOnce() -> F) -> F::Output {
         None => Builder::new_current_thread().enable_all().build(),
     };
     let runtime = runtime.expect("the simulated system has all that a runtime needs");
-    tokio::task::LocalSet::new().block_on(&runtime, main_task(pin!(main())))
+    tokio::task::LocalSet::new().block_on(&runtime, main_task(pin!(main()), false))
 }

@@ -2,6 +2,7 @@
 #![cfg(all(target_os = "linux", target_arch = "x86_64", target_env = "gnu"))]
 #![expect(clippy::disallowed_methods, reason = "nodes have the virtual clock")]
 
+mod existing_tests;
 mod guide;
 mod hard_cases;
 

@@ -52,9 +52,10 @@ impl Body {
         let runtime = builder.build().expect("the simulated system has all that a runtime needs");
         if is_multi_thread {
             // `block_in_place` panics within a `LocalSet`.
-            runtime.block_on(main_task(pin!(body())))
+            runtime.block_on(main_task(pin!(body()), false))
         } else {
-            LocalSet::new().block_on(&runtime, main_task(pin!(body())))
+            // Many tests call `yield_now` to let their tasks run, which works with one thread.
+            LocalSet::new().block_on(&runtime, main_task(pin!(body()), true))
         }
     }
 }

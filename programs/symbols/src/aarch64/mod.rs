@@ -43,7 +43,10 @@ pub fn import<F>(function: &std::sync::Arc<F>) -> &F {
 pub fn export<T>(_: &mut T) {}
 
 /// Returns the future, since no node has tasks.
-pub fn main_task<F: Future>(future: std::pin::Pin<&mut F>) -> impl Future<Output = F::Output> {
+pub fn main_task<F: Future>(
+    future: std::pin::Pin<&mut F>,
+    _: bool,
+) -> impl Future<Output = F::Output> {
     future
 }
 

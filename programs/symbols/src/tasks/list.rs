@@ -85,6 +85,8 @@ pub(super) struct Common {
     /// Number of all their polls.
     pub(super) turns: Cell<u64>,
     pub(super) has_node_ended: Cell<bool>,
+    /// The runtime is waking the tasks that have yielded, and a delayed task was among them. It wakes the latest one first.
+    pub(super) has_woken_delayed: Cell<bool>,
     /// The run is over, and each task is polled only for its stacks.
     pub(super) is_inspected: Cell<bool>,
 }

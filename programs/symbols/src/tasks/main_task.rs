@@ -16,10 +16,16 @@ use crate::node::access::with;
 
 /// Runs the main future of a node as its [main task](crate::internal::MAIN_TASK). Its caller must be `block_on`, whose waker
 /// never changes.
-pub fn main_task<F: Future>(mut future: Pin<&mut F>) -> impl Future<Output = F::Output> {
+///
+/// If it `yields_to_all`, its `yield_now` returns only after the delayed tasks have run. That needs a runtime with one thread.
+pub fn main_task<F: Future>(
+    mut future: Pin<&mut F>,
+    yields_to_all: bool,
+) -> impl Future<Output = F::Output> {
     let mut main = None;
     poll_fn(move |context| {
-        let Some(main) = main.get_or_insert_with(|| Main::new(context.waker())) else {
+        let Some(main) = main.get_or_insert_with(|| Main::new(context.waker(), yields_to_all))
+        else {
             return future.as_mut().poll(context);
         };
         let mut output = Poll::Pending;
@@ -37,6 +43,8 @@ struct Relay {
     runtime: Waker,
     /// A `LocalSet` also polls its future whenever one of its tasks is ready. Those polls are no turns.
     is_woken: AtomicBool,
+    /// The task has yielded, and the runtime has woken it while another task is still delayed.
+    is_early: AtomicBool,
 }
 
 // SAFETY: the threads of all nodes take turns on one real thread.
@@ -51,7 +59,10 @@ impl Wake for Relay {
 
     fn wake_by_ref(self: &Arc<Self>) {
         if self.task.may_be_woken() {
-            self.is_woken.store(true, Relaxed);
+            let is_early =
+                self.task.common.has_woken_delayed.get() && self.task.waiting.get().is_none();
+            let was_woken = self.is_woken.swap(true, Relaxed);
+            self.is_early.store(is_early && !was_woken, Relaxed);
             self.runtime.wake_by_ref();
         }
     }
@@ -60,18 +71,20 @@ impl Wake for Relay {
 struct Main {
     relay: Arc<Relay>,
     waker: Waker,
+    yields_to_all: bool,
 }
 
 impl Main {
     /// `None` outside of a node.
-    fn new(runtime: &Waker) -> Option<Main> {
+    fn new(runtime: &Waker, yields_to_all: bool) -> Option<Main> {
         let runtime = runtime.clone();
         with(|state| {
             let task = state.tasks.add(state.own.addr(), Waker::noop().clone(), [0; 2], true);
-            let relay = Arc::new(Relay { task, runtime, is_woken: AtomicBool::new(true) });
+            let (is_woken, is_early) = (AtomicBool::new(true), AtomicBool::new(false));
+            let relay = Arc::new(Relay { task, runtime, is_woken, is_early });
             let waker = Waker::from(relay.clone());
             relay.task.waker.replace(Some(ManuallyDrop::new(waker.clone())));
-            Main { relay, waker }
+            Main { relay, waker, yields_to_all }
         })
     }
 
@@ -79,11 +92,18 @@ impl Main {
     /// must end.
     #[inline(never)]
     fn poll(&self, poll: &mut dyn FnMut(&mut Context<'_>) -> bool) -> bool {
-        let Relay { task, is_woken, .. } = &*self.relay;
+        let Relay { task, is_woken, is_early, .. } = &*self.relay;
         let is_offer = is_woken.swap(false, Relaxed)
             || task.waiting.get().is_some()
             || task.common.is_inspected.get();
-        match if is_offer { task.offer_turn() } else { Turn::Take } {
+        let must_yield =
+            is_early.swap(false, Relaxed) && self.yields_to_all && !task.common.is_inspected.get();
+        let turn = match is_offer {
+            true if must_yield => Turn::Yield,
+            true => task.offer_turn(),
+            false => Turn::Take,
+        };
+        match turn {
             Turn::Take => return poll(&mut Context::from_waker(&self.waker)),
             Turn::Requeue => self.waker.wake_by_ref(),
             Turn::Yield => wake_after_others(&self.waker),

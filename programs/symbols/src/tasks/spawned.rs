@@ -167,7 +167,11 @@ impl Wake for Unqueued {
 
 impl Drop for Unqueued {
     fn drop(&mut self) {
+        let header = self.0 as *mut Header;
         // SAFETY: it has the reference of the queue, which keeps the task alive.
-        unsafe { schedule(self.0 as *mut Header) };
+        unsafe {
+            adopted(header).task.common.has_woken_delayed.set(true);
+            schedule(header);
+        }
     }
 }

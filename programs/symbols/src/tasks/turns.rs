@@ -34,6 +34,7 @@ impl Task {
     #[inline]
     pub(super) fn offer_turn(&self) -> Turn {
         let (common, polls) = (&*self.common, self.polls.get());
+        common.has_woken_delayed.set(false);
         if common.is_inspected.get() {
             return self.begin_inspection();
         }

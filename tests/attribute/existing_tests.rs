@@ -1,0 +1,33 @@
+//! Habits of tests that were written for tokio's attribute. None of them may cause a false alarm.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
+
+use tokio::task::yield_now;
+
+use super::{assert_finds, has_bug};
+
+#[stormglass::test(seeds = 0..64)]
+async fn a_yield_of_the_body_lets_all_ready_tasks_run() {
+    let count = Arc::new(AtomicU64::new(0));
+    for round in 1..=3 {
+        for count in [count.clone(), count.clone()] {
+            tokio::spawn(async move {
+                tokio::spawn(async move { count.fetch_add(1, SeqCst) });
+            });
+        }
+        match has_bug("awaits another task") {
+            true => tokio::spawn(async {}).await.unwrap(),
+            false => yield_now().await,
+        }
+        assert_eq!(count.load(SeqCst), 2 * round, "a task has not run");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_body_that_does_not_yield_overtakes_tasks() {
+    let test = "existing_tests::a_yield_of_the_body_lets_all_ready_tasks_run";
+    assert_finds(test, "awaits another task", &["a task has not run", "-turn delay"]);
+}
