@@ -3,10 +3,11 @@
 use std::sync::Arc;
 use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
+use std::time::Instant;
 
 use tokio::task::yield_now;
 
-use super::{assert_finds, has_bug};
+use super::{SECOND, assert_finds, has_bug};
 
 #[stormglass::test(seeds = 0..64)]
 async fn a_yield_of_the_body_lets_all_ready_tasks_run() {
@@ -30,4 +31,14 @@ async fn a_yield_of_the_body_lets_all_ready_tasks_run() {
 fn a_body_that_does_not_yield_overtakes_tasks() {
     let test = "existing_tests::a_yield_of_the_body_lets_all_ready_tasks_run";
     assert_finds(test, "awaits another task", &["a task has not run", "-turn delay"]);
+}
+
+#[stormglass::test(seeds = 0..2)]
+fn a_short_duration_has_a_microsecond_and_a_poll_of_the_clock_lets_threads_run() {
+    assert!(Instant::now().elapsed().as_micros() > 0);
+    let (began, sleeper) =
+        (Instant::now(), std::thread::spawn(|| std::thread::sleep(SECOND / 100)));
+    while !sleeper.is_finished() {
+        assert!(began.elapsed() < SECOND);
+    }
 }

@@ -54,7 +54,7 @@ impl Kernel {
     /// Reads a clock of `clock_gettime(2)`. The monotonic ones are a fixed time ahead of [`now`](Kernel::now).
     #[inline]
     pub fn read_clock(&mut self, clock: i32) -> Result<Time> {
-        self.computed += self.clock_call;
+        self.computed += self.time_of_reading();
         Ok(match Clock::of(clock)? {
             Clock::Wall => self.wall(),
             Clock::Monotonic => self.now() + UPTIME,

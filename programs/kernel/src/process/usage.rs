@@ -13,6 +13,10 @@ use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
 /// Nanoseconds of a call for the time, if work takes time. The free calls of a [period](super::pace) must fit into it, or a
 /// function that polls a clock would never pause.
 const CLOCK_CALL: u64 = 50;
+/// Nanoseconds of a [slow](Kernel::slow_first_readings) call for the time.
+const SLOW_CLOCK_CALL: u64 = 1_000;
+/// Nanoseconds of all slow calls of a step. They must fit into a period together with the other free calls.
+const SLOW_CLOCK_CALLS: u64 = 250_000;
 
 /// The owner of a clock of processor time.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,6 +30,18 @@ impl Kernel {
     #[doc(hidden)]
     pub fn time_work(&mut self) {
         self.clock_call = CLOCK_CALL;
+    }
+
+    /// Lets the first readings of each step take a microsecond, so that a duration in whole microseconds is not zero.
+    #[doc(hidden)]
+    pub fn slow_first_readings(&mut self) {
+        self.slow_readings_until = SLOW_CLOCK_CALLS;
+    }
+
+    /// Nanoseconds that the next call for the time takes.
+    #[inline]
+    pub(crate) fn time_of_reading(&self) -> u64 {
+        if self.computed < self.slow_readings_until { SLOW_CLOCK_CALL } else { self.clock_call }
     }
 
     /// True after [`time_work`](Kernel::time_work).
