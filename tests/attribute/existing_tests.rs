@@ -1,0 +1,51 @@
+//! Habits of tests that were written for tokio's attribute. None of them may cause a false alarm.
+
+use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::SeqCst;
+use std::time::Instant;
+
+use tokio::task::yield_now;
+
+use super::{SECOND, assert_finds, has_bug};
+
+#[stormglass::test(seeds = 0..64)]
+async fn a_yield_of_the_body_lets_all_ready_tasks_run() {
+    let count = Arc::new(AtomicU64::new(0));
+    for round in 1..=3 {
+        for count in [count.clone(), count.clone()] {
+            tokio::spawn(async move {
+                tokio::spawn(async move { count.fetch_add(1, SeqCst) });
+            });
+        }
+        match has_bug("awaits another task") {
+            true => tokio::spawn(async {}).await.unwrap(),
+            false => yield_now().await,
+        }
+        assert_eq!(count.load(SeqCst), 2 * round, "a task has not run");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_body_that_does_not_yield_overtakes_tasks() {
+    let test = "existing_tests::a_yield_of_the_body_lets_all_ready_tasks_run";
+    assert_finds(test, "awaits another task", &["a task has not run", "-turn delay"]);
+}
+
+#[stormglass::test(seeds = 0..2)]
+fn a_short_duration_has_a_microsecond_and_a_poll_of_the_clock_lets_threads_run() {
+    assert!(Instant::now().elapsed().as_micros() > 0);
+    let (began, sleeper) =
+        (Instant::now(), std::thread::spawn(|| std::thread::sleep(SECOND / 100)));
+    while !sleeper.is_finished() {
+        assert!(began.elapsed() < SECOND);
+    }
+}
+
+#[stormglass::test(seeds = 0..2)]
+fn both_temporary_directories_exist() {
+    for directory in ["/tmp", "/var/tmp"] {
+        std::fs::write(tempfile::tempdir_in(directory).unwrap().path().join("a"), "b").unwrap();
+    }
+}
