@@ -309,20 +309,20 @@ fn hang<Q: 'static, A: 'static>(
     problem: &str,
     remedy: &str,
 ) -> Violation {
-    let mut waits = match &program.running {
-        // An idle worker seems to wait for a lock, which would mislead the author of an async test.
-        Some(it) if program.rules().is_of_attribute && it.is_idle_runtime() => {
-            vec!["each of its tasks waits at an `.await`".to_owned()]
-        }
-        Some(it) => it.waits(),
-        None => Vec::new(),
-    };
+    let mut message = format!("{} {problem}", program.host_name());
+    // An idle worker seems to wait for a lock, which would mislead the author of an async test.
+    if !program.rules().is_of_attribute {
+        message += &format!(": {}", waits_of(program));
+    }
+    let detail = with_output(&message, &masked(program.output.latest()), LAST_LINES);
+    Violation::new(detail + remedy).because(group.name)
+}
+
+fn waits_of<Q: 'static, A: 'static>(program: &Program<Q, A>) -> String {
+    let mut waits = program.running.as_ref().map(|it| it.waits()).unwrap_or_default();
     if let Some(more @ 1..) = waits.len().checked_sub(MOST_THREADS) {
         waits.truncate(MOST_THREADS);
         waits.push(format!("and {more} more"));
     }
-    let waits = if waits.is_empty() { "it has not started".to_owned() } else { waits.join("; ") };
-    let message = format!("{} {problem}: {waits}", program.host_name());
-    let detail = with_output(&message, &masked(program.output.latest()), LAST_LINES);
-    Violation::new(detail + remedy).because(group.name)
+    if waits.is_empty() { "it has not started".to_owned() } else { waits.join("; ") }
 }

@@ -252,13 +252,6 @@ impl Running {
         }
     }
 
-    /// True for a function whose threads all belong to tokio and wait for work.
-    pub(crate) fn is_idle_runtime(&self) -> bool {
-        let Running::Function(process) = self else { return false };
-        let threads = process.stacks();
-        !threads.is_empty() && threads.iter().all(|(_, stack)| crate::tasks::idle::is_idle(stack))
-    }
-
     /// The real executables and libraries that it has loaded.
     pub(crate) fn loaded(&self) -> impl Iterator<Item = &Path> {
         let processes =

@@ -49,3 +49,28 @@ fn both_temporary_directories_exist() {
         std::fs::write(tempfile::tempdir_in(directory).unwrap().path().join("a"), "b").unwrap();
     }
 }
+
+#[stormglass::test(seeds = 0..64)]
+async fn a_body_reads_a_file() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    if has_bug("missing feature") {
+        rustix::fs::getxattr(file.path(), "user.a", &mut [0; 1]).unwrap();
+    }
+    if has_bug("two failures") {
+        let has_run = Arc::new(AtomicU64::new(0));
+        let shared = has_run.clone();
+        tokio::spawn(async move { shared.store(1, SeqCst) });
+        tokio::spawn(async {}).await.unwrap();
+        assert_eq!(has_run.load(SeqCst), 1, "the rare one");
+        panic!("the usual one");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_message_names_missing_features_and_explains_the_most_frequent_failure() {
+    let test = "existing_tests::a_body_reads_a_file";
+    assert_finds(test, "missing feature", &["nodes lack (extended attributes: EOPNOTSUPP)"]);
+    let parts = ["]: the usual one", "it takes  no fault", "Another failure, in "];
+    assert_finds(test, "two failures", &parts);
+}

@@ -59,8 +59,7 @@ async fn a_body_has_all_the_time_that_it_needs() -> Result<(), String> {
 fn a_late_panic_a_hang_and_an_error_fail() {
     let test = "a_body_has_all_the_time_that_it_needs";
     assert_finds(test, "late panic", &["after 30 days", "main.rs"]);
-    let waits = ["each of its tasks waits at an `.await`", "the main task waits for a channel"];
-    assert_finds(test, "hang", &[&["programs end in time"], &waits[..]].concat());
+    assert_finds(test, "hang", &["programs end in time", "the main task waits for a channel"]);
     assert_finds(test, "error", &["Error: \"no luck\""]);
 }
 

@@ -17,8 +17,24 @@ use crate::worker::{is_worker, picture_of};
 
 /// Number of the last printed lines of a new failure that its message lists.
 const MOST_PRINTED: usize = 40;
+/// Number of the other failures of a search that a message names.
+const MOST_OTHERS: usize = 5;
 /// A log with more deviations is worth the full search for replacements.
 const SHORT_LOG: usize = 5;
+
+/// The lines that name the failures of a report after its first one.
+fn other_failures(report: &Report) -> String {
+    let others = &report.failures[1..];
+    let line = |found: &Found| {
+        let (signature, extent) = (shown(&found.signature), report.extent(found));
+        format!("Another failure, in {extent}: {signature}\n")
+    };
+    let mut lines = String::from_iter(others.iter().take(MOST_OTHERS).map(line));
+    if let Some(more @ 1..) = others.len().checked_sub(MOST_OTHERS) {
+        lines += &format!("And {}.\n", counted(more as u64, "further failure"));
+    }
+    lines
+}
 
 impl Check<'_> {
     /// The message for a failure that a search of so many seeds has found.
@@ -31,10 +47,7 @@ impl Check<'_> {
                 self.next_steps(found, &again(report, found))
             );
         }
-        let others = match report.failures.len() - 1 {
-            0 => String::new(),
-            others => format!(" ({})", counted(others as u64, "other failure")),
-        };
+        let others = other_failures(report);
         let is_fatal = report.failures.iter().any(|found| found.property == STEP_RETURNS);
         let cut = match wanted.saturating_sub(report.seeds_run) {
             left if left == 0 || report.ended_early || is_fatal => String::new(),
@@ -49,7 +62,7 @@ impl Check<'_> {
             _ => String::new(),
         };
         format!(
-            "{}\nIn {}{first}{others}.\n{cut}{}",
+            "{}\nIn {}{first}.\n{others}{cut}{}",
             self.story(found),
             report.extent(found),
             self.next_steps(found, &again(report, found)),

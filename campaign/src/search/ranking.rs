@@ -15,9 +15,13 @@ use crate::report::Found;
 use crate::tested::Tested;
 
 /// Sorts failures: the worst damage first, then the mildest faults in their logs, then the most frequent. Those of
-/// scenarios without a learned plan keep their order.
+/// scenarios without a learned plan keep their order, apart from tests with the attribute, whose draws are dense.
 pub(super) fn rank<T>(scenario: Tested<'_>, failures: &mut [T], found: impl Fn(&T) -> &Found) {
-    if !scenario.hooks().strategy().is_some_and(|it| it.learns && failures.len() > 1) {
+    if !scenario
+        .hooks()
+        .strategy()
+        .is_some_and(|it| (it.learns || it.is_dense) && failures.len() > 1)
+    {
         return;
     }
     let world = &*scenario.scenario().world(false);

@@ -175,7 +175,7 @@ impl Ends {
             End::Exited(status) => format!("status {status}"),
             End::Killed(signal) => signal_name(signal),
             End::Panicked(panic) => {
-                self.fail_by_panic(panic, output, None);
+                self.fail_by_panic(panic, output);
                 return None;
             }
             End::Refused { place, message } => {

@@ -99,7 +99,7 @@ impl fmt::Display for Without<'_> {
         match self {
             Without::Passes => out.write_str("passes"),
             Without::FailsAsWell => out.write_str("fails as well"),
-            Without::Violates(signature) => write!(out, "violates {signature}"),
+            Without::Violates(signature) => write!(out, "has another failure, {signature}"),
         }
     }
 }
