@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use stormglass_kernel::Kernel;
 use stormglass_symbols::Panic;
 
-use super::{ALLOWED, DISK_ERROR, Ends, LAST_LINES, missing_features};
+use super::{ALLOWED, DISK_ERROR, Ends, LAST_LINES};
 use crate::output::{gist, with_output};
 use crate::running::file_name;
 
@@ -60,7 +60,7 @@ impl Ends {
         }
         // Only a panic with a line has passed the hook, which applies the switches.
         let Some((line, _column)) = file_name(&panic.place).rsplit_once(':') else {
-            return self.fail_by_panic(panic, printed);
+            return self.fail_by_panic(panic, printed, None);
         };
         let hint = if panic.message.starts_with(NESTED_RUNTIME) {
             "Run a function with `#[tokio::main]` by `Programs::executables` and `Executable::from_fn`."
@@ -71,16 +71,18 @@ impl Ends {
             );
             self.with_disk(hint, kernel.stops_for_disk(true), kernel)
         };
-        // The summary of a test has the message, but no hint.
-        let others = without_panic(printed, &panic);
-        let message = panic.message + &missing_features(kernel);
-        self.fail_with(panic.place, &message, &others, hint);
+        self.fail_by_panic(panic, printed, Some(hint));
+        self.name_missing_features(kernel);
     }
 
     /// Fails the run with a panic and the output before it.
-    pub(super) fn fail_by_panic(&mut self, panic: Panic, printed: &str) {
-        let others = without_panic(printed, &panic);
-        self.fail(panic.place, with_output(&panic.message, &others, LAST_LINES[0]));
+    pub(super) fn fail_by_panic(&mut self, panic: Panic, printed: &str, hint: Option<String>) {
+        let Panic { place, message } = panic;
+        let others = printed.replace(&format!("panicked at {place}: {message}\n"), "");
+        match hint {
+            Some(hint) => self.fail_with(place, &message, &others, hint),
+            None => self.fail(place, with_output(&message, &others, LAST_LINES[0])),
+        }
     }
 
     /// True if the test allows this deadlock. Otherwise fails the run.
@@ -94,9 +96,4 @@ impl Ends {
         }
         !self.has_failed
     }
-}
-
-/// The output of a program without the line of its panic.
-fn without_panic(printed: &str, Panic { place, message }: &Panic) -> String {
-    printed.replace(&format!("panicked at {place}: {message}\n"), "")
 }

@@ -175,7 +175,8 @@ impl Ends {
             End::Exited(status) => format!("status {status}"),
             End::Killed(signal) => signal_name(signal),
             End::Panicked(panic) => {
-                self.fail_by_panic(panic, output);
+                let hint = missing_features(kernel).strip_prefix('\n').map(str::to_owned);
+                self.fail_by_panic(panic, output, hint);
                 return None;
             }
             End::Refused { place, message } => {
