@@ -225,7 +225,7 @@ fn a_writer_that_takes_a_lost_answer_for_a_conflict_commits_twice() {
 
     let report = campaign(&writer().settings(no_faults()).switch(LOST_ANSWER.on()), &options);
     let [found] = &report.failures[..] else { panic!("{report}") };
-    assert!(found.story.concat().contains("done, but the answer is lost"), "{report}");
+    assert!(found.story.concat().contains("it takes effect, and the answer is lost"), "{report}");
     check(&writer().settings(no_faults()), 0..1);
 }
 
