@@ -16,6 +16,8 @@ use crate::FORKING;
 
 /// The real time after which a child process is killed.
 const PATIENCE: Duration = Duration::from_secs(60);
+/// Most runs of one test on Linux.
+const RUNS_ON_LINUX: usize = 3;
 /// The virtual time after which a node counts as stuck.
 const DAY: Duration = Duration::from_secs(86_400);
 /// The wall clock of a node at its start.
@@ -76,7 +78,8 @@ pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
     if executable::is_inside() {
         return assert_ne!(as_node(test), executable::DIFFERS);
     }
-    let (linux, node) = (on_linux(test.clone()), as_node(test));
+    let node = as_node(test.clone());
+    let linux = closest_run(|| on_linux(&test), &node);
     assert_eq!(linux.lines().last(), Some(END), "on Linux:\n{linux}");
     let mut differences = String::new();
     let mut lines = node.lines();
@@ -92,6 +95,30 @@ pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
     lines.for_each(|line| writeln!(differences, " node: {line}").unwrap());
     executable::note_verdict(differences.is_empty());
     assert!(differences.is_empty(), "the node differs:\n{differences}");
+}
+
+/// The first run on Linux that observes the same as the node, or else the last one.
+///
+/// Linux is not deterministic. For example, about one in 200,000 threads that were moved to another futex wakes
+/// spuriously, and waits again at its first address. A node is right if one real run behaves like it.
+fn closest_run(mut run_on_linux: impl FnMut() -> String, node: &str) -> String {
+    for _ in 1..RUNS_ON_LINUX {
+        let linux = run_on_linux();
+        if linux == node {
+            return linux;
+        }
+    }
+    run_on_linux()
+}
+
+#[test]
+fn a_disturbed_run_on_linux_is_repeated() {
+    let closest = |runs: [&str; RUNS_ON_LINUX]| {
+        let mut runs = runs.into_iter();
+        closest_run(|| runs.next().unwrap().to_owned(), "right")
+    };
+    assert_eq!(closest(["killed", "right", "killed"]), "right");
+    assert_eq!(closest(["killed", "other", "last"]), "last");
 }
 
 /// Like [`same`], for a random sequence of calls from each seed. The sequence gets a name for its observations.
