@@ -15,6 +15,7 @@ use std::time::Duration;
 use stormglass_machine::internal::{Point, hash_of};
 use stormglass_machine::{FaultFamily, NodeId, RequestId, Rng, Sites};
 use stormglass_simulator::internal::FIRST_LOAD_CLIENT;
+use stormglass_simulator::internal::strategy::places::Aiming as _;
 use stormglass_simulator::{Attempt, ordinal};
 
 /// A [client](crate::Programs::clients) that is a function gives up within its call, as after a timeout or in a
@@ -34,6 +35,8 @@ const GIVES_UP: &str = "gives up on ";
 const LONGEST_REQUEST: usize = 80;
 /// Calls are cancelled at most at this wait.
 const LAST_WAIT: u32 = 16;
+/// The highest chance of a call. The other calls of its kind must still show the damage.
+const MOST_EIGHTHS: u64 = 6;
 
 /// The moment at which a call is cancelled.
 #[derive(Clone, Copy)]
@@ -66,6 +69,36 @@ impl Call<'_> {
     }
 }
 
+/// The chance that a call is cancelled.
+struct Chance {
+    seed: u64,
+    eighths: u64,
+}
+
+/// `None` if the run cancels no call of this kind.
+fn chance_of(call: &Call<'_>, sites: &mut Sites) -> Option<Chance> {
+    let family = CANCELLATION.point();
+    if !sites.allows_on(call.node, family) {
+        return None;
+    }
+    if let Some(aims) = sites.aims()
+        && let Some(cancelled) = aims.cancelled_kind
+    {
+        if !aims.kinds_of_calls.contains(&call.kind) {
+            aims.kinds_of_calls.push(call.kind);
+        }
+        let is_cancelled = aims.kinds_of_calls.get(cancelled as usize) == Some(&call.kind);
+        return is_cancelled.then_some(Chance { seed: aims.seed, eighths: MOST_EIGHTHS });
+    }
+    let seed = sites.seed()?;
+    if !sites.focuses_on(family) && Rng::new(seed, "cancellations", 0).below(2) == 0 {
+        return None;
+    }
+    // Some bugs need cancelled reads beside complete writes, and others the reverse.
+    let mut of_kind = Rng::new(seed, "cancelled kind", hash_of(call.kind));
+    Some(Chance { seed, eighths: *of_kind.pick(&[1, 1, 4, MOST_EIGHTHS]) })
+}
+
 impl Cancellation {
     /// Decides the fault of a call, and reports it.
     pub(crate) fn decide(call: &Call<'_>, latency: Duration, sites: &mut Sites) -> Option<Self> {
@@ -76,7 +109,7 @@ impl Cancellation {
         sites.count(family, 1);
         let fault = match sites.is_listed() {
             true => Cancellation::listed(call, sites)?,
-            false => Cancellation::drawn(call, latency, sites)?,
+            false => Cancellation::drawn(call, latency, chance_of(call, sites)?)?,
         };
         let (point, value) = fault.point(&call.subject());
         let words = point.logged(&[value]).replace(['{', '}'], "");
@@ -85,15 +118,7 @@ impl Cancellation {
         Some(fault)
     }
 
-    fn drawn(call: &Call<'_>, latency: Duration, sites: &Sites) -> Option<Self> {
-        let family = CANCELLATION.point();
-        let seed = sites.seed().filter(|_| sites.allows_on(call.node, family))?;
-        if !sites.focuses_on(family) && Rng::new(seed, "cancellations", 0).below(2) == 0 {
-            return None;
-        }
-        // Some bugs need cancelled reads beside complete writes, and others the reverse.
-        let mut of_kind = Rng::new(seed, "cancelled kind", hash_of(call.kind));
-        let eighths = *of_kind.pick(&[1, 1, 4, 6]);
+    fn drawn(call: &Call<'_>, latency: Duration, Chance { seed, eighths }: Chance) -> Option<Self> {
         let mut rng = Rng::new(seed, "cancellation", call.id.0);
         if rng.below(8) >= eighths {
             return None;

@@ -14,7 +14,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::NodeLimits;
 use stormglass_kernel::internal::Owners;
-use stormglass_symbols::internal::{export, import, last_published, main_task};
+use stormglass_symbols::internal::{MainOrder, export, import, last_published, main_task};
 use tokio::runtime::Builder;
 
 use crate::installations::Installations;
@@ -435,5 +435,5 @@ pub(crate) fn block_on<F: Future>(main: impl FnOnce() -> F) -> F::Output {
         None => Builder::new_current_thread().enable_all().build(),
     };
     let runtime = runtime.expect("the simulated system has all that a runtime needs");
-    tokio::task::LocalSet::new().block_on(&runtime, main_task(pin!(main()), false))
+    tokio::task::LocalSet::new().block_on(&runtime, main_task(pin!(main()), MainOrder::Any))
 }

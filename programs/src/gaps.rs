@@ -24,7 +24,7 @@ where
     /// Raises the gaps of the nodes in a run.
     pub(crate) fn count_gaps(&self, cluster: &Cluster<Program<Q, A>>, counters: &mut Counters) {
         let limits = self.strategy().map(|strategy| &strategy.limits);
-        let has_sweep = self.strategy().is_some_and(|strategy| strategy.workload.is_some());
+        let has_sweep = self.strategy().is_some_and(|it| it.learns && it.workload.is_some());
         if has_sweep && cluster.common::<Shared>().wiretap.has_guessed_tables() {
             let text = "the tables of SQL statements are only guessed, so the sweep may miss races";
             counters.raise(GapKind::Undecoded.of(text, "turn on the feature `sql` of stormglass"));

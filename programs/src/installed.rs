@@ -143,10 +143,6 @@ impl Executable {
         {
             layout = layout.folder(bytes(folder)).map_err(|error| failed(folder, error))?;
         }
-        // Tests that were written for a real Linux expect this directory. A mount may leave no room for it.
-        if self.is_directed && layout.files().stat(b"/var/tmp"[..].into(), true).is_err() {
-            layout = layout.clone().folder("/var/tmp").unwrap_or(layout);
-        }
         for (path, content) in self.given() {
             let with_file = layout.file(bytes(&path), &content, mode_of(&content));
             layout = with_file.map_err(|error| failed(&path, error))?;

@@ -9,11 +9,11 @@ use std::time::Duration;
 
 use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Families, Family};
-use stormglass_machine::{Kind, NodeId, Time};
+use stormglass_machine::{Kind, Machine, NodeId, Time};
 use stormglass_simulator::internal::AnyHooks as _;
 use stormglass_simulator::internal::strategy::{Bound, Damage, Limits, NodeFaults, Outage};
 use stormglass_simulator::{
-    Checker, Counters, GapKind, LONGEST_SPAN, LoggedRequest, Scenario, Violation, World,
+    Checker, Cluster, Counters, GapKind, LONGEST_SPAN, LoggedRequest, Scenario, Violation, World,
     span_in_words,
 };
 
@@ -192,7 +192,7 @@ where
                 return Err(hang(group, program, "cannot end, since no thread can continue", ""));
             }
             let remedy = if waited >= limit && !is_cheap {
-                more_time(group, program, limit)
+                if has_timers(world) { more_time(group, program, limit) } else { String::new() }
             } else if world.events() >= most_events - most_events / PARTS_OF_EVENTS {
                 format!(
                     "\nThe run has had {} events. If it only needs more, raise `max_events`.",
@@ -284,6 +284,15 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             || self.startup().has_readiness
             || kernels.any(|kernel| kernel.listened().next().is_some())
     }
+}
+
+/// False if no program waits for a time, so that more time would change nothing.
+fn has_timers<Q: 'static, A: 'static>(cluster: &Cluster<Program<Q, A>>) -> bool
+where
+    Program<Q, A>: Machine,
+{
+    let mut running = cluster.live().filter_map(|(_, program)| program.running.as_ref());
+    running.any(|it| it.peek_kernel().deadline().is_some())
 }
 
 /// The hint for a node that has not ended within its limit. Empty if no longer limit can be proposed.

@@ -6,7 +6,7 @@ use std::sync::OnceLock;
 use std::time::Duration;
 
 use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
-use stormglass_machine::{FaultSwitch, Kind};
+use stormglass_machine::{FaultSwitch, Kind, NodeId};
 use stormglass_simulator::internal::strategy::{
     Baseline, Damage, Limits, NodeFaults, Profile, SiteKind, Strategy, Theme, Workload,
 };
@@ -40,6 +40,8 @@ pub(crate) struct Wishes {
     limits: Limits,
     extends: bool,
     pub(crate) is_dense: bool,
+    /// The nodes that get a sweep of schedules, although the seeds learn no plan.
+    pub(crate) swept_jobs: Vec<NodeId>,
 }
 
 /// The values that follow from the options, each computed at its first use.
@@ -120,7 +122,11 @@ where
         let first_operator = self.driver.as_ref().and_then(|it| it.first_operator());
         Strategy {
             learns,
-            workload: learns.then(|| self.searched_workload(is_prompt)).flatten(),
+            workload: if learns {
+                self.searched_workload(is_prompt)
+            } else {
+                self.workload_of_jobs()
+            },
             tries_places: self.tries_places(),
             is_dense: wishes.is_dense,
             has_aims: !self.servers.aims.is_empty(),
@@ -154,7 +160,10 @@ where
         let Some(driver) =
             self.driver.as_ref().filter(|it| is_prompt && it.has_optional_requests())
         else {
-            return has_runs.then(|| Workload { is_drawn: true, jobs, ..Workload::default() });
+            let cancels_calls = self.client.is_some()
+                && self.switch_of(CANCELLATION).unwrap_or(self.setup.settings.faults.sites);
+            let drawn = Workload { is_drawn: true, jobs, cancels_calls, ..Workload::default() };
+            return has_runs.then_some(drawn);
         };
         // The sweep has runs for these families, even if seeds have no fault for places.
         let errors = Family::ALL.iter().filter(|it| it.row().class == Class::Error);
@@ -162,6 +171,12 @@ where
         let has_own_runs = !driver.procedures().is_empty() || errors.chain(&SWEPT_ALONE).any(is_on);
         (has_runs || has_own_runs && !self.servers.spares_places)
             .then(|| Workload { jobs, ..self.typed_workload() })
+    }
+
+    /// The workload of a scenario whose only searcher is the sweep of schedules.
+    fn workload_of_jobs(&self) -> Option<Workload> {
+        let jobs = self.servers.wishes.swept_jobs.clone();
+        (!jobs.is_empty()).then(|| Workload { is_drawn: true, jobs, ..Workload::default() })
     }
 
     fn damages(&self) -> Vec<(&'static str, Damage)> {
@@ -196,6 +211,9 @@ pub(crate) fn position_of(family: Family) -> u32 {
 }
 
 fn kind_of(site: &str) -> Option<SiteKind> {
+    if let Some(task) = crate::tasks::order::key_of(site) {
+        return Some(SiteKind::TaskOrder(task));
+    }
     let Some(fault) = NamedFault::read(site) else {
         let priority = priorities::parse(site).map(|_| SiteKind::Noise);
         return place_of(site).map(SiteKind::Preemption).or(priority);
@@ -206,7 +224,6 @@ fn kind_of(site: &str) -> Option<SiteKind> {
             Some(SiteKind::Reset)
         }
         Family::CONNECTION_FORGOTTEN => Some(SiteKind::Forgotten),
-        Family::TASK_ORDER => crate::tasks::order::key_of(site).map(SiteKind::TaskOrder),
         Family::RANDOM_CHOICE | Family::SHARED_PORT => Some(SiteKind::Choice),
         family => (!matches!(family.row().class, Class::Error)).then_some(SiteKind::Noise),
     }

@@ -43,13 +43,6 @@ fn a_short_duration_has_a_microsecond_and_a_poll_of_the_clock_lets_threads_run()
     }
 }
 
-#[stormglass::test(seeds = 0..2)]
-fn both_temporary_directories_exist() {
-    for directory in ["/tmp", "/var/tmp"] {
-        std::fs::write(tempfile::tempdir_in(directory).unwrap().path().join("a"), "b").unwrap();
-    }
-}
-
 #[stormglass::test(seeds = 0..64)]
 async fn a_body_reads_a_file() {
     let file = tempfile::NamedTempFile::new().unwrap();

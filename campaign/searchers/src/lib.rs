@@ -37,6 +37,7 @@ pub const SEARCHERS: &[NewSearcher; SEARCHER_COUNT] = &[
     sweep::holds::searcher,
     sweep::stress::searcher,
     sweep::schedules::searcher,
+    sweep::cancellations::searcher,
 ];
 
 /// State machines have no searchers.
@@ -46,4 +47,4 @@ pub const SEARCHERS: &[NewSearcher] = &[];
 
 /// Number of the searchers in a build that has them. The jobs of an exchange are numbered by it, whatever the features.
 #[doc(hidden)]
-pub const SEARCHER_COUNT: usize = 5;
+pub const SEARCHER_COUNT: usize = 6;

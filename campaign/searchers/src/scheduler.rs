@@ -389,6 +389,7 @@ impl Scheduler {
                 discovered,
                 held,
                 stress_tests,
+                with_cancellations,
                 places,
                 claims,
                 gaps,
@@ -398,6 +399,7 @@ impl Scheduler {
             all.coverage.discovered += discovered;
             all.coverage.held += held;
             all.coverage.stress_tests += stress_tests;
+            all.coverage.with_cancellations += with_cancellations;
             all.coverage.places = all.coverage.places.max(places);
             claims
                 .iter()

@@ -156,6 +156,9 @@ pub struct Coverage {
     /// Number of the stress tests that have a result.
     #[serde(default)]
     pub stress_tests: u64,
+    /// Number of the runs of the sweep of cancellations that have a result.
+    #[serde(default)]
+    pub with_cancellations: u64,
     /// The places at which threads can be switched.
     #[serde(default)]
     pub places: Places,

@@ -19,7 +19,7 @@ pub struct System {
     pub workload: Workload,
     /// The rules of its search.
     pub strategy: Strategy,
-    /// Its behaviour without faults.
+    /// Its behaviour without faults. Empty unless its strategy learns, and no step of it can then have a fault.
     pub profile: Profile,
     /// Its latencies, phases and faults.
     pub settings: Settings,
@@ -50,11 +50,16 @@ impl System {
         Some(System {
             workload: strategy.workload.clone()?,
             strategy: strategy.clone(),
-            profile: scenario.hooks().profile()?.clone(),
+            profile: scenario.hooks().profile().cloned().unwrap_or_default(),
             settings: scenario.settings(),
             warm_up: scenario.warm_up(),
             depth,
         })
+    }
+
+    /// True if it gets the searches of [`Depth::Open`].
+    pub(crate) fn has_open_sweep(&self) -> bool {
+        self.depth == Depth::Open && self.strategy.learns && !self.workload.is_self_contained
     }
 
     /// The usual length of the fault phase after the warm-up.

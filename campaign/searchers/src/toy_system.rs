@@ -20,8 +20,12 @@ const STATEMENTS: [&str; 4] = ["SELECT", "INSERT", "COMMIT", "SELECT again"];
 
 pub(crate) fn system() -> System {
     let workload = Workload { requests: vec!["buy".to_owned()], clients: 2, ..Workload::default() };
-    let strategy =
-        Strategy { extends: true, slack: Duration::from_secs(10), ..Strategy::default() };
+    let strategy = Strategy {
+        learns: true,
+        extends: true,
+        slack: Duration::from_secs(10),
+        ..Strategy::default()
+    };
     let settings = Settings { storm: Duration::from_secs(11), ..Settings::default() };
     System {
         workload,

@@ -9,7 +9,6 @@ use stormglass_simulator::STEP_RETURNS;
 use super::context::Check;
 use super::environment::{self, Purpose};
 use super::origin::note_test_of;
-use crate::options::seeds_to_discover;
 use crate::report::{Found, Report};
 use crate::search::OUT_OF_TIME;
 use crate::words::{counted, quoted};
@@ -44,7 +43,7 @@ impl Check<'_> {
                 "{}\n{}{}",
                 self.story(found),
                 report.verdict(),
-                self.next_steps(found, &again(report, found))
+                self.next_steps(found, &self.again(report, found, wanted))
             );
         }
         let others = other_failures(report);
@@ -65,8 +64,23 @@ impl Check<'_> {
             "{}\nIn {}{first}.\n{others}{cut}{}",
             self.story(found),
             report.extent(found),
-            self.next_steps(found, &again(report, found)),
+            self.next_steps(found, &self.again(report, found, wanted)),
         )
+    }
+
+    /// The variable with which the test makes the run of a failure again, after a search of so many seeds.
+    fn again(&self, report: &Report, found: &Found, wanted: u64) -> String {
+        if report.swept_failures(found) == 0 {
+            return format!("STORMGLASS_SEED={}", found.seed);
+        }
+        // Each searcher has its own share of a sweep, so its samples need a campaign of the same size.
+        match (report.is_only_sampled(found), self.swept_runs) {
+            (false, _) => format!("STORMGLASS_SWEEP={}", report.swept_runs()),
+            (true, Some(runs)) => format!("STORMGLASS_SWEEP={runs}"),
+            (true, None) => {
+                format!("STORMGLASS_SEEDS={}..{}", report.first_seed, report.first_seed + wanted)
+            }
+        }
     }
 
     /// A failure with its summary, or with its story if there is no summary.
@@ -196,18 +210,6 @@ impl Check<'_> {
         let (printed, page) = (picture.printed_lines(MOST_PRINTED), picture.html());
         let path = self.out.join(log.file_name().unwrap_or_default()).with_extension("html");
         Ok((printed, without_copy(&path, write_new(&path, page.as_bytes())?)))
-    }
-}
-
-/// The variable with which a test makes the run of a failure again.
-fn again(report: &Report, found: &Found) -> String {
-    match report.swept_failures(found) {
-        0 => format!("STORMGLASS_SEED={}", found.seed),
-        // A sweep of a given size lacks the runs of the other searchers.
-        _ if report.is_only_sampled(found) => {
-            format!("STORMGLASS_SEEDS=0..{}", seeds_to_discover(report.swept_runs()))
-        }
-        _ => format!("STORMGLASS_SWEEP={}", report.swept_runs()),
     }
 }
 

@@ -115,6 +115,13 @@ impl Report {
                 "    these runs include {tests}, with random requests, operators and faults"
             )?;
         }
+        if let runs @ 1.. = self.of_sweep(SweptPart::WITH_CANCELLATIONS).total {
+            let runs = counted(runs, "run");
+            writeln!(
+                out,
+                "    in {runs}, clients give up within most calls of one kind of request"
+            )?;
+        }
         self.write_places(out)
     }
 

@@ -61,6 +61,8 @@ impl SweptPart {
     pub(crate) const HELD: &str = "steps for holds";
     /// The figure of the stress tests.
     pub(crate) const STRESS_TESTS: &str = "stress tests";
+    /// The figure of the sweep of cancellations.
+    pub(crate) const WITH_CANCELLATIONS: &str = "runs with cancellations";
     /// The figures of the sweep of schedules.
     pub(crate) const PLACES: [&str; 4] =
         ["places for switches", "tried places", "shared places", "tried shared places"];
@@ -126,6 +128,7 @@ impl SweptPart {
             (Self::DISCOVERED, it.coverage.discovered),
             (Self::HELD, it.coverage.held),
             (Self::STRESS_TESTS, it.coverage.stress_tests),
+            (Self::WITH_CANCELLATIONS, it.coverage.with_cancellations),
         ];
         let Places { passed, tried, shared } = it.coverage.places;
         let places = Self::PLACES.into_iter().zip([passed, tried, shared[0], shared[1]]);

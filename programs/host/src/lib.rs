@@ -56,7 +56,7 @@ pub mod internal {
     pub use crate::code::{
         library::Library,
         own::{is_installed, own_frame},
-        sites::{SiteName, Sites},
+        sites::{SiteFacts, SiteName, Sites},
         source::{Frame, Source},
     };
     pub use crate::interpreters::has_interpreter;

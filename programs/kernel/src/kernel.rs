@@ -37,10 +37,8 @@ pub struct Kernel {
     readings: u32,
     /// Nanoseconds that threads have [computed](Kernel::compute) in this step.
     pub(crate) computed: u64,
-    /// Nanoseconds that each call for the time takes. 0 unless [work takes time](Kernel::time_work).
-    pub(crate) clock_call: u64,
-    /// Those calls are [slow](Kernel::slow_first_readings) until the threads have computed so many nanoseconds in a step.
-    pub(crate) slow_readings_until: u64,
+    /// See [`Kernel::time_work`].
+    pub(crate) times_work: bool,
     pub(crate) rng: Rng,
     pub(crate) limits: NodeLimits,
     pub(crate) excess: Option<Box<Excess>>,
@@ -137,8 +135,7 @@ impl Kernel {
             wall: Time::ZERO,
             readings: 0,
             computed: 0,
-            clock_call: 0,
-            slow_readings_until: 0,
+            times_work: false,
             rng,
             limits: NodeLimits::default(),
             excess: None,

@@ -8,6 +8,7 @@ use stormglass_kernel::{Kernel, ProcessId};
 use stormglass_machine::{CaughtPanic, Time};
 use stormglass_simulator::Violation;
 
+use super::calls::hint_of_features;
 use super::rules::ANY_PROGRAM;
 use super::{ALLOWED, DISK_ERROR, Ends, missing_features};
 use crate::output::gist;
@@ -175,8 +176,7 @@ impl Ends {
             End::Exited(status) => format!("status {status}"),
             End::Killed(signal) => signal_name(signal),
             End::Panicked(panic) => {
-                let hint = missing_features(kernel).strip_prefix('\n').map(str::to_owned);
-                self.fail_by_panic(panic, output, hint);
+                self.fail_by_panic(panic, output, hint_of_features(kernel));
                 return None;
             }
             End::Refused { place, message } => {

@@ -258,6 +258,7 @@ where
                 .unwrap_or_default(),
             is_drawn: false,
             jobs: Vec::new(),
+            cancels_calls: false,
             keys_of_transactions: self
                 .last
                 .as_ref()

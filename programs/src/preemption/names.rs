@@ -102,8 +102,7 @@ impl fmt::Display for Instruction<'_> {
         if self.place.is_line() {
             return out.write_str(&describe_line(self.place));
         }
-        let name = self.tables.with(self.place).and_then(|(path, it)| it.name(&path, self.place));
-        out.write_str(&name.map(describe_site).unwrap_or_default())
+        out.write_str(&self.tables.name(self.place).map(describe_site).unwrap_or_default())
     }
 }
 
@@ -122,7 +121,7 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
             if preempted.stack.is_empty() {
                 preempted.stack.extend(sites.at(place).take(1).map(|site| site.address));
             }
-            (sites.name(&path, place).map(describe_site).unwrap_or_default(), path)
+            (tables.name(place).map(describe_site).unwrap_or_default(), path)
         }
     };
     let start = match preempted.preemption.hold {

@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use stormglass_kernel::internal::preemption::{Plan, PreemptionPoint, Switch};
 use stormglass_kernel::{Kernel, ThreadId};
 use stormglass_machine::Sites;
-use stormglass_machine::internal::{Passed, Touch};
+use stormglass_machine::internal::{Passed, Touch, hash_of};
 use stormglass_simulator::internal::execution::{Holds, Preemptions};
 use stormglass_simulator::internal::strategy::places::Aiming;
+use stormglass_symbols::internal::OWN_EXECUTABLE;
 
 use super::{FAMILIES, Preemptor};
 
@@ -81,11 +82,16 @@ impl Preemptor {
     /// Adds what the file of an instruction says about it.
     fn with_class(&self, passed: Passed) -> Passed {
         let place = PreemptionPoint::of_key(passed.place);
-        let class =
-            self.tables.with(place).and_then(|(path, it)| Some((path, it.class_of(place)?)));
-        let Some((path, (is_atomic, is_in_runtime))) = class else { return passed };
-        let touch = if is_atomic { passed.touch.min(Touch::Atomic) } else { passed.touch };
-        let file = stormglass_machine::internal::hash_of(path.file_name()) as u32;
-        Passed { touch, part: file >> 1 | u32::from(is_in_runtime) << 31, ..passed }
+        let facts =
+            self.tables.with(place).and_then(|(path, it)| Some((path, it.facts_of(place)?)));
+        let Some((path, facts)) = facts else { return passed };
+        // The survey of a function has only places that synchronize, and all its libraries lie in one file.
+        let (touch, part) = if path.as_os_str() == OWN_EXECUTABLE {
+            (Touch::Shared, facts.module.into())
+        } else {
+            let touch = if facts.is_atomic { Touch::Atomic } else { passed.touch };
+            (touch.min(passed.touch), hash_of(path.file_name()) as u32 >> 1)
+        };
+        Passed { touch, part: part | u32::from(facts.is_in_runtime) << 31, ..passed }
     }
 }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use serde_bytes::ByteBuf;
-use stormglass_host::internal::{Library, Sites, has_interpreter};
+use stormglass_host::internal::{Library, SiteName, Sites, has_interpreter};
 use stormglass_kernel::internal::preemption::{Breakpoint, PreemptionPoint};
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
@@ -15,11 +15,15 @@ use crate::cache::{Entry, Key, Sources, stamp};
 
 /// The sites of the files that a scenario has needed in this process.
 #[derive(Default)]
-pub(crate) struct Tables(Mutex<BTreeMap<PathBuf, Arc<Sites>>>);
+pub(crate) struct Tables {
+    sites: Mutex<BTreeMap<PathBuf, Arc<Sites>>>,
+    /// The names that were read from those files. A slow place has hundreds of preemptions.
+    names: Mutex<BTreeMap<PreemptionPoint, Option<SiteName>>>,
+}
 
 impl Tables {
     fn all(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Arc<Sites>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.sites.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// The sites of a file.
@@ -72,7 +76,12 @@ impl Tables {
     }
 
     /// The breakpoints of a survey in a file. The many places of an interpreter would displace those of its program.
+    ///
+    /// Safe Rust has no data races, so a function needs only the places at which it synchronizes.
     pub(super) fn surveyed(&self, path: &Path) -> Vec<Breakpoint> {
+        if path.as_os_str() == OWN_EXECUTABLE {
+            return self.of(path).all_synchronizing().collect();
+        }
         let is_swept = Library::open(path).is_none_or(|it| it.is_swept()) && !has_interpreter(path);
         if is_swept { self.of(path).all().collect() } else { Vec::new() }
     }
@@ -93,6 +102,13 @@ impl Tables {
             || decoded.iter().any(|it| !all[*it].0.is_empty())
             || libraries.any(|library| library.has_symbols_or_locks());
         if needs_no_mention { Vec::new() } else { decoded }
+    }
+
+    /// The name of a place.
+    pub(super) fn name(&self, place: PreemptionPoint) -> Option<SiteName> {
+        let (path, sites) = self.with(place)?;
+        let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
+        names.entry(place).or_insert_with(|| sites.name(&path, place)).clone()
     }
 
     /// A file that has a place, with its sites.

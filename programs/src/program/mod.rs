@@ -311,10 +311,6 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         kernel.allow_unsimulated_calls(self.boot.common.rules.allows_unsimulated_calls);
         if self.boot.times_work {
             kernel.time_work();
-            // The readings of an executable file are slow already.
-            if self.boot.is_directed && !matches!(self.code, Code::File) {
-                kernel.slow_first_readings();
-            }
         }
         let main: Rc<dyn Fn()> = match &self.code {
             Code::File => {

@@ -1,5 +1,6 @@
 //! The async tasks of functions: their order, and their waits.
 
+mod draws;
 pub(crate) mod idle;
 pub(crate) mod order;
 pub(crate) mod waits;

@@ -1,40 +1,56 @@
-//! Connects the order of a node's tasks with the seed or the list of a run.
+//! Connects the faults of a node's tasks with the seed or the list of a run.
 //!
 //! A log names a task by its number, as in `task 3: a {2}-turn delay lets other tasks run first`, and counts the polls of each
 //! task apart. Unlike the name of its function, both are the same in all builds. That wording is a stored format.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::ops::RangeInclusive;
 
 use stormglass_kernel::faults::TASK_ORDER;
-use stormglass_machine::internal::{hash_of_name, mix};
-use stormglass_machine::{NodeId, Rng, Sites};
+use stormglass_machine::internal::{Point, hash_of_name};
+use stormglass_machine::{FaultFamily, NodeId, Sites};
 use stormglass_simulator::internal::Anchor;
-use stormglass_symbols::internal::{Delay, Delayed, MAIN_TASK, Plan, Polls, Tasks};
+use stormglass_simulator::ordinal;
+use stormglass_symbols::internal::{Disturbance, Disturbed, Fault, MAIN_TASK, Plan, Polls, Tasks};
 
+use super::draws::Draws;
 use super::function_of;
 
 const MAIN: &str = "main task";
 const SPAWNED: &str = "task ";
 const SEPARATOR: &str = ": ";
 
-/// Most delays that a seed has in one start of a node. It bounds the size of a log.
-const MOST_DELAYS: u32 = 500;
-/// The highest value of the fault's parameter.
-const MOST_TURNS: u32 = 100;
+/// The further faults of the family [`TASK_ORDER`].
+const LOW_BUDGET: FaultFamily<1> =
+    FaultFamily::new("a poll has a budget of only {} operations", [0..=127]);
+const SPURIOUS_POLL: FaultFamily = FaultFamily::new("a poll is repeated without a wake-up", []);
+
+/// The point that describes a disturbance, and its parameter.
+fn point_of(disturbance: Disturbance) -> (&'static Point, u32) {
+    match disturbance {
+        Disturbance::Delay(turns) => (TASK_ORDER.point(), turns),
+        Disturbance::LowBudget(operations) => (LOW_BUDGET.point(), operations),
+        Disturbance::SpuriousPoll => (SPURIOUS_POLL.point(), 0),
+    }
+}
 
 /// Names a task in logs.
 fn subject(task: u32) -> String {
     if task == MAIN_TASK { MAIN.to_owned() } else { format!("{SPAWNED}{task}") }
 }
 
-/// The task and the turns in a name of a log. `None` if it names another fault.
-fn parse(name: &str) -> Option<(u32, u32)> {
+/// The task and the disturbance in a name of a log. `None` if it names another fault.
+fn parse(name: &str) -> Option<(u32, Disturbance)> {
     let (named, fault) = name.split_once(SEPARATOR)?;
-    let turns = TASK_ORDER.point().values_in(fault)?[0] as u32;
     let task = if named == MAIN { MAIN_TASK } else { named.strip_prefix(SPAWNED)?.parse().ok()? };
-    (subject(task) == named).then_some((task, turns))
+    let value = |point: &Point| Some(point.values_in(fault)?[0] as u32);
+    let disturbance = match value(TASK_ORDER.point()) {
+        Some(turns) => Disturbance::Delay(turns),
+        None if task == MAIN_TASK => return None,
+        None if fault == SPURIOUS_POLL.name() => Disturbance::SpuriousPoll,
+        None => Disturbance::LowBudget(value(LOW_BUDGET.point())?),
+    };
+    (subject(task) == named).then_some((task, disturbance))
 }
 
 /// The key of [`Sites::passes`] that counts the polls of the task in a name of a log.
@@ -51,7 +67,7 @@ enum Source {
     List(u32),
 }
 
-/// Delays the tasks of one start of a node.
+/// Disturbs the tasks of one start of a node.
 pub(crate) struct TaskOrder {
     node: NodeId,
     source: Source,
@@ -84,20 +100,20 @@ impl TaskOrder {
         }
     }
 
-    /// Reports the delays of the step.
+    /// Reports the faults of the step.
     pub(crate) fn end(&mut self, tasks: &mut Tasks, sites: &mut Sites) {
         let turns = tasks.turns() - std::mem::replace(&mut self.turns, tasks.turns());
         if turns > 0 && self.source != Source::None && tasks.are_several() {
             sites.count(TASK_ORDER.point(), turns);
         }
-        for delayed in tasks.take_delayed() {
+        for disturbed in tasks.take_disturbed() {
+            let Disturbed { task, fault: Fault { poll, disturbance }, .. } = disturbed;
+            let (&(mut point), value) = point_of(disturbance);
             // Events refer to both for an unknown time. A run has few, and usually a process of its own.
-            let (family, subject) = (TASK_ORDER.point(), subject(delayed.task));
-            let mut point = *family;
-            point.description = format!("{subject}{SEPARATOR}{}", family.description).leak();
-            let (Delay { poll, turns }, account) = (delayed.delay, Box::new(Account(delayed)));
-            let values = [turns.into(), 0, 0, 0];
-            sites.report((family, point), (self.node, poll), values, Box::leak(account));
+            point.description = format!("{}{SEPARATOR}{}", subject(task), point.description).leak();
+            let account = Box::leak(Box::new(Account(disturbed)));
+            let values = [value.into(), 0, 0, 0];
+            sites.report((TASK_ORDER.point(), point), (self.node, poll), values, account);
         }
         for (task, key) in &self.listed {
             sites.passes(self.node).insert(*key, tasks.polls_of(*task));
@@ -105,107 +121,58 @@ impl TaskOrder {
     }
 
     fn listed(&mut self, sites: &Sites) -> Option<Plan> {
-        let mut delays = BTreeMap::new();
+        let mut faults = BTreeMap::new();
         for (name, poll) in sites.listed(self.node) {
-            if let Some((task, turns)) = parse(name) {
-                delays.insert((task, poll), turns);
+            if let Some((task, disturbance)) = parse(name) {
+                faults.insert((task, poll), disturbance);
                 self.listed.insert((task, hash_of_name(&subject(task))));
             }
         }
-        if delays.is_empty() {
+        if faults.is_empty() {
             return None;
         }
         Some(Box::new(move |task, polls| {
-            let (&(_, poll), &turns) =
-                delays.range((task, *polls.end())..=(task, u32::MAX)).next()?;
-            Some(Delay { poll, turns })
+            let (&(_, poll), &disturbance) =
+                faults.range((task, *polls.end())..=(task, u32::MAX)).next()?;
+            Some(Fault { poll, disturbance })
         }))
     }
 
-    /// A quarter of the seeds that have buggify points keep the order of tokio.
     fn drawn(&self, seed: u64, sites: &Sites) -> Option<Plan> {
-        let rng = &mut Rng::new(seed, "task order", 0);
-        let (has_scattered, has_slow) = match rng.below(4) {
-            _ if !sites.allows_on(self.node, TASK_ORDER.point()) => return None,
-            0 => return None,
-            1 => (true, false),
-            2 => (false, true),
-            _ => (true, true),
-        };
-        let mut rarity = |most| rng.below(most).min(rng.below(most));
-        let (scattered, slow) = (2 << rarity(12), 2 << rarity(5));
-        let mut draws = Draws {
-            seed: mix(rng.next_u64() ^ u64::from(self.node.0)),
-            scattered: has_scattered.then_some(scattered),
-            slow: has_slow.then_some(slow),
-            left: MOST_DELAYS,
-        };
+        if !sites.allows_on(self.node, TASK_ORDER.point()) {
+            return None;
+        }
+        let mut draws = Draws::new(seed, self.node)?;
         Some(Box::new(move |task, polls| draws.next(task, polls)))
     }
 }
 
-/// The delays of a seed. Those of a task do not depend on other tasks, until there have been too many.
-struct Draws {
-    seed: u64,
-    /// Each task has a delay in so many polls.
-    scattered: Option<u32>,
-    /// One in so many tasks is slow for a while: before each of some polls in a row, it waits for all others.
-    slow: Option<u64>,
-    left: u32,
-}
-
-impl Draws {
-    fn next(&mut self, task: u32, polls: RangeInclusive<u32>) -> Option<Delay> {
-        let (first, coming) = polls.into_inner();
-        let (random, own) = (
-            mix(self.seed ^ (u64::from(first) << 32 | u64::from(task))),
-            coming.checked_sub(first)?,
-        );
-        let slow = self.slow.and_then(|one_in| slow_delay(random, one_in, own));
-        let scattered = self.scattered.and_then(|one_in| scattered_delay(random, one_in, own));
-        let delay = slow.into_iter().chain(scattered).min_by_key(|delay| delay.poll)?;
-        self.left = self.left.checked_sub((delay.poll == own).into())?;
-        Some(Delay { poll: first.checked_add(delay.poll)?, ..delay })
-    }
-}
-
-/// The slow time begins with the first poll of half of the slow tasks, and lasts for up to 32 polls.
-fn slow_delay(random: u64, one_in: u64, polls: u32) -> Option<Delay> {
-    let draw = |nth: u64| mix(random.wrapping_add(nth));
-    if !draw(1).is_multiple_of(one_in) {
-        return None;
-    }
-    let first = if draw(2).is_multiple_of(2) { 0 } else { draw(3) % (2 << (draw(4) % 10)) };
-    let end = first + (1 << (draw(5) % 6));
-    (u64::from(polls) < end).then(|| Delay { poll: polls.max(first as u32), turns: MOST_TURNS })
-}
-
-/// Each block of `one_in` polls has one delay, which is usually short.
-fn scattered_delay(random: u64, one_in: u32, polls: u32) -> Option<Delay> {
-    let of_block = |block: u32| {
-        let drawn = mix(mix(random) ^ u64::from(block));
-        let turns = [1, 1, 1, 2, 4, 16, MOST_TURNS, MOST_TURNS][(drawn >> 61) as usize];
-        Some(Delay { poll: block.checked_mul(one_in)? + drawn as u32 % one_in, turns })
-    };
-    of_block(polls / one_in).filter(|it| it.poll >= polls).or_else(|| of_block(polls / one_in + 1))
-}
-
-/// Describes a delay in a story.
+/// Describes a fault in a story.
 #[derive(Debug)]
-struct Account(Delayed);
+struct Account(Disturbed);
 
 impl fmt::Display for Account {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Delayed { task, delay, is_new, entries } = self.0;
+        let Disturbed { task, fault, is_new, entries } = self.0;
         match function_of(entries) {
             _ if task == MAIN_TASK => write!(out, "the {MAIN}")?,
             Some(function) => write!(out, "{SPAWNED}{task} ({function})")?,
             None => write!(out, "{SPAWNED}{task}")?,
         }
         let when = if is_new { "begins" } else { "continues" };
-        match delay.turns {
-            1 => write!(out, " {when} only after the other ready tasks"),
-            turns => write!(out, " {when} only after up to {turns} turns of other tasks"),
+        match fault.disturbance {
+            Disturbance::Delay(1) => write!(out, " {when} only after the other ready tasks"),
+            Disturbance::Delay(turns) => {
+                write!(out, " {when} only after up to {turns} turns of other tasks")
+            }
+            Disturbance::LowBudget(operations) => write!(
+                out,
+                " {when} with little of tokio's cooperative budget: its {} operation returns Pending, even if it is ready",
+                ordinal(operations)
+            ),
+            Disturbance::SpuriousPoll => {
+                write!(out, " {when}, and is then polled again without a wake-up")
+            }
         }
     }
 }

@@ -61,7 +61,8 @@ pub(super) struct Notes {
     pub(super) fault_phase: Option<(Duration, Duration)>,
     /// The true time at which the fault phase of this run ends.
     pub(super) heals: Duration,
-    pub(super) has_threads: bool,
+    /// The nodes that have created a thread.
+    pub(super) threaded: BTreeSet<NodeId>,
     /// The time at which the body has ended.
     pub(super) end: Option<Duration>,
 }
@@ -131,7 +132,9 @@ impl Board {
                 if program.startup().progress() == Progress::Ready {
                     notes.ready.insert(node);
                 }
-                notes.has_threads |= program.has_created_threads();
+                if program.has_created_threads() {
+                    notes.threaded.insert(node);
+                }
                 if node.0 == 0 && program.end.is_some() && notes.end.is_none() {
                     notes.end = Some(now);
                     notes.acts.push_back(Act::End);

@@ -7,7 +7,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use stormglass_simulator::internal::Act;
-use stormglass_symbols::internal::main_task;
+use stormglass_symbols::internal::{MainOrder, main_task};
 use stormglass_symbols::publish;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
@@ -52,10 +52,10 @@ impl Body {
         let runtime = builder.build().expect("the simulated system has all that a runtime needs");
         if is_multi_thread {
             // `block_in_place` panics within a `LocalSet`.
-            runtime.block_on(main_task(pin!(body()), false))
+            runtime.block_on(main_task(pin!(body()), MainOrder::Any))
         } else {
             // Many tests call `yield_now` to let their tasks run, which works with one thread.
-            LocalSet::new().block_on(&runtime, main_task(pin!(body()), true))
+            LocalSet::new().block_on(&runtime, main_task(pin!(body()), MainOrder::Last))
         }
     }
 }

@@ -16,6 +16,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, TASK_ORDER};
 use stormglass_kernel::internal::Family;
+use stormglass_machine::NodeId;
 use stormglass_simulator::{Faults, LONGEST_SPAN, Settings};
 
 use self::board::{BODY, Board, Cast};
@@ -92,10 +93,11 @@ impl Test {
             Some(phase) => with_all_faults(programs, phase),
             None => with_mild_faults(programs, &outline),
         };
-        if !outline.has_threads {
+        if outline.threaded.is_empty() {
             // That saves the decoding of the whole test program.
             programs = programs.switch(GIVE_WAY_IN_CODE.off());
         }
+        programs.servers.wishes.is_dense = true;
         let settings = &mut programs.setup.settings;
         settings.max_events = settings.max_events.max(4 * outline.events);
         let common = &mut programs.servers.common;
@@ -176,7 +178,7 @@ fn with_mild_faults(mut programs: Programs, outline: &Outline) -> Programs {
     let storm = (LEAST_FAULT_PHASE + 2 * outline.duration).min(LONGEST_SPAN / 4);
     programs.servers.common.longest_delay = Some(LONGEST_DELAY);
     programs.servers.spares_places = true;
-    programs.servers.wishes.is_dense = true;
+    programs.servers.wishes.swept_jobs = outline.threaded.iter().copied().map(NodeId).collect();
     let settings = Settings { faults, storm, ..Settings::default() };
     programs.settings(settings).longest_stall(LONGEST_STALL).learned_plan(false)
 }

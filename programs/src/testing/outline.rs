@@ -38,7 +38,8 @@ pub(super) struct Outline {
     /// The time of its last step. Zero if it hangs after many steps, which no seed should repeat.
     pub(super) duration: Duration,
     pub(super) events: u64,
-    pub(super) has_threads: bool,
+    /// The numbers of the nodes that create threads.
+    pub(super) threaded: Vec<u32>,
     /// The places of the panics that it survives. They belong to the test, which may expect a `JoinError`.
     pub(super) panics: BTreeSet<String>,
     /// The real time of its run.
@@ -107,7 +108,7 @@ impl Outline {
                     fault_phase: notes.fault_phase,
                     duration: if is_busy_hang(world) { Duration::ZERO } else { notes.now },
                     events: world.events(),
-                    has_threads: notes.has_threads,
+                    threaded: notes.threaded.iter().map(|node| node.0).collect(),
                     panics: body.map(Program::tolerated_panics).unwrap_or_default(),
                     cost,
                     is_partial: notes.missing.is_some(),

@@ -69,7 +69,8 @@ pub mod internal {
     pub use crate::system::paths::OWN_EXECUTABLE;
     pub use crate::system::temporary::temporary_folders;
     pub use crate::tasks::list::{
-        Delay, Delayed, Entries, FOREIGN_WAKE, MAIN_TASK, Plan, Polls, Tasks, WaitingTask,
+        Disturbance, Disturbed, Entries, FOREIGN_WAKE, Fault, MAIN_TASK, MainOrder, Plan, Polls,
+        Tasks, WaitingTask,
     };
     #[cfg(target_arch = "x86_64")]
     pub use crate::tasks::{main_task::main_task, spawned::knows_tokio};

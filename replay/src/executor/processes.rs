@@ -196,15 +196,10 @@ impl<'s> Processes<'s> {
         )
     }
 
-    /// Makes a plain seed in the process that is rewound.
+    /// Makes a run of a search in the process that is rewound.
     fn in_rewound(&self, spec: &RunSpec, view: &View) -> Option<Done> {
-        let is_plain = *view == View::Search && *spec == RunSpec::of_seed(spec.seed);
-        let rewound = self.rewound.as_ref().filter(|_| is_plain && self.reuses_processes.get())?;
-        let (outcome, totals) = rewound.borrow_mut().search(spec.seed, &self.known.borrow())?;
-        Some(Done {
-            executed: Executed { observed: Observed::of(outcome), seen: Seen::Nothing },
-            totals,
-        })
+        let rewound = self.rewound.as_ref().filter(|_| self.reuses_processes.get())?;
+        rewound.borrow_mut().make(spec, view, &self.known.borrow())
     }
 
     fn make(&self, spec: (&Spec<'_>, &RunSpec), view: &View) -> Executed<String> {

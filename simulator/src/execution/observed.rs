@@ -29,6 +29,9 @@ pub struct Observed<P = String> {
     /// The places at which its threads could have been preempted, if it [lists](super::Holds::Surveyed) them.
     #[serde(default)]
     pub places: Vec<Passed>,
+    /// Number of the kinds of requests in its fault phase, if it [cancels](super::Schedule::cancelled_kind) one of them.
+    #[serde(default)]
+    pub kinds_of_calls: u32,
     /// The times of the first requests of its fault phase, if it names its steps. One without an answer has no end.
     pub requests: Vec<Range<Duration>>,
     /// Number of the faults at steps that have had an effect.
@@ -57,6 +60,7 @@ impl<P> Observed<P> {
             steps,
             has_further_steps: false,
             places: Vec::new(),
+            kinds_of_calls: 0,
             requests,
             faults: 0,
             scope,
@@ -75,6 +79,7 @@ impl<P> Observed<P> {
             steps: self.steps,
             has_further_steps: self.has_further_steps,
             places: self.places,
+            kinds_of_calls: self.kinds_of_calls,
             requests: self.requests,
             faults: self.faults,
             scope: self.scope,

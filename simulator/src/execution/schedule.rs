@@ -31,6 +31,9 @@ pub struct Schedule {
     /// The holds of threads, each with its node. They end within the usual fault phase.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub holds: Vec<(NodeId, Holds)>,
+    /// Clients give up within most calls of one kind of request. The kinds count from 0, in the order of their first calls.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancelled_kind: Option<u32>,
 }
 
 /// The places at which a [`Schedule`] holds the threads of a node.
@@ -268,6 +271,7 @@ impl Schedule {
         (&self.date, &self.constant_families, so_far(self))
             == (&other.date, &other.constant_families, so_far(other))
             && (&self.random_families, &self.holds) == (&other.random_families, &other.holds)
+            && self.cancelled_kind == other.cancelled_kind
             && episodes.all(|it| it.deviation().at() > Some(until))
     }
 }

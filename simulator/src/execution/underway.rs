@@ -224,6 +224,7 @@ impl<S: Scenario> World<'_, S> {
                 }
                 if let Some(aims) = drawn.aims() {
                     observed.places = std::mem::take(&mut aims.passed).into_values().collect();
+                    observed.kinds_of_calls = aims.kinds_of_calls.len() as u32;
                 }
                 self.return_sites(&mut drawn);
                 // A probe has made no final checks.

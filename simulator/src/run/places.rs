@@ -37,13 +37,16 @@ impl<S: Scenario> World<'_, S> {
     ) -> bool {
         let plan = if let Some(SeedKind::Places(plan)) = kind { Some(plan) } else { None };
         let holds = spec.schedule().map_or_else(Vec::new, |it| it.holds.clone());
-        let is_planned = plan.is_some() || !holds.is_empty() || spec.names_steps();
+        let cancelled_kind = spec.schedule().and_then(|it| it.cancelled_kind);
+        let is_planned =
+            plan.is_some() || !holds.is_empty() || cancelled_kind.is_some() || spec.names_steps();
         let has_reason = |it: &&Strategy| it.has_aims && kind.is_some() || is_planned;
         let Some(strategy) = self.scenario.hooks().strategy().filter(has_reason) else {
             return false;
         };
         let mut aims = self.new_aims(strategy, spec.seed, plan);
         (aims.follows_test, aims.holds) = (kind.is_some(), holds);
+        aims.cancelled_kind = cancelled_kind;
         if spec.names_steps() {
             aims.tracker.insert(Tracker::default()).follow(&spec.faults, spec.listing);
         }

@@ -129,8 +129,10 @@ pub struct Workload {
     pub requests: Vec<String>,
     /// A run needs the requests that its seed draws, since no types describe them.
     pub is_drawn: bool,
-    /// The nodes whose executables work by themselves, and end. They get a sweep of schedules.
+    /// The nodes that get a sweep of schedules, such as executables that work by themselves, and end.
     pub jobs: Vec<NodeId>,
+    /// Its clients can [give up](crate::execution::Schedule::cancelled_kind) within their calls.
+    pub cancels_calls: bool,
     /// Number of the clients. Each has one request in flight.
     pub clients: u32,
     /// Number of the requests that all clients can have in flight.

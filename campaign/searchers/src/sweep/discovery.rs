@@ -11,7 +11,7 @@ use stormglass_simulator::internal::steps::{Action, Actor, Listing, Step, Way};
 use super::general::faults_of;
 use super::roles::{Roles, first_run, is_application};
 use super::waves::Targets;
-use crate::{Coverage, Depth, Proposal, Searcher, System};
+use crate::{Coverage, Proposal, Searcher, System};
 
 /// Few campaigns run these seeds themselves, so each list also counts as a further seed.
 const FIRST_SEED: u64 = 240_000_000;
@@ -42,7 +42,7 @@ struct Discovery {
 }
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
-    (system.depth == Depth::Open && !system.workload.is_self_contained).then_some(())?;
+    system.has_open_sweep().then_some(())?;
     let (runs, next_seed, kinds, discovered, waiting, targets) = Default::default();
     Some(Box::new(Discovery {
         system: system.clone(),

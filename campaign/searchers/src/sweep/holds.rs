@@ -16,7 +16,7 @@ use super::lists::Listed;
 use super::roles::{first_run, is_application};
 use super::trial::{Sequel, Trial, crash_within};
 use super::waves::Targets;
-use crate::{Coverage, Depth, Proposal, Searcher, System};
+use crate::{Coverage, Proposal, Searcher, System};
 
 /// Of the equal calls of a request or an operator, so many are listed.
 const PASSES: u32 = 4;
@@ -47,7 +47,7 @@ struct Holds {
 }
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
-    (system.depth == Depth::Open && !system.workload.is_self_contained).then_some(())?;
+    system.has_open_sweep().then_some(())?;
     let (wave, subjects, servers, known, work) = Default::default();
     Some(Box::new(Holds { system: system.clone(), wave, subjects, servers, known, work }))
 }

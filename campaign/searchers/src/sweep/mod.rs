@@ -14,11 +14,13 @@
 //! | `holds` | a third searcher, which holds threads at locks, clocks and files while other work goes on |
 //! | `stress` | a fourth searcher, whose runs crowd a store with random requests, operators and faults |
 //! | `schedules` | a fifth searcher, which switches the threads of a job at each place that they pass |
+//! | `cancellations` | a sixth searcher, whose clients give up within the calls of one kind of request |
 //! | `roles` | the stores, the writers and the members of clusters among the nodes |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths and sequels of the faults of one step |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
 
+pub(crate) mod cancellations;
 pub(crate) mod discovery;
 mod faults;
 mod general;

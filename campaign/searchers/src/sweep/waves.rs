@@ -73,6 +73,7 @@ struct Sweep {
 }
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
+    system.strategy.learns.then_some(())?;
     let (wave, runs, reduction, general, targets) = Default::default();
     let (system, lists) = (system.clone(), vec![Listed::default(); system.types() as usize + 1]);
     Some(Box::new(Sweep { system, wave, runs, lists, reduction, general, targets }))

@@ -5,7 +5,7 @@ use std::ops::Range;
 use stormglass_machine::internal::hash_of_name;
 
 use super::elf::Content;
-use super::names::{Origin, name_of};
+use super::names::{Origin, module_of, name_of};
 
 /// The source of the name of a function.
 #[derive(Clone, Copy)]
@@ -47,11 +47,14 @@ pub(super) struct Function {
     /// The hash of its name.
     pub(super) hash: u64,
     pub(super) origin: Origin,
+    /// A hash of its crate and its outermost module.
+    pub(super) module: u8,
 }
 
 impl Function {
     pub(super) fn new(addresses: Range<u64>, label: Label, name: &str, origin: Origin) -> Function {
-        Function { addresses, label, hash: hash_of_name(name), origin }
+        let module = hash_of_name(module_of(name)) as u8;
+        Function { addresses, label, hash: hash_of_name(name), origin, module }
     }
 }
 

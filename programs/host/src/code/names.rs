@@ -179,11 +179,25 @@ fn is_special(byte: u8) -> bool {
     byte == b'{' || byte == b'}' || byte.is_ascii_control()
 }
 
-/// A method of a trait has the origin of the first path in its name.
-fn origin_in_rust(name: &str) -> Origin {
+fn is_in_identifier(character: char) -> bool {
+    character.is_alphanumeric() || character == '_'
+}
+
+/// A name from its first path on. For a method of a trait, that is usually the path of its type.
+fn first_path(name: &str) -> &str {
     let first = name.find("::").unwrap_or(0);
-    let start = name[..first].trim_end_matches(|it: char| it.is_alphanumeric() || it == '_').len();
-    let path = &name[start..];
+    &name[name[..first].trim_end_matches(is_in_identifier).len()..]
+}
+
+/// The first two parts of the path of a function, such as `tokio::sync`.
+pub(super) fn module_of(name: &str) -> &str {
+    let path = first_path(name);
+    let Some((_, rest)) = path.split_once("::") else { return path };
+    &path[..path.len() - rest.trim_start_matches(is_in_identifier).len()]
+}
+
+fn origin_in_rust(name: &str) -> Origin {
+    let path = first_path(name);
     match RUST.iter().find(|(start, _)| path.starts_with(start)) {
         Some((_, origin)) => *origin,
         None if path.starts_with("core::")

@@ -21,7 +21,7 @@ use crate::processor::sites::sites_in;
 /// thousands, often without optimisation, so it decodes only the words that it needs.
 type Site = [[u8; 8]; 4];
 
-/// The position of a site, the number of sites in its function, its length and its class.
+/// The position of a site, the number of sites in its function, its length, its class, and the facts of its function.
 #[derive(Clone, Copy)]
 struct Numbers {
     position: u16,
@@ -29,17 +29,18 @@ struct Numbers {
     length: u8,
     class: u8,
     is_in_runtime: bool,
+    module: u8,
 }
 
 impl Numbers {
     fn encode(self) -> [u8; 8] {
         let ([a, b], [c, d]) = (self.position.to_le_bytes(), self.count.to_le_bytes());
-        [a, b, c, d, self.length, self.class, self.is_in_runtime.into(), 0]
+        [a, b, c, d, self.length, self.class, self.is_in_runtime.into(), self.module]
     }
 
-    fn of(&[.., [a, b, c, d, length, class, runtime, _]]: &Site) -> Numbers {
+    fn of(&[.., [a, b, c, d, length, class, runtime, module]]: &Site) -> Numbers {
         let (position, count) = (a as u16 | (b as u16) << 8, c as u16 | (d as u16) << 8);
-        Numbers { position, count, length, class, is_in_runtime: runtime != 0 }
+        Numbers { position, count, length, class, is_in_runtime: runtime != 0, module }
     }
 }
 
@@ -52,6 +53,8 @@ const PAUSE: u8 = 3;
 /// This class repeats the sites at which the program calls a lock, a channel or an atomic operation. Unoptimised Rust
 /// makes many such calls through slots, and replay logs name those sites as plain ones. Only a shared file has this class.
 const SYNCHRONIZING: u8 = 4;
+/// The same in a runtime, such as the steps within a channel of tokio.
+const SYNCHRONIZING_IN_RUNTIME: u8 = 5;
 
 /// A sample has at least so many sites of a class, or half of them.
 const FEW: u64 = 16;
@@ -77,15 +80,19 @@ impl Sites {
 
     /// Makes all sites of a synchronizing place synchronizing, since a replay counts the passes of all of them.
     fn with_whole_places(mut self) -> Sites {
-        let found = self.range(SYNCHRONIZING, 0..u64::MAX);
-        let mut places = Vec::from_iter(found.iter().map(|site| breakpoint(site).place));
-        places.dedup();
-        let repeat = |site @ &[key, address, label, _]: &Site| {
-            [key, address, label, Numbers { class: SYNCHRONIZING, ..Numbers::of(site) }.encode()]
-        };
-        let whole = Vec::from_iter(places.iter().flat_map(|it| self.of_place(*it)).map(repeat));
-        // This class is the last one.
-        self.0.truncate(self.0.len() - size_of_val(found));
+        let (mut whole, mut replaced) = (Vec::new(), 0);
+        for class in [SYNCHRONIZING, SYNCHRONIZING_IN_RUNTIME] {
+            let found = self.range(class, 0..u64::MAX);
+            let mut places = Vec::from_iter(found.iter().map(|site| breakpoint(site).place));
+            places.dedup();
+            let repeat = |site @ &[key, address, label, _]: &Site| {
+                [key, address, label, Numbers { class, ..Numbers::of(site) }.encode()]
+            };
+            whole.extend(places.iter().flat_map(|it| self.of_place(*it)).map(repeat));
+            replaced += size_of_val(found);
+        }
+        // These classes are the last ones.
+        self.0.truncate(self.0.len() - replaced);
         self.0.extend(whole.as_flattened().as_flattened());
         self
     }
@@ -119,6 +126,12 @@ impl Sites {
         sample
     }
 
+    /// All sites at which the program or a runtime synchronizes threads.
+    pub fn all_synchronizing(&self) -> impl Iterator<Item = Breakpoint> {
+        let classes = SYNCHRONIZING..=SYNCHRONIZING_IN_RUNTIME;
+        classes.flat_map(|class| self.range(class, 0..u64::MAX)).map(breakpoint)
+    }
+
     fn add_sample(&self, class: u8, random: u64, one_in: u64, sample: &mut Vec<Breakpoint>) {
         let all = self.range(class, 0..u64::MAX).len() as u64;
         let one_in = one_in.min((all / FEW).max(2)).max(all / MANY);
@@ -135,10 +148,11 @@ impl Sites {
         (PROGRAM..=ATOMIC).flat_map(|class| self.range(class, 0..u64::MAX)).map(breakpoint)
     }
 
-    /// True if a place is a lock or an atomic operation, and true if it lies in a runtime. `None` if the file lacks it.
-    pub fn class_of(&self, place: PreemptionPoint) -> Option<(bool, bool)> {
-        let numbers = Numbers::of(self.of_place(place).next()?);
-        Some((numbers.class == ATOMIC, numbers.is_in_runtime))
+    /// The facts of a place. `None` if the file lacks it.
+    pub fn facts_of(&self, place: PreemptionPoint) -> Option<SiteFacts> {
+        let Numbers { class, is_in_runtime, module, .. } =
+            Numbers::of(self.of_place(place).next()?);
+        Some(SiteFacts { is_atomic: class == ATOMIC, is_in_runtime, module })
     }
 
     /// The breakpoints at the locks and the atomic operations of the program, without those of its runtime.
@@ -168,8 +182,20 @@ impl Sites {
     }
 }
 
+/// The facts by which a search ranks a site.
+#[derive(Clone, Copy)]
+pub struct SiteFacts {
+    /// It is a lock or an atomic operation.
+    pub is_atomic: bool,
+    /// It lies in a runtime.
+    pub is_in_runtime: bool,
+    /// A hash of the crate and the outermost module of its function.
+    pub module: u8,
+}
+
 /// Identifies a site in all builds that have the same code for its function.
 #[doc(hidden)]
+#[derive(Clone)]
 pub struct SiteName {
     pub function: String,
     /// `None` in an executable.
@@ -263,14 +289,19 @@ fn sites_of(
     is_shared: bool,
 ) -> Option<Vec<Site>> {
     let Functions { all, synchronizing } = functions;
-    let slots = if is_shared { elf.slots_of(&synchronizing) } else { Vec::new() };
+    // The operands of all calls that synchronize, also through slots.
+    let mut operands = Vec::new();
+    if is_shared {
+        operands = [elf.slots_of(&synchronizing), synchronizing.clone()].concat();
+        operands.sort_unstable();
+    }
     let writable = elf.of_kind(libc::PT_LOAD).filter(|segment| segment.flags & libc::PF_W != 0);
     // The table of imported functions lies before the statics.
     let constants =
         elf.of_kind(libc::PT_GNU_RELRO).map(|it| it.address.saturating_add(it.memory_size));
     let statics = constants.max().or(writable.map(|segment| segment.address).min())?;
     let mut sites = Vec::new();
-    for Function { addresses: Range { start, end }, label, hash, origin } in all {
+    for Function { addresses: Range { start, end }, label, hash, origin, module } in all {
         let code = elf
             .offset_of(start)
             .and_then(|offset| elf.content.read(offset, end.checked_sub(start)?));
@@ -282,10 +313,9 @@ fn sites_of(
             _ => (RUNTIME, &[][..]),
         };
         let is_in_runtime = origin == Origin::Runtime;
-        let repeats = is_shared && origin == Origin::Program;
-        let slots = if repeats { &slots[..] } else { &[] };
-        let [pauses, found @ .., indirect] =
-            sites_in(&code.unwrap_or_default(), start, statics, callees, slots);
+        let repeated = if is_in_runtime { SYNCHRONIZING_IN_RUNTIME } else { SYNCHRONIZING };
+        let [pauses, found @ .., calls] =
+            sites_in(&code.unwrap_or_default(), start, statics, callees, &operands);
         let mut add = |place: PreemptionPoint, address: u64, numbers: Numbers| {
             let key = place.key().to_le_bytes();
             sites.push([key, address.to_le_bytes(), label.encode(), numbers.encode()]);
@@ -294,7 +324,7 @@ fn sites_of(
             add(
                 PreemptionPoint::PAUSE,
                 address,
-                Numbers { position: 0, count: 0, length, class: PAUSE, is_in_runtime },
+                Numbers { position: 0, count: 0, length, class: PAUSE, is_in_runtime, module },
             );
         }
         for (class, found) in
@@ -303,10 +333,10 @@ fn sites_of(
             let Ok(count) = u16::try_from(found.len()) else { continue };
             for (position, (address, length)) in (1..=count).zip(found) {
                 let place = place((hash, library), class == ATOMIC, position, count);
-                let numbers = Numbers { position, count, length, class, is_in_runtime };
+                let numbers = Numbers { position, count, length, class, is_in_runtime, module };
                 add(place, address, numbers);
-                if repeats && (class == ATOMIC || indirect.contains(&(address, length))) {
-                    add(place, address, Numbers { class: SYNCHRONIZING, ..numbers });
+                if is_shared && (class == ATOMIC || calls.contains(&(address, length))) {
+                    add(place, address, Numbers { class: repeated, ..numbers });
                 }
             }
         }

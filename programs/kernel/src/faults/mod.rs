@@ -142,7 +142,8 @@ row::families! {
     Timing THREAD_ORDER: FaultFamily = FaultFamily::new("threads run in another order", []);
 
     /// A ready task of tokio waits behind the other ready tasks, for up to 100 of their turns or until none is
-    /// ready. It takes no time. Only Rust functions have this fault.
+    /// ready. It takes no time. A spawned task may also have little of its cooperative budget left, or be polled
+    /// without a wake-up. Only Rust functions have this fault.
     Timing TASK_ORDER: FaultFamily<1> =
         FaultFamily::new("a {}-turn delay lets other tasks run first", [1..=100]).off_by_default();
 

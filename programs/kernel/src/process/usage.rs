@@ -10,13 +10,13 @@ use super::pace::PAUSE;
 use crate::internal::Reason;
 use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
 
-/// Nanoseconds of a call for the time, if work takes time. The free calls of a [period](super::pace) must fit into it, or a
-/// function that polls a clock would never pause.
-const CLOCK_CALL: u64 = 50;
-/// Nanoseconds of a [slow](Kernel::slow_first_readings) call for the time.
-const SLOW_CLOCK_CALL: u64 = 1_000;
-/// Nanoseconds of all slow calls of a step. They must fit into a period together with the other free calls.
-const SLOW_CLOCK_CALLS: u64 = 250_000;
+/// Nanoseconds of the first readings of a step, if work takes time. So a duration in whole microseconds is not zero.
+const FIRST_READING: u64 = 1_000;
+/// Nanoseconds of all those readings together.
+const FIRST_READINGS: u64 = 250_000;
+/// Nanoseconds of each later reading. All free calls of a [period](super::pace) must fit into it, or a function that polls a
+/// clock would never pause.
+const LATER_READING: u64 = 50;
 
 /// The owner of a clock of processor time.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -29,26 +29,24 @@ impl Kernel {
     /// Lets work take time: no two readings of a clock are equal, and the threads of executables have time slices.
     #[doc(hidden)]
     pub fn time_work(&mut self) {
-        self.clock_call = CLOCK_CALL;
-    }
-
-    /// Lets the first readings of each step take a microsecond, so that a duration in whole microseconds is not zero.
-    #[doc(hidden)]
-    pub fn slow_first_readings(&mut self) {
-        self.slow_readings_until = SLOW_CLOCK_CALLS;
+        self.times_work = true;
     }
 
     /// Nanoseconds that the next call for the time takes.
     #[inline]
     pub(crate) fn time_of_reading(&self) -> u64 {
-        if self.computed < self.slow_readings_until { SLOW_CLOCK_CALL } else { self.clock_call }
+        match self.times_work {
+            false => 0,
+            true if self.computed < FIRST_READINGS => FIRST_READING,
+            true => LATER_READING,
+        }
     }
 
     /// True after [`time_work`](Kernel::time_work).
     #[doc(hidden)]
     #[inline]
     pub fn times_work(&self) -> bool {
-        self.clock_call != 0
+        self.times_work
     }
 
     /// The owner of a clock of processor time. A negative number has a pid or a tid above its three lowest bits.

@@ -45,7 +45,7 @@ pub fn export<T>(_: &mut T) {}
 /// Returns the future, since no node has tasks.
 pub fn main_task<F: Future>(
     future: std::pin::Pin<&mut F>,
-    _: bool,
+    _: crate::internal::MainOrder,
 ) -> impl Future<Output = F::Output> {
     future
 }

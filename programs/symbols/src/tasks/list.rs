@@ -2,6 +2,7 @@
 #![cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "no function runs there"))]
 
 use std::cell::{Cell, RefCell};
+use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -14,17 +15,38 @@ pub const MAIN_TASK: u32 = 0;
 /// The [call](crate::Ended::Escaped) of a node that wakes a task of another one.
 pub const FOREIGN_WAKE: &str = "a wake-up of another node's task";
 
-/// A ready task lets others run first.
-#[derive(Clone, Copy, Debug)]
-pub struct Delay {
-    /// Number of its earlier [polls](Polls).
-    pub poll: u32,
-    /// Number of the polls of other tasks for which it waits.
-    pub turns: u32,
+/// A way in which tokio may treat a poll of a task, and seldom does. The main task gets only delays.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Disturbance {
+    /// The task first waits for so many polls of other tasks.
+    Delay(u32),
+    /// Its cooperative budget has only so many operations left. The next one returns `Pending`, even if it is ready.
+    LowBudget(u32),
+    /// A further poll follows, although nothing has woken the task.
+    SpuriousPoll,
 }
 
-/// Gets the number of a task, and the [numbers](Polls) from its first poll to its coming one. Returns its next delay.
-pub type Plan = Box<dyn FnMut(u32, RangeInclusive<u32>) -> Option<Delay>>;
+/// A disturbance of one poll.
+#[derive(Clone, Copy, Debug)]
+pub struct Fault {
+    /// Number of the task's earlier [polls](Polls).
+    pub poll: u32,
+    /// The change.
+    pub disturbance: Disturbance,
+}
+
+/// Gets the number of a task, and the [numbers](Polls) from its first poll to its coming one. Returns its next fault.
+pub type Plan = Box<dyn FnMut(u32, RangeInclusive<u32>) -> Option<Fault>>;
+
+/// The order of the main task and the tasks that a fault holds back.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum MainOrder {
+    /// The main task may overtake them.
+    Any,
+    /// It overtakes them only if a task has woken it. After `yield_now`, a timer or a socket, it lets them run first.
+    /// That needs a runtime with one thread.
+    Last,
+}
 
 /// Number of the polls of a node's former tasks, by the numbers of those tasks. After a restart, a task continues the count
 /// of the one that has had its number.
@@ -53,13 +75,13 @@ impl Polls {
 /// Addresses in the file of the executable from which a task's future may be polled, the likeliest first. Unknown ones are 0.
 pub type Entries = [u64; 2];
 
-/// A delay that has begun.
+/// A fault that has begun.
 #[derive(Clone, Copy, Debug)]
-pub struct Delayed {
+pub struct Disturbed {
     /// The number of the task.
     pub task: u32,
-    /// Its delay.
-    pub delay: Delay,
+    /// Its fault.
+    pub fault: Fault,
     /// The task has not run yet.
     pub is_new: bool,
     /// Its code.
@@ -85,8 +107,10 @@ pub(super) struct Common {
     /// Number of all their polls.
     pub(super) turns: Cell<u64>,
     pub(super) has_node_ended: Cell<bool>,
-    /// The runtime is waking the tasks that have yielded, and a delayed task was among them. It wakes the latest one first.
-    pub(super) has_woken_delayed: Cell<bool>,
+    /// A spawned task is in its poll.
+    pub(super) is_polling: Cell<bool>,
+    /// The numbers of the ready tasks that a fault has held back, since the main task has last let them run.
+    pub(super) held_back: RefCell<BTreeSet<u32>>,
     /// The run is over, and each task is polled only for its stacks.
     pub(super) is_inspected: Cell<bool>,
 }
@@ -125,6 +149,8 @@ pub(super) struct Task {
     /// The next poll before which the plan is asked.
     pub(super) due: Cell<u32>,
     pub(super) waiting: Cell<Option<Waiting>>,
+    /// It may be among those that are [held back](Common::held_back).
+    pub(super) is_held_back: Cell<bool>,
     pub(super) inspected: RefCell<Option<Inspected>>,
 }
 
@@ -138,7 +164,7 @@ pub struct Tasks {
     has_main: bool,
     former: Option<Polls>,
     plan: Option<Plan>,
-    delayed: Vec<Delayed>,
+    disturbed: Vec<Disturbed>,
 }
 
 impl Tasks {
@@ -152,16 +178,16 @@ impl Tasks {
         self.former = Some(former);
     }
 
-    /// Sets the delays from now on. Those that have begun go on.
+    /// Sets the faults from now on. Delays that have begun go on.
     pub fn set_plan(&mut self, plan: Option<Plan>) {
         self.plan = plan;
         self.all.iter().for_each(|task| task.due.set(0));
     }
 
-    /// The delays that have begun since the last call.
+    /// The faults that have begun since the last call.
     #[inline]
-    pub fn take_delayed(&mut self) -> Vec<Delayed> {
-        std::mem::take(&mut self.delayed)
+    pub fn take_disturbed(&mut self) -> Vec<Disturbed> {
+        std::mem::take(&mut self.disturbed)
     }
 
     /// Number of the polls of all tasks.
@@ -215,6 +241,7 @@ impl Tasks {
             polls: Cell::new(first_poll),
             due: Cell::new(if self.plan.is_some() { 0 } else { u32::MAX }),
             waiting: Cell::new(None),
+            is_held_back: Cell::new(false),
             // A task that begins after the end of the run is not polled.
             inspected: RefCell::new(self.common.is_inspected.get().then(Inspected::default)),
         });
@@ -222,22 +249,22 @@ impl Tasks {
         task
     }
 
-    /// Begins a delay of a task, if the plan has one for its coming poll.
-    pub(super) fn follow_plan(&mut self, task: &Task) {
+    /// Notes the fault that the plan has for the coming poll of a task, and returns its disturbance.
+    pub(super) fn follow_plan(&mut self, task: &Task) -> Option<Disturbance> {
         let poll = task.polls.get();
         let next = self.plan.as_mut().and_then(|plan| plan(task.number, task.first_poll..=poll));
-        let Some(delay) = next.filter(|delay| delay.poll == poll) else {
-            return task.due.set(next.map_or(u32::MAX, |delay| delay.poll));
+        let Some(fault) = next.filter(|fault| fault.poll == poll) else {
+            task.due.set(next.map_or(u32::MAX, |fault| fault.poll));
+            return None;
         };
         task.due.set(poll.saturating_add(1));
         // The main task is alone so far.
         if self.spawned == 0 {
-            return;
+            return None;
         }
-        let until = self.common.turns.get() + u64::from(delay.turns);
-        task.waiting.set(Some(Waiting { until, seen: None, idle: 0 }));
         let is_new = poll == task.first_poll;
-        self.delayed.push(Delayed { task: task.number, delay, is_new, entries: task.entries });
+        self.disturbed.push(Disturbed { task: task.number, fault, is_new, entries: task.entries });
+        Some(fault.disturbance)
     }
 }
 

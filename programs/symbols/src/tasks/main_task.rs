@@ -10,22 +10,19 @@ use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
 use std::task::{Context, Poll, RawWaker, RawWakerVTable, Wake, Waker};
 
-use super::list::Task;
+use super::list::{MainOrder, Task};
 use super::turns::{Turn, wake_after_others};
 use crate::node::access::with;
 
 /// Runs the main future of a node as its [main task](crate::internal::MAIN_TASK). Its caller must be `block_on`, whose waker
 /// never changes.
-///
-/// If it `yields_to_all`, its `yield_now` returns only after the delayed tasks have run. That needs a runtime with one thread.
 pub fn main_task<F: Future>(
     mut future: Pin<&mut F>,
-    yields_to_all: bool,
+    order: MainOrder,
 ) -> impl Future<Output = F::Output> {
     let mut main = None;
     poll_fn(move |context| {
-        let Some(main) = main.get_or_insert_with(|| Main::new(context.waker(), yields_to_all))
-        else {
+        let Some(main) = main.get_or_insert_with(|| Main::new(context.waker(), order)) else {
             return future.as_mut().poll(context);
         };
         let mut output = Poll::Pending;
@@ -43,8 +40,8 @@ struct Relay {
     runtime: Waker,
     /// A `LocalSet` also polls its future whenever one of its tasks is ready. Those polls are no turns.
     is_woken: AtomicBool,
-    /// The task has yielded, and the runtime has woken it while another task is still delayed.
-    is_early: AtomicBool,
+    /// A spawned task has woken it.
+    is_woken_by_task: AtomicBool,
 }
 
 // SAFETY: the threads of all nodes take turns on one real thread.
@@ -59,10 +56,10 @@ impl Wake for Relay {
 
     fn wake_by_ref(self: &Arc<Self>) {
         if self.task.may_be_woken() {
-            let is_early =
-                self.task.common.has_woken_delayed.get() && self.task.waiting.get().is_none();
-            let was_woken = self.is_woken.swap(true, Relaxed);
-            self.is_early.store(is_early && !was_woken, Relaxed);
+            self.is_woken.store(true, Relaxed);
+            if self.task.common.is_polling.get() {
+                self.is_woken_by_task.store(true, Relaxed);
+            }
             self.runtime.wake_by_ref();
         }
     }
@@ -71,20 +68,20 @@ impl Wake for Relay {
 struct Main {
     relay: Arc<Relay>,
     waker: Waker,
-    yields_to_all: bool,
+    order: MainOrder,
 }
 
 impl Main {
     /// `None` outside of a node.
-    fn new(runtime: &Waker, yields_to_all: bool) -> Option<Main> {
+    fn new(runtime: &Waker, order: MainOrder) -> Option<Main> {
         let runtime = runtime.clone();
         with(|state| {
             let task = state.tasks.add(state.own.addr(), Waker::noop().clone(), [0; 2], true);
-            let (is_woken, is_early) = (AtomicBool::new(true), AtomicBool::new(false));
-            let relay = Arc::new(Relay { task, runtime, is_woken, is_early });
+            let (is_woken, is_woken_by_task) = (AtomicBool::new(true), AtomicBool::new(false));
+            let relay = Arc::new(Relay { task, runtime, is_woken, is_woken_by_task });
             let waker = Waker::from(relay.clone());
             relay.task.waker.replace(Some(ManuallyDrop::new(waker.clone())));
-            Main { relay, waker, yields_to_all }
+            Main { relay, waker, order }
         })
     }
 
@@ -92,19 +89,19 @@ impl Main {
     /// must end.
     #[inline(never)]
     fn poll(&self, poll: &mut dyn FnMut(&mut Context<'_>) -> bool) -> bool {
-        let Relay { task, is_woken, is_early, .. } = &*self.relay;
+        let Relay { task, is_woken, .. } = &*self.relay;
         let is_offer = is_woken.swap(false, Relaxed)
             || task.waiting.get().is_some()
             || task.common.is_inspected.get();
-        let must_yield =
-            is_early.swap(false, Relaxed) && self.yields_to_all && !task.common.is_inspected.get();
         let turn = match is_offer {
-            true if must_yield => Turn::Yield,
+            true if self.lets_others_run() => Turn::Yield,
             true => task.offer_turn(),
             false => Turn::Take,
         };
         match turn {
-            Turn::Take => return poll(&mut Context::from_waker(&self.waker)),
+            Turn::Take | Turn::TakeWithBudget(_) | Turn::TakeAndWake => {
+                return poll(&mut Context::from_waker(&self.waker));
+            }
             Turn::Requeue => self.waker.wake_by_ref(),
             Turn::Yield => wake_after_others(&self.waker),
             Turn::Inspect => {
@@ -117,6 +114,21 @@ impl Main {
             Turn::Refuse => {}
         }
         false
+    }
+
+    /// True if the task must yield to those that a fault holds back. A task that stays behind is noted again at its next turn.
+    #[inline]
+    fn lets_others_run(&self) -> bool {
+        let Relay { task, is_woken_by_task, .. } = &*self.relay;
+        let may_overtake = is_woken_by_task.swap(false, Relaxed)
+            || self.order == MainOrder::Any
+            || task.waiting.get().is_some()
+            || task.common.is_inspected.get();
+        if may_overtake || task.common.held_back.borrow().is_empty() {
+            return false;
+        }
+        with(|_| task.common.held_back.borrow_mut().clear());
+        true
     }
 }
 

@@ -12,7 +12,7 @@ use std::task::{Wake, Waker};
 
 use super::layout::{self, Function, Header, Layout, Table};
 use super::list::Task;
-use super::turns::{Turn, wake_after_others};
+use super::turns::{Turn, lower_budget, use_budget, wake_after_others};
 use crate::node::access::with;
 
 /// Set before statics are copied, so all nodes have the same value.
@@ -118,7 +118,20 @@ unsafe fn poll(header: *mut Header) {
     unsafe {
         let Adopted { original, task, .. } = adopted(header);
         match task.offer_turn() {
-            Turn::Take => (original.poll)(header),
+            Turn::Take => take_turn(header),
+            Turn::TakeWithBudget(operations) => {
+                let task = task.clone();
+                lower_budget(operations);
+                take_turn(header);
+                if !use_budget() {
+                    task.hold_back();
+                }
+            }
+            Turn::TakeAndWake => {
+                let waker = task.waker.borrow().as_deref().cloned();
+                take_turn(header);
+                waker.into_iter().for_each(Waker::wake);
+            }
             Turn::Requeue => (original.schedule)(header),
             Turn::Yield => wake_after_others(&Arc::new(Unqueued(header.addr())).into()),
             Turn::Inspect => {
@@ -129,6 +142,23 @@ unsafe fn poll(header: *mut Header) {
             }
             Turn::Refuse => {}
         }
+    }
+}
+
+/// Polls a task, which may free it.
+///
+/// # Safety
+///
+/// The task is alive and [`Adopted`], and the caller hands on the reference of its queue.
+#[inline(always)]
+unsafe fn take_turn(header: *mut Header) {
+    // SAFETY: the caller's. The node's list of tasks keeps their common data alive while the node runs.
+    unsafe {
+        let Adopted { original, task, .. } = adopted(header);
+        let common = &*Rc::as_ptr(&task.common);
+        common.is_polling.set(true);
+        (original.poll)(header);
+        common.is_polling.set(false);
     }
 }
 
@@ -167,11 +197,7 @@ impl Wake for Unqueued {
 
 impl Drop for Unqueued {
     fn drop(&mut self) {
-        let header = self.0 as *mut Header;
         // SAFETY: it has the reference of the queue, which keeps the task alive.
-        unsafe {
-            adopted(header).task.common.has_woken_delayed.set(true);
-            schedule(header);
-        }
+        unsafe { schedule(self.0 as *mut Header) };
     }
 }

@@ -4,7 +4,7 @@ use std::backtrace::Backtrace;
 use std::pin::pin;
 use std::task::{Context, Waker};
 
-use super::list::{FOREIGN_WAKE, Inspected, Task, Waiting};
+use super::list::{Disturbance, FOREIGN_WAKE, Inspected, Task, Waiting};
 use crate::ends::Ended;
 use crate::node::access::{stop, with};
 use crate::node::state::OWNER;
@@ -15,10 +15,16 @@ use crate::system::switches::is_simulated;
 
 /// Most stacks that are kept of a task.
 const MOST_STACKS: usize = 8;
+/// Number of the operations that tokio allows in one poll of a task.
+const BUDGET: u32 = 128;
 
 /// The answer to the offer of a turn.
 pub(super) enum Turn {
     Take,
+    /// It takes the turn with a budget of so many operations.
+    TakeWithBudget(u32),
+    /// It takes the turn, and is then woken.
+    TakeAndWake,
     /// The task goes to the end of its queue.
     Requeue,
     /// It returns when the runtime has emptied its queues and asked for events, as after `yield_now`.
@@ -34,21 +40,45 @@ impl Task {
     #[inline]
     pub(super) fn offer_turn(&self) -> Turn {
         let (common, polls) = (&*self.common, self.polls.get());
-        common.has_woken_delayed.set(false);
         if common.is_inspected.get() {
             return self.begin_inspection();
         }
-        if polls >= self.due.get() && self.waiting.get().is_none() {
-            with(|state| state.tasks.follow_plan(self));
-        }
+        let is_due = polls >= self.due.get() && self.waiting.get().is_none();
+        let taken = if is_due { self.begin_fault() } else { Turn::Take };
         if let Some(waiting) = self.waiting.take()
             && let Some(turn) = self.continue_delay(waiting)
         {
+            self.hold_back();
             return turn;
+        }
+        if self.is_held_back.take() {
+            with(|_| common.held_back.borrow_mut().remove(&self.number));
         }
         self.polls.set(polls.wrapping_add(1));
         common.turns.set(common.turns.get() + 1);
-        Turn::Take
+        taken
+    }
+
+    /// Begins the fault of the coming poll, if it has one. Returns the way in which the task takes its turn.
+    #[cold]
+    fn begin_fault(&self) -> Turn {
+        match with(|state| state.tasks.follow_plan(self)).flatten() {
+            Some(Disturbance::Delay(turns)) => {
+                let until = self.common.turns.get() + u64::from(turns);
+                self.waiting.set(Some(Waiting { until, seen: None, idle: 0 }));
+                Turn::Take
+            }
+            Some(Disturbance::LowBudget(operations)) => Turn::TakeWithBudget(operations),
+            Some(Disturbance::SpuriousPoll) => Turn::TakeAndWake,
+            None => Turn::Take,
+        }
+    }
+
+    /// Notes that the task is ready, and would have run without its fault.
+    #[cold]
+    pub(super) fn hold_back(&self) {
+        self.is_held_back.set(true);
+        with(|_| self.common.held_back.borrow_mut().insert(self.number));
     }
 
     /// `None` if the delay is over. It also ends if no other task is ready, so it takes no time, even on a paused clock.
@@ -129,4 +159,14 @@ fn refuse_foreign_wake() -> ! {
 /// Lets the runtime of the calling thread use a waker as it does for `yield_now`.
 pub(super) fn wake_after_others(waker: &Waker) {
     let _ = pin!(tokio::task::yield_now()).poll(&mut Context::from_waker(waker));
+}
+
+/// Uses up the budget of the current poll, apart from so many operations.
+pub(super) fn lower_budget(left: u32) {
+    _ = (left..BUDGET).all(|_| use_budget());
+}
+
+/// Uses one operation of the current poll's budget. Returns false if it has none.
+pub(super) fn use_budget() -> bool {
+    pin!(tokio::task::consume_budget()).poll(&mut Context::from_waker(Waker::noop())).is_ready()
 }

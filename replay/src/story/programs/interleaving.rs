@@ -121,7 +121,7 @@ fn failure(trace: &Trace) -> Option<String> {
 fn remedy(trace: &Trace) -> &'static str {
     match trace.of_manifest {
         true => "To rule such runs out, set a lower `longest_stall` in [faults].",
-        false => "To rule such runs out, set a lower `Programs::longest_stall`.",
+        false => "To rule such runs out, call `longest_stall` on the scenario with a shorter time.",
     }
 }
 

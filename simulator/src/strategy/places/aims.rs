@@ -40,6 +40,10 @@ pub struct Aims {
     pub tracker: Option<Tracker>,
     /// The holds of its schedule.
     pub holds: Vec<(NodeId, Holds)>,
+    /// The [kind](crate::execution::Schedule::cancelled_kind) of request whose calls its schedule cancels.
+    pub cancelled_kind: Option<u32>,
+    /// The kinds of the calls so far, if it has such a kind.
+    pub kinds_of_calls: Vec<&'static str>,
     /// The places that its [survey](Holds::Surveyed) has seen, by their nodes and keys.
     pub passed: BTreeMap<(NodeId, u64), Passed>,
     /// The faults that each node may get, of [`Harm::all`].
@@ -66,6 +70,8 @@ impl Aims {
             follows_test: false,
             tracker: None,
             holds: Vec::new(),
+            cancelled_kind: None,
+            kinds_of_calls: Vec::new(),
             passed: BTreeMap::new(),
             allowed,
         }

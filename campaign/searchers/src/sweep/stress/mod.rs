@@ -14,7 +14,7 @@ use stormglass_simulator::internal::execution::{Observed, Plan, RunSpec};
 use self::store::Store;
 use super::roles::first_run;
 use super::waves::Targets;
-use crate::{Coverage, Depth, Proposal, Searcher, System};
+use crate::{Coverage, Proposal, Searcher, System};
 
 /// The seed of the first test. Successive seeds share their start, and each start has its own settings.
 const FIRST_SEED: u64 = 480_000_000;
@@ -35,8 +35,7 @@ struct Stress {
 }
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
-    let has_requests = system.types() > 0 && !system.workload.is_self_contained;
-    (system.depth == Depth::Open && has_requests).then_some(())?;
+    (system.has_open_sweep() && system.types() > 0).then_some(())?;
     let (has_begun, store, proposed, made) = Default::default();
     Some(Box::new(Stress { system: system.clone(), has_begun, store, proposed, made }))
 }

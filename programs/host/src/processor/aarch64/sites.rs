@@ -30,7 +30,7 @@ pub(crate) fn sites_in(
     start: u64,
     statics: u64,
     synchronizing: &[u64],
-    _slots: &[u64],
+    _operands: &[u64],
 ) -> [Vec<(u64, u8)>; 4] {
     let words = code.as_chunks().0.iter().map(|bytes| Word(u32::from_le_bytes(*bytes)));
     let all = Vec::from_iter((start..).step_by(4).zip(words).map(|(at, it)| (at, it, it.kind())));

@@ -3,18 +3,19 @@
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
 
 /// The addresses and lengths of the pauses, plain sites and atomic sites of a function. None if it contains data. A call
-/// of a `synchronizing` function counts as atomic. The last list repeats the plain sites whose call goes through one of the `slots`.
+/// of a `synchronizing` function counts as atomic. The last list repeats the sites whose call has one of the `operands`,
+/// which are addresses of functions or of their slots.
 pub(crate) fn sites_in(
     code: &[u8],
     start: u64,
     statics: u64,
     synchronizing: &[u64],
-    slots: &[u64],
+    operands: &[u64],
 ) -> [Vec<(u64, u8)>; 4] {
     let mut decoder = Decoder::with_ip(64, code, start, DecoderOptions::NONE);
     let (mut instruction, mut before_call) = (Instruction::default(), None);
     let [mut pauses, mut plain, mut atomic] = [Vec::new(), Vec::new(), Vec::new()];
-    let (mut indirect, mut loaded_slot) = (Vec::new(), 0);
+    let (mut repeated, mut loaded_slot) = (Vec::new(), 0);
     while decoder.can_decode() {
         decoder.decode_out(&mut instruction);
         let site = (instruction.ip(), instruction.len() as u8);
@@ -25,9 +26,9 @@ pub(crate) fn sites_in(
                     true => instruction.ip_rel_memory_address(),
                     false => instruction.near_branch_target(),
                 };
-                let slot = if target == 0 { std::mem::take(&mut loaded_slot) } else { target };
-                if slots.binary_search(&slot).is_ok() {
-                    indirect.extend(before_call);
+                let operand = if target == 0 { std::mem::take(&mut loaded_slot) } else { target };
+                if operands.binary_search(&operand).is_ok() {
+                    repeated.extend(before_call);
                 }
                 match synchronizing.binary_search(&target) {
                     Ok(_) => atomic.extend(before_call.take()),
@@ -49,7 +50,7 @@ pub(crate) fn sites_in(
             _ => {}
         }
     }
-    [pauses, plain, atomic, indirect]
+    [pauses, plain, atomic, repeated]
 }
 
 /// True if an instruction accesses memory, except for the stack, constants and thread-local storage.

@@ -302,10 +302,11 @@ impl Kernel {
             || *in_code != [None; 2] && self.is_preempted_in_code()
     }
 
-    /// True if a seed decides on the preemptions at instructions.
+    /// True if a search decides on the preemptions at instructions, and no list.
     #[doc(hidden)]
     pub fn draws_in_code(&self) -> bool {
-        self.preemptions.plan.as_ref().is_some_and(|plan| plan.in_code.is_some())
+        let draws = |it: &Arc<Plan>| it.in_code.is_some() || it.surveys || !it.switches.is_empty();
+        self.preemptions.plan.as_ref().is_some_and(draws)
     }
 
     /// True if the places at calls count now.
