@@ -163,7 +163,7 @@ where
             let cancels_calls = self.client.is_some()
                 && self.switch_of(CANCELLATION).unwrap_or(self.setup.settings.faults.sites);
             let drawn = Workload { is_drawn: true, jobs, cancels_calls, ..Workload::default() };
-            return has_runs.then_some(drawn);
+            return (has_runs || cancels_calls && !self.servers.spares_places).then_some(drawn);
         };
         // The sweep has runs for these families, even if seeds have no fault for places.
         let errors = Family::ALL.iter().filter(|it| it.row().class == Class::Error);

@@ -5,7 +5,7 @@ use std::rc::Rc;
 use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 use std::time::Duration;
 
-use stormglass_campaign::shrink;
+use stormglass_campaign::{Options, campaign, shrink};
 use stormglass_checkers::Set;
 use stormglass_history::Outcome;
 use stormglass_process::faults::CANCELLATION;
@@ -18,7 +18,7 @@ use tokio::sync::Mutex;
 use tokio::time::sleep;
 
 use crate::support::forked;
-use crate::{each_seed, search, with};
+use crate::{assert_contains, each_seed, search, with};
 
 const ROUND_TRIP: Duration = Duration::from_millis(20);
 
@@ -95,6 +95,19 @@ fn a_client_that_goes_away_leaves_a_pooled_connection_in_its_transaction() {
     assert!(!failures.is_empty() && failures.iter().all(|it| it.property == Set::KEPT));
     assert_eq!(search(&service(false, CANCELLATION.on()), 40), []);
     assert_eq!(search(&service(true, CANCELLATION.off()), 40), []);
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_cancels_each_kind_of_request() {
+    let report = |has_bug| {
+        let server = Programs::new("pool", 1, move |_| serve(has_bug)).learned_plan(true);
+        let service = server.set(30, ask).settings(with(Faults::NONE)).switch(CANCELLATION.on());
+        let out = tempfile::tempdir().unwrap();
+        campaign(&service, &Options { out: out.path().into(), ..Options::new(0..60) }).to_string()
+    };
+    assert_contains(&report(true), &[Set::KEPT, "swept run", "gives up on Read"]);
+    assert_contains(&report(false), &["passed", "in 32 runs, clients give up within most calls"]);
 }
 
 /// A client that answers true if an earlier call was dropped at its second wait.

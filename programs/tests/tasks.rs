@@ -97,6 +97,57 @@ fn local_tasks_the_main_task_and_other_runtimes_have_other_orders() {
     }
 }
 
+/// Two tasks add to a number under two locks. Neither ever waits, so no order of tasks loses an update.
+async fn split_update(_: Node) {
+    let number = Arc::new(tokio::sync::Mutex::new(0));
+    let add = async |number: Arc<tokio::sync::Mutex<u32>>| {
+        let read = *number.lock().await;
+        *number.lock().await = read + 1;
+    };
+    for task in [spawn(add(number.clone())), spawn(add(number.clone()))] {
+        task.await.unwrap();
+    }
+    assert_eq!(*number.lock().await, 2, "an update is lost");
+}
+
+/// A future takes any second poll as the sign that its flag is set.
+async fn credulous(_: Node) {
+    let (flag, (sender, mut receiver)) = (Arc::<AtomicBool>::default(), oneshot::channel::<()>());
+    let (shared, mut has_waited) = (flag.clone(), false);
+    let waiter = spawn(std::future::poll_fn(move |context| {
+        if std::mem::replace(&mut has_waited, true) {
+            assert!(shared.load(Relaxed), "woken without the flag");
+            return std::task::Poll::Ready(());
+        }
+        std::pin::Pin::new(&mut receiver).poll(context).map(drop)
+    }));
+    sleep(SECOND).await;
+    write(flag).await;
+    drop(sender);
+    waiter.await.unwrap();
+}
+
+fn assert_found_and_told(programs: impl Fn() -> Programs, site: &str, parts: [&str; 2]) {
+    assert_contains(&failure(&programs(), 200), &parts[..1]);
+    assert!(!any_fails(&programs().switch(TASK_ORDER.off()), 3));
+    let fault = Deviation::Site(SiteFires { node: NodeId(0), site: site.to_owned(), nth: 0 });
+    assert_contains(&told(&programs(), vec![fault]), &parts);
+}
+
+#[test]
+fn a_low_budget_switches_tasks_at_a_lock_that_is_free() {
+    let site = "task 1: a poll has a budget of only {1} operations";
+    let parts = ["an update is lost", "its 2nd operation returns Pending"];
+    assert_found_and_told(|| ordered(split_update), site, parts);
+}
+
+#[test]
+fn a_task_is_polled_without_a_wake_up() {
+    let site = "task 1: a poll is repeated without a wake-up";
+    let parts = ["woken without the flag", "polled again without a wake-up"];
+    assert_found_and_told(|| ordered(credulous), site, parts);
+}
+
 /// Each of its tasks passes ten numbers to the main task. One is aborted, and one blocks.
 async fn correct(_: Node) {
     let (began, (sender, mut receiver)) = (Instant::now(), mpsc::channel(1));
@@ -134,7 +185,7 @@ fn correct_tasks_end_at_once_in_each_order() {
 }
 
 #[test]
-fn the_delays_of_each_start_are_replayed() {
+fn the_faults_of_each_start_are_replayed() {
     let chatter = async |_| {
         loop {
             let tasks = [0, 1, 2].map(|task| spawn(async move { println!("{task}") }));
@@ -150,14 +201,16 @@ fn the_delays_of_each_start_are_replayed() {
         let recorded = world.record(seed);
         (recorded.outcome, recorded.deviations)
     });
-    let mut has_both = false;
+    let mut seen = [false; 3];
     for (seed, (outcome, deviations)) in (0..).zip(runs) {
         let listed = format!("{deviations:?}");
-        has_both |= listed.contains("Crash") && listed.contains("-turn delay");
+        for (seen, fault) in seen.iter_mut().zip(["-turn delay", "a budget", "a wake-up"]) {
+            *seen |= listed.contains("Crash") && listed.contains(fault);
+        }
         let replay = || World::new(&programs).replay(seed, &deviations, u64::MAX).outcome;
         assert_eq!(crate::forked(seed, replay), outcome, "seed {seed}");
     }
-    assert!(has_both);
+    assert_eq!(seen, [true; 3]);
 }
 
 #[test]

@@ -5,6 +5,7 @@ use std::sync::atomic::AtomicU64;
 use std::sync::atomic::Ordering::SeqCst;
 use std::time::Instant;
 
+use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::task::yield_now;
 
 use super::{SECOND, assert_finds, has_bug};
@@ -15,7 +16,14 @@ async fn a_yield_of_the_body_lets_all_ready_tasks_run() {
     for round in 1..=3 {
         for count in [count.clone(), count.clone()] {
             tokio::spawn(async move {
-                tokio::spawn(async move { count.fetch_add(1, SeqCst) });
+                tokio::spawn(async move {
+                    // A low budget makes the task yield at one of these locks.
+                    let lock = tokio::sync::Mutex::new(());
+                    for _ in 0..3 {
+                        drop(lock.lock().await);
+                    }
+                    count.fetch_add(1, SeqCst)
+                });
             });
         }
         match has_bug("awaits another task") {
@@ -30,7 +38,20 @@ async fn a_yield_of_the_body_lets_all_ready_tasks_run() {
 #[ignore = "slow"]
 fn a_body_that_does_not_yield_overtakes_tasks() {
     let test = "existing_tests::a_yield_of_the_body_lets_all_ready_tasks_run";
-    assert_finds(test, "awaits another task", &["a task has not run", "-turn delay"]);
+    assert_finds(test, "awaits another task", &["a task has not run", "it takes  task "]);
+}
+
+#[stormglass::test(seeds = 0..64)]
+async fn a_socket_wakes_the_body_after_all_ready_tasks() {
+    let (mut near, mut far) = tokio::net::UnixStream::pair().unwrap();
+    let count = Arc::new(AtomicU64::new(0));
+    let shared = count.clone();
+    tokio::spawn(async move {
+        far.write_u8(1).await.unwrap();
+        tokio::spawn(async move { shared.store(1, SeqCst) });
+    });
+    near.read_u8().await.unwrap();
+    assert_eq!(count.load(SeqCst), 1);
 }
 
 #[stormglass::test(seeds = 0..2)]

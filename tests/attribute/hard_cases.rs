@@ -1,8 +1,13 @@
 //! Bugs that need a full buffer, or a switch of threads late in a run.
 
 use std::io;
-use std::sync::{Condvar, Mutex};
+use std::sync::atomic::Ordering::SeqCst;
+use std::sync::atomic::{AtomicBool, AtomicU32};
+use std::sync::{Arc, Condvar, Mutex};
+use std::task::Poll;
 
+use stormglass::Programs;
+use stormglass::process::faults::{HOLD_AT_CALL, THREAD_ORDER};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 
@@ -98,4 +103,51 @@ fn a_narrow_race_at_the_end_of_a_run_is_found_and_its_log_replays() {
     let (log, _) = command.split_once(' ').unwrap();
     let (has_passed, output) = run(test, &[planted, ("STORMGLASS_LOG", log)]);
     assert!(!has_passed && output.contains("the last message is lost"), "{output}");
+}
+
+fn only_switches(programs: Programs) -> Programs {
+    programs.switch(THREAD_ORDER.off()).switch(HOLD_AT_CALL.off())
+}
+
+/// The task wakes itself until the flag is set, so its worker makes no other calls than readings of the clock.
+#[stormglass::test(flavor = "multi_thread", worker_threads = 2, seeds = 0..16, with = only_switches)]
+#[ignore = "slow"]
+async fn a_task_that_spins_soon_lets_a_preempted_thread_continue() {
+    let (is_set, polls) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU32::new(0)));
+    let (seen, counted) = (is_set.clone(), polls.clone());
+    let spinner = tokio::spawn(std::future::poll_fn(move |context| {
+        counted.fetch_add(1, SeqCst);
+        context.waker().wake_by_ref();
+        if seen.load(SeqCst) { Poll::Ready(()) } else { Poll::Pending }
+    }));
+    is_set.store(true, SeqCst);
+    spinner.await.unwrap();
+    // A thread makes 10,000 readings before its usual pause, and a worker has about 30 polls for each.
+    assert!(polls.load(SeqCst) < 250_000, "{polls:?} polls");
+}
+
+/// A request is queued after its receiver has drained the channel, and the caller's sender keeps it alive.
+#[stormglass::test(flavor = "multi_thread", worker_threads = 2, seeds = 0..64)]
+#[ignore = "slow"]
+async fn a_call_ends_with_its_server() {
+    let (sender, receiver) = tokio::sync::mpsc::unbounded_channel();
+    tokio::spawn(async move { drop(receiver) });
+    let (reply, answer) = tokio::sync::oneshot::channel::<()>();
+    _ = sender.send(reply);
+    if !has_bug("keeps its sender") {
+        drop(sender);
+    }
+    answer.await.unwrap_err();
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_sweep_switches_threads_within_a_channel_of_tokio() {
+    let test = "hard_cases::a_call_ends_with_its_server";
+    let parts = ["end in time", "tokio::sync::mpsc::", "swept run", "STORMGLASS_SEEDS=0..64 cargo"];
+    let (has_passed, output) = run(test, &[("PLANTED_BUG", "keeps its sender")]);
+    assert!(!has_passed && parts.iter().all(|part| output.contains(part)), "{output}");
+    assert!(!output.contains("only needs more time"), "{output}");
+    let (has_passed, output) = run(test, &[]);
+    assert!(has_passed && output.contains("threads were switched at "), "{output}");
 }

@@ -132,7 +132,10 @@ impl Stage<'_> {
         let (mut share, mut pairs) = (Share::default(), 0);
         while !over() {
             match self.next_work() {
-                Work::Run(run) => self.make(&mut runs, scope, &run),
+                Work::Run(run) => {
+                    under_way.store(NONE, Ordering::Relaxed);
+                    self.make(&mut runs, scope, &run);
+                }
                 Work::Wait => std::thread::park_timeout(POLL),
                 Work::Done => break,
                 Work::Seeds => {

@@ -20,10 +20,29 @@ impl Kernel {
     /// Counts a call that [returns plainly](Kernel::returns_plainly) with this value.
     #[inline(always)]
     pub(super) fn count_plain_call(&mut self, thread: ThreadId, name: Sysno, value: i64) {
-        if let Some(activity) = activity(name, value) {
+        if let Some(activity) = self.activity(name, value) {
             let now = self.time();
             self.threads[thread].pace.count_free(activity, now);
         }
+    }
+
+    /// The kind of a call that has returned this value. `None` if it does not count.
+    #[inline(always)]
+    fn activity(&self, name: Sysno, value: i64) -> Option<Activity> {
+        Some(match CallRow::of(name).role {
+            Role::Allocation => return None,
+            Role::Clock => self.activity_of_reading(),
+            _ if name == Sysno::sched_yield || value == negated(Errno::EAGAIN) => Activity::Poll,
+            role if value == 0 && (role == Role::Poll || name == Sysno::wait4) => Activity::Poll,
+            _ => Activity::Work,
+        })
+    }
+
+    /// The kind of a reading of a clock. The logs of releases whose work took no time have only one kind.
+    #[inline(always)]
+    pub(super) fn activity_of_reading(&self) -> Activity {
+        let is_ahead = self.times_work() && self.has_given_way();
+        if is_ahead { Activity::ReadingAhead } else { Activity::Reading }
     }
 }
 
@@ -129,7 +148,8 @@ impl Call<'_> {
             return Outcome::Exited;
         }
         let now = self.kernel.time();
-        if activity(name, value).is_some_and(|activity| self.caller().pace.count(activity, now)) {
+        let activity = self.kernel.activity(name, value);
+        if activity.is_some_and(|activity| self.caller().pace.count(activity, now)) {
             if self.caller().pace.busy_calls() > self.kernel.limits.calls {
                 self.kernel.exceed(Resource::Calls);
             }
@@ -207,16 +227,4 @@ impl Call<'_> {
 #[inline]
 pub(super) fn negated(error: Errno) -> i64 {
     -i64::from(error.0)
-}
-
-/// The kind of a call with this result. `None` if it must not be counted.
-#[inline]
-fn activity(name: Sysno, value: i64) -> Option<Activity> {
-    Some(match CallRow::of(name).role {
-        Role::Allocation => return None,
-        Role::Clock => Activity::Reading,
-        _ if name == Sysno::sched_yield || value == negated(Errno::EAGAIN) => Activity::Poll,
-        role if value == 0 && (role == Role::Poll || name == Sysno::wait4) => Activity::Poll,
-        _ => Activity::Work,
-    })
 }

@@ -6,7 +6,6 @@ use stormglass_machine::Time;
 
 use super::{Call, Done};
 use crate::internal::Reason;
-use crate::process::pace::Activity;
 use crate::{Errno, Kernel, Result, ThreadId};
 
 /// The monotonic clock of programs at the start of a run. Go's runtime does not accept zero.
@@ -73,8 +72,8 @@ impl Kernel {
             return None;
         }
         let reading = self.read_clock(clock).ok()?;
-        let now = self.time();
-        self.threads[thread].pace.count_free(Activity::Reading, now);
+        let (activity, now) = (self.activity_of_reading(), self.time());
+        self.threads[thread].pace.count_free(activity, now);
         Some(timespec(reading.since(Time::ZERO)))
     }
 

@@ -27,6 +27,8 @@ pub(crate) enum Activity {
     Work,
     /// A reading of a clock.
     Reading,
+    /// The same while another thread gives way. A busy loop then probably waits for that thread.
+    ReadingAhead,
     /// A call that has found nothing to do.
     Poll,
 }
@@ -38,6 +40,7 @@ impl Activity {
         match self {
             Activity::Work => (1, 1),
             Activity::Reading => (1, 10),
+            Activity::ReadingAhead => (100, 500),
             Activity::Poll => (10, 50),
         }
     }
@@ -122,7 +125,7 @@ impl Pace {
             self.cost += cost;
             match activity {
                 Activity::Work => self.busy = self.busy.saturating_add(1),
-                Activity::Reading => {}
+                Activity::Reading | Activity::ReadingAhead => {}
                 Activity::Poll => self.busy = 0,
             }
         }

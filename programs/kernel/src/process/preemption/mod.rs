@@ -415,6 +415,12 @@ impl Kernel {
         threads.map(|thread| self.threads[thread].waits != Some((Reason::Preempted, None)))
     }
 
+    /// True if a thread has given way, and has not continued yet.
+    #[inline]
+    pub(crate) fn has_given_way(&self) -> bool {
+        self.preemptions.count > 0 && self.preempted().any(|is_held| !is_held)
+    }
+
     /// Lets the running thread wait. No other one runs until the simulation has
     /// [taken](Kernel::take_preempted) the report, so that it also has that of a step that never ends.
     #[doc(hidden)]

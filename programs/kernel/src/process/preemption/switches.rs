@@ -50,7 +50,7 @@ impl Kernel {
     /// the lock of the interpreter.
     pub(super) fn has_successor(&self, place: PreemptionPoint) -> bool {
         self.threads.next().is_some()
-            || self.preempted().any(|is_held| !is_held)
+            || self.has_given_way()
             || place.is_line() && self.threads.has_waiting()
     }
 
