@@ -42,6 +42,7 @@ mod survey;
 mod thread;
 mod thread_notes;
 mod trace;
+mod traps;
 
 pub use code::scan::{Scans, reuse_scans, scans};
 pub use end::{End, Error};

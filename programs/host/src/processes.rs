@@ -1,4 +1,4 @@
-//! Runs the threads of a node, and passes their traps to its kernel.
+//! Runs the threads of a node until each one traps or waits.
 
 use std::collections::BTreeMap;
 use std::mem::{swap, take};
@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::rc::Rc;
 use std::time::Duration;
 
-use libc::{SIGALRM, SIGILL, SIGSEGV, SIGSYS, SIGTRAP, SIGVTALRM};
-use stormglass_kernel::calls::{Outcome, Sysno};
+use libc::{SIGALRM, SIGSEGV, SIGSYS, SIGVTALRM};
+use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::internal::Reason;
 use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
 
@@ -18,12 +18,10 @@ use crate::forks::Forks;
 use crate::inspection::{Inquiry, Pause};
 use crate::interpreters::Interpreter;
 use crate::interpreters::tracer::Untraced;
-use crate::memory::{NodeMemory, Space, frees_memory};
+use crate::memory::{NodeMemory, Space};
 use crate::preemption::Stop;
-use crate::processor::code::SYSTEM_CALL;
-use crate::processor::instructions::{self, CLOCK_CALL};
-use crate::processor::{computer, frames, steps};
-use crate::protocol::{ARCHITECTURE, END_OF_TURN, NUMBER, PC, RESULT, Registers, SP, Trap};
+use crate::processor::{computer, frames};
+use crate::protocol::{END_OF_TURN, NUMBER, PC, Registers, Trap};
 use crate::real::{Channels, Pin};
 use crate::slices::END_OF_SLICE;
 use crate::spins::{self, Finding};
@@ -32,16 +30,11 @@ use crate::thread::Thread;
 use crate::trace::Trace;
 use crate::{End, Error};
 
-/// Every so many readings of the vDSO's clocks, one is a system call. So time passes for a thread that polls.
-const READINGS: u64 = 100;
 /// Virtual time for which a thread may wait in a loop without system calls.
 pub(crate) const LONGEST_SPIN: Duration = Duration::from_secs(60);
 
 /// Number of interruptions after which any loop counts as a wait for a thread that is preempted at an instruction.
 const LONGEST_LOOP: u64 = 64;
-
-/// A thread that does not stop has its memory checked after so many calls.
-const UNCHECKED_CALLS: u64 = 16;
 
 /// The processes of one node. Dropping it kills and reaps their real processes.
 ///
@@ -53,10 +46,10 @@ pub struct Processes {
     pub(crate) channels: Rc<Channels>,
     pub(crate) memory: Rc<NodeMemory>,
     /// Number of their system calls.
-    calls: u64,
+    pub(crate) calls: u64,
     /// In ascending order.
     loaded: Vec<PathBuf>,
-    counter: Counter,
+    pub(crate) counter: Counter,
     pub(crate) forks: Forks,
     /// The lines of Python code are places.
     pub(crate) traces_lines: bool,
@@ -384,7 +377,7 @@ impl Processes {
         End::Loops { executable: self.executable(), place }
     }
 
-    fn executable(&self) -> String {
+    pub(crate) fn executable(&self) -> String {
         text(&self.kernel.launch().executable)
     }
 
@@ -406,120 +399,5 @@ impl Processes {
         self.kernel.use_processor(thread.id, pause);
         self.kernel.wait_for(thread.id, Reason::Sleep, Some(until));
         Ok(())
-    }
-
-    fn begin_call(&mut self, thread: &mut Thread, trap: Trap) -> Result<(), End> {
-        if trap.architecture != ARCHITECTURE {
-            return Err(self.refusal("int 0x80".to_owned()));
-        }
-        thread.is_in_call = true;
-        let space = &mut *thread.space.borrow_mut();
-        self.calls += 1;
-        if self.calls.is_multiple_of(UNCHECKED_CALLS)
-            || frees_memory(thread.registers.general[NUMBER])
-        {
-            self.check_limits(space)?;
-        }
-        space.count_call(&thread.registers);
-        let clocks = &mut space.stub.message().clocks;
-        if clocks.readings == 0 {
-            clocks.readings = READINGS - 1;
-        }
-        if let Some(trace) = &mut self.trace {
-            trace.begin(thread.id, &thread.registers, space);
-        }
-        Ok(())
-    }
-
-    pub(crate) fn refusal(&self, call: String) -> End {
-        End::Refused { call, executable: self.executable() }
-    }
-
-    /// Makes one attempt of the system call of a thread.
-    fn call(&mut self, thread: &mut Thread) -> Result<Next, End> {
-        let (number, arguments) = (thread.registers.general[NUMBER], thread.registers.arguments());
-        let tid = self.kernel.tid(thread.id);
-        let earlier = self.kernel.pending_actions().len();
-        let outcome = {
-            let space = &mut *thread.space.borrow_mut();
-            space.stack_pointer = thread.registers.general[SP];
-            space.caller = thread.registers.general[PC];
-            self.kernel.call(thread.id, number, &arguments, space)
-        };
-        if let Some(process) = self.kernel.opened_maps() {
-            self.list_regions(thread, process);
-        }
-        if self.inquiry.is_some() {
-            self.note_callers(thread, earlier);
-        }
-        thread.is_in_call = outcome == Outcome::Waits;
-        let next = match &outcome {
-            Outcome::Returned(value) => {
-                thread.registers.general[RESULT] = *value as u64;
-                if number == Sysno::setrlimit as u64 || number == Sysno::prlimit64 as u64 {
-                    thread.space.borrow_mut().grow_stack(self.kernel.stack_limit());
-                }
-                Next::Runs
-            }
-            Outcome::Restarts => {
-                thread.registers.general[PC] -= size_of_val(&SYSTEM_CALL) as u64;
-                Next::Runs
-            }
-            Outcome::Waits => {
-                thread.readings = 0;
-                swap(&mut thread.space.borrow_mut().fetched, &mut thread.fetched);
-                // Another thread may change the word of a futex.
-                if number == Sysno::futex.id() as u64 {
-                    thread.fetched.forget(arguments[0]);
-                }
-                Next::Stops
-            }
-            Outcome::Native(name) => self.native(thread, *name, arguments)?,
-            _ => Next::Stops,
-        };
-        if let Some(trace) = &mut self.trace {
-            let result = thread.registers.general[RESULT] as i64;
-            trace.conclude((thread.id, tid), &outcome, result, &mut *thread.space.borrow_mut());
-        }
-        match outcome {
-            Outcome::Refused(call) => Err(self.refusal(call)),
-            _ => Ok(next),
-        }
-    }
-
-    /// Emulates the instruction that has trapped, or passes its signal to the program.
-    fn fault(&mut self, thread: &mut Thread, mut trap: Trap) -> Next {
-        let space = thread.space.clone();
-        let space = &mut *space.borrow_mut();
-        if trap.signal == SIGTRAP && space.undo_jump(&mut thread.registers) {
-            return Next::Runs;
-        }
-        if trap.signal == SIGILL || (trap.signal, trap.code) == (SIGSEGV, libc::SI_KERNEL) {
-            let instruction = instructions::decode(space, thread.registers.general[PC]);
-            // The kernel pauses a thread that polls a clock. The instruction then traps again.
-            if instructions::reads_clock(&instruction)
-                && (self.account_for_call(thread, Some(CLOCK_CALL)) == Next::Stops
-                    || self.kernel.call(thread.id, CLOCK_CALL.id() as u64, &[0; 6], space)
-                        == Outcome::Waits)
-            {
-                return Next::Stops;
-            }
-            if instructions::emulate(
-                &instruction,
-                &mut thread.registers,
-                &mut self.counter,
-                &mut self.kernel,
-            ) {
-                let Some(step) = steps::own_step(&thread.registers) else { return Next::Runs };
-                trap = step;
-            }
-        }
-        if let Some(trace) = &mut self.trace {
-            let place = space.describe(thread.registers.general[PC]);
-            trace.fault(self.kernel.tid(thread.id), &trap, &place);
-        }
-        thread.exception = frames::exception(&trap);
-        self.kernel.raise_fault(thread.id, trap.signal, trap.code, trap.address);
-        Next::Runs
     }
 }

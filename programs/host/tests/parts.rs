@@ -1,7 +1,5 @@
 //! Private parts of the library that stand alone. They are compiled again here, which is cheaper than all of it.
 
-#[path = "../src/code/distances.rs"]
-mod distances;
 #[allow(dead_code, reason = "the library uses the rest")]
 #[path = "../src/code/names.rs"]
 mod names;
@@ -72,17 +70,5 @@ fn regions_agree_with_a_list_of_pages() {
         }
         let seen = std::array::from_fn(|at| regions.at(at as u64).map(|at| at.protection));
         assert_eq!(pages, seen);
-    }
-}
-
-#[test]
-fn only_calls_jumps_and_loads_have_a_distance() {
-    // `call f`, `jne f`, `call *f(%rip)` and `lea f(%rip), %rdi`.
-    for bytes in [[0x90, 0xe8], [0x0f, 0x85], [0xff, 0x15], [0x8d, 0x3d]] {
-        assert!(distances::precedes_distance(bytes), "{bytes:x?}");
-    }
-    // `mov %rcx, 0x40(%rsp)`, `lea 0x100(%rsp), %rax` and `sub $0x100, %rsp`.
-    for bytes in [[0x4c, 0x24], [0x8d, 0x84], [0x81, 0xec]] {
-        assert!(!distances::precedes_distance(bytes), "{bytes:x?}");
     }
 }

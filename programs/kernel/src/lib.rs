@@ -45,7 +45,7 @@ pub use network::address::{address_of, ipv6_address_of, node_at, resolve};
 pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};
 pub use process::delivery::{AlternateStack, Delivery};
-pub use process::threads::{ThreadId, Woken};
+pub use process::thread::{ThreadId, Woken};
 pub use process::{Launch, ProcessId};
 pub use released::Wait;
 

@@ -2,12 +2,14 @@ mod crashes;
 pub(crate) mod exec;
 mod exits;
 pub(crate) mod jobs;
+mod launch;
 pub(crate) mod orders;
 pub(crate) mod replacement;
 mod restarts;
 mod sharing;
 mod starts;
 mod steps;
+mod threads;
 
 use std::any::Any;
 use std::cell::{Cell, OnceCell, RefCell};
@@ -16,13 +18,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_host::Processes;
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::{Files, Layout};
 use stormglass_kernel::internal::SharedVolumes;
-use stormglass_machine::{Env, Kind, Machine, NodeId, RequestId, Rng, Sites, Time};
+use stormglass_machine::{Kind, NodeId, RequestId, Time};
 use stormglass_simulator::{Counters, Violation};
-use stormglass_symbols::internal::{Polls, Tasks};
+use stormglass_symbols::internal::Polls;
 use stormglass_symbols::{Process, publish};
 
 use self::jobs::Jobs;
@@ -36,7 +37,6 @@ use crate::desk::Desk;
 use crate::driver::{Duty, OnDuty};
 use crate::ends::{Ends, Rules, Verdict};
 use crate::inspection::Inspection;
-use crate::must_end::MustEnd;
 use crate::node::Tunables;
 use crate::output::Output;
 use crate::places::Places;
@@ -45,10 +45,7 @@ use crate::running::{End, Running, file_name};
 use crate::stop::Stop;
 use crate::tasks::order::TaskOrder;
 use crate::testing::board::Board;
-use crate::{Executable, deadlock, executable};
-
-/// An executable starts after a random time up to this one, since some seed their random numbers from the clock.
-const LATEST_START: Duration = Duration::from_millis(10);
+use crate::{Executable, executable};
 
 /// The request of programs without clients. There is none.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Kind, Serialize, Deserialize)]
@@ -261,7 +258,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.running.as_ref().map(Running::copy_files)
     }
 
-    /// Its files after the changes that were [restored](Machine::restore).
+    /// Its files after the changes that were [restored](stormglass_machine::Machine::restore).
     pub(crate) fn take_files(&mut self) -> Files {
         self.files.take().unwrap_or_else(|| self.boot.layout.files())
     }
@@ -283,228 +280,6 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     /// True until its first process has ended for good.
     pub(crate) fn is_alive(&self) -> bool {
         self.end.is_none() && self.stop != Stop::Done && !self.ends.borrow().has_failed
-    }
-
-    #[cold]
-    #[inline(never)]
-    fn start(&mut self, now: Time, rng: &mut Rng) {
-        let files = self.take_files();
-        let kernel = self.boot.kernel(files, rng);
-        let delay = match self.code {
-            Code::File => Duration::from_nanos(rng.below(LATEST_START.as_nanos() as u64)),
-            _ => Duration::ZERO,
-        };
-        let delay = delay + self.operated.replacement.map_or(Duration::ZERO, |it| it.delay);
-        self.stop = Stop::None(now + delay);
-        self.spawn(kernel, now, delay);
-    }
-
-    /// Lets the first process begin after a delay.
-    #[cold]
-    #[inline(never)]
-    fn spawn(&mut self, mut kernel: Kernel, now: Time, delay: Duration) {
-        (self.is_inert, self.restarts.opened_port) = (false, None);
-        self.jobs.interrupt();
-        self.boot.startup.interrupt();
-        kernel.forbid_output(&self.boot.common.rules.forbidden_output);
-        (self.operated.command, self.operated.deadline) = (None, None);
-        kernel.allow_unsimulated_calls(self.boot.common.rules.allows_unsimulated_calls);
-        if self.boot.times_work {
-            kernel.time_work();
-        }
-        let main: Rc<dyn Fn()> = match &self.code {
-            Code::File => {
-                // Only its status judges a preparation: `configure` lets programs crash on purpose.
-                if !self.boot.is_command {
-                    kernel.collect_endings();
-                }
-                let kernel = kernel.with_low_descriptors();
-                let kernel = self.duty.iter().fold(kernel, |kernel, duty| duty.connect(kernel));
-                self.running = Some(Running::Waiting(kernel.into(), now + delay));
-                return;
-            }
-            Code::Server(main) => main.clone(),
-            Code::Client(main, _) => {
-                let (main, desk) = (main.clone(), self.desk.clone());
-                Rc::new(move || main(desk.clone()))
-            }
-        };
-        let workers = self.boot.common.workers.filter(|_| matches!(self.code, Code::Server(_)));
-        let must_end = self.rules().must_end.then_some(MustEnd);
-        let board = self.board.get().cloned();
-        let mut process = Process::new(kernel, move || {
-            board.into_iter().for_each(publish);
-            workers.into_iter().for_each(publish);
-            must_end.into_iter().for_each(publish);
-            #[expect(clippy::disallowed_methods, reason = "this thread has the virtual clock")]
-            std::thread::sleep(delay);
-            main();
-        });
-        let ends = self.ends.clone();
-        process
-            .tolerate_panics(move |panic, kernel| ends.borrow_mut().tolerate_panic(panic, kernel));
-        let order = |polls: &Polls| TaskOrder::new(self.boot.node, process.tasks(), polls.clone());
-        self.task_order = self.polls.get().map(order);
-        self.running = Some(Running::Function(process));
-    }
-
-    /// Loads the executable, if its time has come.
-    #[cold]
-    #[inline(never)]
-    fn load(&mut self, now: Time) -> Result<(), String> {
-        if self.is_idle() {
-            return Ok(());
-        }
-        let is_due =
-            |running: &mut Running| matches!(running, Running::Waiting(_, start) if *start <= now);
-        let Some(Running::Waiting(kernel, _)) = self.running.take_if(is_due) else { return Ok(()) };
-        let start =
-            if self.operated.serves { Processes::start } else { Processes::without_program };
-        let mut processes = start(*kernel).map_err(|error| error.to_string())?;
-        processes.find_loops_by(crate::timed_work::cached_loops);
-        if self.boot.preemption.is_some_and(|limits| limits.has_lines) {
-            processes.trace_lines();
-        }
-        if self.boot.common.shows_calls {
-            let calls = self.output.calls.clone();
-            processes.trace_calls(move |line| calls.borrow_mut().extend([line, "\n"]));
-        }
-        (self.running, self.loaded) = (Some(Running::Executable(processes.into())), 0);
-        Ok(())
-    }
-
-    /// Runs the threads, and decides their faults, until all wait.
-    #[inline(always)]
-    fn run_threads<M: Machine>(&mut self, env: &mut Env<'_, M>) -> Result<(), End> {
-        let running = self.running.as_mut().expect("it has been started");
-        let (now, mut preemptor) =
-            (env.now(), self.preemptor.as_mut().filter(|_| running.may_be_preempted()));
-        if let Some((preemptor, sites)) = preemptor.as_mut().zip(env.sites()) {
-            preemptor.begin(running.kernel(), sites, now, self.elapsed.get());
-            self.inspection.watch_threads(running.kernel(), self.boot.node, sites);
-        }
-        self.inspection.prepare(running);
-        let (mut result, mut may_interrupt) = (running.run(), true);
-        while result.is_ok() {
-            let reporter = preemptor.as_ref().zip(env.sites());
-            let is_preempted = reporter.is_some_and(|(it, sites)| {
-                it.report(running.kernel(), sites, &mut self.inspection.stops)
-            });
-            let continues = is_preempted
-                || running.decide_fault(|point| env.fires(point))
-                || self.places.decide_call(running.kernel(), env)
-                || running.kernel().deliver_rest()
-                || running.kernel().resume_preempted()
-                || std::mem::take(&mut may_interrupt)
-                    && running.kernel().decide_interruption(&mut |point| env.fires(point));
-            if !continues {
-                break;
-            }
-            result = running.run();
-        }
-        if let Some((preemptor, sites)) = preemptor.zip(env.sites()) {
-            preemptor.end(running.kernel(), sites);
-            self.places.list_code(running.kernel(), preemptor, sites);
-        }
-        result
-    }
-
-    /// Calls a method of its [`TaskOrder`], if it is a function with that fault.
-    #[inline(always)]
-    fn order_tasks<M: Machine>(
-        &mut self,
-        env: &mut Env<'_, M>,
-        method: fn(&mut TaskOrder, &mut Tasks, &mut Sites),
-    ) {
-        if let Some(order) = &mut self.task_order
-            && let (Some(Running::Function(process)), Some(sites)) =
-                (&mut self.running, env.sites())
-        {
-            method(order, process.tasks(), sites);
-        }
-    }
-
-    /// Runs the program until all its threads wait. False if the run fails.
-    fn run<M: Machine>(&mut self, env: &mut Env<'_, M>) -> bool {
-        let now = env.now();
-        if let (Some(duty), Some(running)) = (&mut self.duty, &mut self.running) {
-            duty.advance(running.kernel(), &mut self.desk.answers.borrow_mut());
-            duty.serve(running.kernel(), &mut |point| self.places.decide(point, None, env));
-            if duty.service().is_some_and(|it| !self.ends.borrow_mut().tolerate_refusals(it)) {
-                return false;
-            }
-        }
-        if matches!(self.running, Some(Running::Waiting(..)))
-            && let Err(message) = self.load(now)
-        {
-            self.ends.borrow_mut().fail("start".to_owned(), message);
-            return false;
-        }
-        self.order_tasks(env, TaskOrder::begin);
-        let result = self.run_threads(env);
-        self.order_tasks(env, TaskOrder::end);
-        let running = self.running.as_mut().expect("it has been started");
-        self.inspection.collect(running);
-        let loaded = running.loaded().count();
-        if std::mem::replace(&mut self.loaded, loaded) != loaded {
-            self.boot.common.loaded.add(running.loaded());
-        }
-        let mut printed = running.take_printed();
-        running.kernel().take_edges(&mut self.output.edges);
-        let reports = running.kernel().take_reports();
-        if !reports.is_empty() {
-            printed += self.output.add_reports(reports);
-        }
-        if !printed.is_empty() {
-            self.output.add(&printed);
-            self.inspection.add_printed(&printed);
-            self.places.prints(&printed, env.sites());
-        }
-        for feature in running.kernel().take_missing_features() {
-            self.ends.borrow_mut().count_missing(feature);
-        }
-        if let Some(excess) = running.kernel().excess() {
-            self.ends.borrow_mut().fail(excess.place(), excess.to_string());
-            return false;
-        }
-        if !printed.is_empty() && !self.ends.borrow_mut().tolerate_output(running.kernel()) {
-            return false;
-        }
-        while let Some(report) = running.kernel().take_sanitizer_report() {
-            if !self.ends.borrow_mut().tolerate_report(&report) {
-                return false;
-            }
-        }
-        while let Some(ending) = running.kernel().take_ending() {
-            if !self.ends.borrow_mut().tolerate_ending(ending, running.kernel()) {
-                return false;
-            }
-        }
-        if let Some(duty) = &mut self.duty {
-            duty.collect(running.kernel(), &mut self.desk.answers.borrow_mut());
-        }
-        match result {
-            Ok(()) => !self.operated.serves || self.is_free_of_deadlock(),
-            Err(end) => self.handle_end(end, &printed, now) && (!self.is_alive() || self.run(env)),
-        }
-    }
-
-    /// False if all threads of a server wait for each other, and that fails the run.
-    fn is_free_of_deadlock(&mut self) -> bool {
-        let running = self.running.as_mut().expect("it has been started");
-        let has_runtime = matches!(self.code, Code::File);
-        if !running.kernel().is_deadlocked(has_runtime)
-            || self.preemptor.is_none()
-            || self.ends.borrow().is_of_test
-            || self.is_inert
-        {
-            return true;
-        }
-        self.is_inert = true;
-        // A node that must end fails for its hang.
-        self.boot.common.rules.must_end
-            || deadlock::failure(running)
-                .is_none_or(|it| self.ends.borrow_mut().tolerate_deadlock(it))
     }
 
     /// Further lines of an error, with the paths of the computer that the node has missed.

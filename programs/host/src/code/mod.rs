@@ -1,6 +1,5 @@
 //! The machine code of programs: its files, and the instructions whose results depend on the host.
 
-mod distances;
 pub(crate) mod elf;
 mod functions;
 pub(crate) mod go;

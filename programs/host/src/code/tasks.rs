@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
 use stormglass_kernel::calls::Value as _;
 
-use super::distances::precedes_distance;
 use super::names::Origin;
 use super::source::{Frame, Source};
+use crate::processor::code::addresses_in;
 
 /// The beginnings of the names of the functions between a queue and a future.
 const BETWEEN: [&str; 9] = [
@@ -58,22 +58,18 @@ impl Source {
         entries.map(|[place, _, value]| (place, value)).collect()
     }
 
-    /// The places in a function whose four bytes are the distance to another function or to its pointer, each with that function.
+    /// The instructions of a function that refer to another function or to its pointer, each with that function.
     fn references(&self, function: u64, pointers: &BTreeMap<u64, u64>) -> Vec<(u64, u64)> {
         let length = self.length_of_function(function).zip(self.elf.offset_of(function));
         let code = length.and_then(|(length, offset)| self.elf.content.read(offset, length));
-        let target_of = |(bytes, place): (&[u8], u64)| {
-            let (before, distance) = bytes.split_at(2);
-            if !precedes_distance([before[0], before[1]]) {
-                return None;
-            }
-            let target = (place + 4).checked_add_signed(i32::decode(distance).into())?;
-            let target = pointers.get(&target).copied().unwrap_or(target);
+        let function_at = |(place, address): (u64, u64)| {
+            let target = pointers.get(&address).copied().unwrap_or(address);
             self.length_of_function(target).map(|_| (place, target))
         };
-        // A function may begin with an instruction that has only one byte before its distance.
-        let code = [&[0], &*code.unwrap_or_default()].concat();
-        code.windows(6).zip(function + 1..).filter_map(target_of).collect()
+        addresses_in(&code.unwrap_or_default(), function)
+            .into_iter()
+            .filter_map(function_at)
+            .collect()
     }
 }
 

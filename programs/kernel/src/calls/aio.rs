@@ -11,7 +11,7 @@ use super::maps;
 use super::{Call, Done, Stop, Sysno, Value, files, syncs};
 use crate::descriptors::Object;
 use crate::internal::Reason;
-use crate::process::threads::Progress;
+use crate::process::thread::Progress;
 use crate::{Errno, PAGE, Result};
 
 /// Most completed requests that wait in a context.

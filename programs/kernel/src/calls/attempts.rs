@@ -6,7 +6,7 @@ use crate::internal::Reason;
 use crate::limits::Resource;
 use crate::process::pace::{Activity, PAUSE, SHORTEST_WAIT};
 use crate::process::signals::FORCED;
-use crate::process::threads::Thread;
+use crate::process::thread::Thread;
 use crate::{Errno, Kernel, Result, ThreadId};
 
 impl Kernel {

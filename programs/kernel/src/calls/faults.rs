@@ -21,7 +21,7 @@ use crate::files::{FileId, Handle, S_IFREG};
 use crate::internal::{Family, Reason};
 use crate::network::kinds::names_of;
 use crate::network::loopback::LoopbackWrite;
-use crate::process::threads::{Answer, Thread};
+use crate::process::thread::{Answer, Thread};
 use crate::processor::EPOLL_WAIT;
 use crate::{DiskCall, Errno, Kernel, ThreadId};
 

@@ -12,7 +12,7 @@ use crate::files::watches::Inotify;
 use crate::files::{FileId, S_IFDIR, WRITE};
 use crate::internal::{Family, Reason};
 use crate::network::hosts::O_LOOKUP;
-use crate::process::threads::Answer;
+use crate::process::thread::Answer;
 use crate::{DiskCall, Errno, Result};
 
 impl Call<'_> {

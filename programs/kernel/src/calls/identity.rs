@@ -8,7 +8,7 @@ use super::signals::MOST_PENDING;
 use super::{Call, Done, sdk, users};
 use crate::descriptors::tables::MOST;
 use crate::process::signals::LAST_SIGNAL;
-use crate::process::threads::name_of;
+use crate::process::thread::name_of;
 use crate::processor::MACHINE;
 use crate::{Errno, Kernel, ProcessId, USED_MEMORY};
 

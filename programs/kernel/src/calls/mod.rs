@@ -51,7 +51,7 @@ pub use self::memory::{Map, Memory, Source, Value};
 use crate::descriptors::ObjectId;
 use crate::descriptors::tables::Entry;
 use crate::internal::Reason;
-use crate::process::threads::Progress;
+use crate::process::thread::Progress;
 use crate::processor::EPOLL_WAIT;
 use crate::{Errno, Kernel, ThreadId, Woken};
 

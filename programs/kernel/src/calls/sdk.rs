@@ -3,7 +3,7 @@
 use super::faults::About;
 use super::{Call, Done, refuse};
 use crate::internal::{Family, Module};
-use crate::process::threads::Answer;
+use crate::process::thread::Answer;
 
 pub(super) const REPORT: i32 = 0x5347_0001;
 pub(super) const CHOOSE: i32 = 0x5347_0002;

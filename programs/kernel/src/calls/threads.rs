@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::clocks::timespec;
 use super::{Call, Done, Value as _};
-use crate::process::threads::{PROCESSORS, Scheduling};
+use crate::process::thread::{PROCESSORS, Scheduling};
 use crate::{Errno, Result, ThreadId};
 
 /// Size of `robust_list_head`.

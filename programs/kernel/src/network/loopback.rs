@@ -13,7 +13,7 @@ use super::streams::{PART_INTERVAL, Phase};
 use crate::descriptors::{Object, ObjectId};
 use crate::disk::write_back::Fires;
 use crate::faults::loopback::{self, UNDIVIDED, UNDIVIDED_OF_UNIX, Variant};
-use crate::process::threads::Answer;
+use crate::process::thread::Answer;
 use crate::{Kernel, Segment};
 
 /// A write that may meet these faults.

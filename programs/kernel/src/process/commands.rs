@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use super::threads::Thread;
+use super::thread::Thread;
 use super::{FIRST_PID, Inherited, Launch, Process, ProcessId};
 use crate::{Kernel, ThreadId};
 

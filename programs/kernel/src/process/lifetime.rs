@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use super::deferred::Recipient;
 use super::signals::{Info, SA_NOCLDSTOP, SA_NOCLDWAIT, SIGCHLD};
-use super::threads::Thread;
+use super::thread::Thread;
 use super::timers::Owner;
 use super::{INIT, Launch, Process, ProcessId};
 use crate::internal::Reason;

@@ -12,6 +12,7 @@ pub mod preemption;
 pub(crate) mod reasons;
 mod reports;
 pub(crate) mod signals;
+pub(crate) mod thread;
 pub mod thread_notes;
 pub(crate) mod threads;
 pub(crate) mod timers;
@@ -68,7 +69,7 @@ pub struct Launch {
 impl Launch {
     /// The name of a thread that begins this program.
     fn thread_name(&self) -> [u8; 16] {
-        threads::name_of(self.executable.rsplit(|byte| *byte == b'/').next().unwrap_or_default())
+        thread::name_of(self.executable.rsplit(|byte| *byte == b'/').next().unwrap_or_default())
     }
 }
 

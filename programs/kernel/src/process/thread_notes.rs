@@ -11,7 +11,7 @@ use stormglass_decoders::stacks::Caller;
 
 use super::ProcessId;
 use super::preemption::PreemptionPoint;
-use super::threads::Woken;
+use super::thread::Woken;
 use crate::{Kernel, ThreadId};
 
 /// Most passes that are noted after one preemption.

@@ -53,3 +53,8 @@ pub(crate) fn replacement(original: impl FnOnce() -> Option<Unit>) -> Option<Uni
     };
     Some(new.to_le_bytes())
 }
+
+/// No addresses: only the tasks of Rust functions need them, and those do not run on this processor.
+pub(crate) fn addresses_in(_code: &[u8], _start: u64) -> Vec<(u64, u64)> {
+    Vec::new()
+}

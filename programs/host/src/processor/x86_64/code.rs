@@ -1,4 +1,4 @@
-//! Finds and replaces `CPUID`, `RDRAND`, `RDSEED` and `RDPID`. Most processors cannot trap them.
+//! Finds the addresses that a function uses. Finds and replaces `CPUID`, `RDRAND`, `RDSEED` and `RDPID`. Most processors cannot trap them.
 //!
 //! Their bytes also occur inside other instructions, and in tables. So each function that has these bytes is
 //! decoded from its start, which `.eh_frame` or Go's table of functions gives.
@@ -55,4 +55,14 @@ fn opcodes_in(elf: &Elf, function: Range<u64>) -> Option<Vec<u64>> {
 /// The unit that replaces the original one at such a position.
 pub(crate) fn replacement(_original: impl FnOnce() -> Option<Unit>) -> Option<Unit> {
     Some([HLT])
+}
+
+/// The instructions of a function that jump to a fixed address or use one, each with that address.
+pub(crate) fn addresses_in(code: &[u8], start: u64) -> Vec<(u64, u64)> {
+    let instructions = Decoder::with_ip(64, code, start, DecoderOptions::NONE).into_iter();
+    let with_address = instructions.map(|it| match it.is_ip_rel_memory_operand() {
+        true => (it.ip(), it.ip_rel_memory_address()),
+        false => (it.ip(), it.near_branch_target()),
+    });
+    with_address.filter(|(_, address)| *address != 0).collect()
 }

@@ -11,7 +11,7 @@ use crate::calls::io::{Buffers, CHUNK, read_into, write_from};
 use crate::calls::{Call, Done, Stop, Value, refuse};
 use crate::descriptors::Object;
 use crate::network::datagrams::Sending;
-use crate::process::threads::Answer;
+use crate::process::thread::Answer;
 use crate::{Errno, Kernel, Readiness, Result};
 
 /// `msghdr`: the address and its length, the list of buffers and its length, and the same of control messages.

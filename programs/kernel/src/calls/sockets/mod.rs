@@ -22,7 +22,7 @@ use crate::internal::Family;
 use crate::network::listeners::MOST_BACKLOG;
 use crate::network::local::{Local, LocalKind};
 use crate::network::options::FAMILY;
-use crate::process::threads::Answer;
+use crate::process::thread::Answer;
 use crate::{Errno, Result};
 
 /// The bits of the second argument of `socket` that are the type, and no flags.

@@ -13,7 +13,7 @@ use crate::network::options::{
     self, BUFFER, LINGER, Name, RECEIVE_BUFFER, RECEIVE_ERRORS, RECEIVE_ERRORS_V6, SEND_BUFFER,
     TCP_BUFFER,
 };
-use crate::process::threads::name_of;
+use crate::process::thread::name_of;
 use crate::{Errno, Result};
 
 pub(super) const SOL_UDP: i32 = libc::IPPROTO_UDP;

@@ -10,7 +10,7 @@ use crate::files::lower::{Body, split};
 use crate::files::{Handle, PathAt};
 use crate::process::INIT;
 use crate::process::credentials::Ids;
-use crate::process::threads::name_of;
+use crate::process::thread::name_of;
 use crate::{Errno, Kernel, PAGE, ProcessId, Result, ThreadId, USED_MEMORY};
 
 const NAMES: [&str; 22] = [

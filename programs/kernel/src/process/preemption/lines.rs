@@ -6,7 +6,8 @@
 use stormglass_machine::Time;
 use stormglass_machine::internal::mix;
 
-use super::{FIRST_INSTRUCTION, Preemption, PreemptionPoint};
+use super::places::FIRST_INSTRUCTION;
+use super::{Preemption, PreemptionPoint};
 use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 

@@ -7,24 +7,25 @@
 mod budget;
 mod draws;
 mod lines;
+mod places;
+mod plan;
 mod priorities;
 mod survey;
 mod switches;
 
 use std::collections::BTreeMap;
 use std::mem::{swap, take};
-use std::panic::RefUnwindSafe;
-use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_machine::Time;
-use stormglass_machine::internal::mix;
 
 use self::budget::Budgets;
 use self::draws::Pass;
 pub use self::draws::{Odds, Rule};
 pub use self::lines::WaitAtLine;
+pub use self::places::{Breakpoint, INVALID, PreemptionPoint};
+pub use self::plan::{Breakpoints, Plan};
 pub(crate) use self::priorities::Priority;
 pub use self::priorities::{HIGHEST_PRIORITY, Priorities, Prioritized};
 pub use self::survey::Access;
@@ -33,13 +34,6 @@ pub use self::switches::Switch;
 use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 
-/// The first byte of an instruction with a breakpoint: `PUSH ES`, which does not exist in 64-bit code.
-pub const INVALID: u8 = 0x06;
-
-/// The keys of places at calls are below this.
-const FIRST_INSTRUCTION: u64 = 1 << 16;
-/// This bit marks the calls of the only thread.
-const ALONE: u64 = FIRST_INSTRUCTION / 2;
 /// The count of an instruction whose breakpoint is gone, so that its passes are unknown.
 const RETIRED: u32 = u32::MAX;
 
@@ -49,131 +43,6 @@ const MOST: u32 = 64;
 const MOST_YIELDS: u32 = 200;
 /// Most passes of an instruction that a plan [notes](Plan::notes_callers). A hold at a later pass would cost too many traps.
 const MOST_NOTED: u32 = 10_000;
-
-/// A place at which a thread can be preempted.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct PreemptionPoint(u64);
-
-impl PreemptionPoint {
-    /// Any `PAUSE`. It has a breakpoint only after a preemption at an instruction, and its passes do not count.
-    pub const PAUSE: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION);
-
-    /// Any reading of a clock through the vDSO. Its passes also count in a node with one thread.
-    pub const CLOCK: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION + 1);
-
-    /// The creation of a thread. It only counts the threads that may get a priority.
-    const CREATION: PreemptionPoint = PreemptionPoint(FIRST_INSTRUCTION + 2);
-
-    /// The place with a [key](PreemptionPoint::key).
-    pub fn of_key(key: u64) -> PreemptionPoint {
-        PreemptionPoint(key)
-    }
-
-    /// The place before the system call with this number.
-    pub fn before(call: u64) -> PreemptionPoint {
-        PreemptionPoint(2 * call % ALONE)
-    }
-
-    /// The place after it.
-    pub fn after(call: u64) -> PreemptionPoint {
-        PreemptionPoint(PreemptionPoint::before(call).0 + 1)
-    }
-
-    /// The same place at a call, in a node that has had only one thread.
-    #[must_use]
-    pub fn alone(self) -> PreemptionPoint {
-        PreemptionPoint(self.0 | ALONE)
-    }
-
-    /// True for a place of the only thread.
-    pub fn is_alone(self) -> bool {
-        (ALONE..FIRST_INSTRUCTION).contains(&self.0)
-    }
-
-    /// The place of the instructions with this hash.
-    pub fn instruction(hash: u64) -> PreemptionPoint {
-        PreemptionPoint(hash | FIRST_INSTRUCTION)
-    }
-
-    /// The number of its call, and true if it lies after that. `None` for an instruction.
-    pub fn call(self) -> Option<(u64, bool)> {
-        (self.0 < FIRST_INSTRUCTION).then_some((self.0 % ALONE / 2, self.0 % 2 == 1))
-    }
-
-    /// A number that differs between its callers, and between places.
-    fn of_caller(self, caller: u64) -> u64 {
-        mix(mix(caller) ^ self.0)
-    }
-
-    /// A number that differs between places.
-    pub fn key(self) -> u64 {
-        self.0
-    }
-}
-
-/// An instruction at which a thread can be preempted. The next one in memory always follows it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Breakpoint {
-    /// Its address in its file, before relocation.
-    pub address: u64,
-    /// Number of its bytes.
-    pub length: u8,
-    /// Several instances of a function may have the same place.
-    pub place: PreemptionPoint,
-}
-
-/// Chooses the breakpoints of an executable file or a shared library.
-pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefUnwindSafe>;
-
-/// The preemptions of a node in a run.
-#[derive(Default)]
-pub struct Plan {
-    /// Those of a replay, by place and pass. A hold has its milliseconds.
-    pub listed: BTreeMap<(PreemptionPoint, u32), Option<u64>>,
-    /// Those of a search at calls.
-    pub at_calls: Option<Odds>,
-    /// Those of a search at instructions.
-    pub in_code: Option<Odds>,
-    /// Further holds of a search. The first rule that draws a hold applies.
-    pub rules: Vec<Rule>,
-    /// The longest hold that a search may draw, if the scenario has a bound. Successive holds of a thread share it.
-    pub longest_hold: Option<Duration>,
-    /// Number of threads that belong to the simulation, and not to the program.
-    pub helpers: usize,
-    /// `None` if no thread is preempted at an instruction.
-    pub breakpoints: Option<Breakpoints>,
-    /// The scenario or the list may hold a thread at an instruction, which needs no other one that can run.
-    pub holds_in_code: bool,
-    /// The [clocks](PreemptionPoint::CLOCK) have breakpoints.
-    pub traps_clocks: bool,
-    /// The kernel [notes](Kernel::take_callers) the callers that pass breakpoints.
-    pub notes_callers: bool,
-    /// Those of the sweep of schedules.
-    pub switches: BTreeMap<PreemptionPoint, Switch>,
-    /// The kernel [lists](Kernel::take_passed) the places that threads pass.
-    pub surveys: bool,
-    /// `None` if all threads have the same priority.
-    pub priorities: Option<Priorities>,
-}
-
-impl Plan {
-    /// True if it neither changes nor examines a run.
-    pub fn is_empty(&self) -> bool {
-        self.at_calls.or(self.in_code).is_none()
-            && self.priorities.is_none()
-            && !self.notes_callers
-            && !self.counts_calls()
-    }
-
-    /// True if calls are places, even in a node with one thread.
-    #[inline]
-    fn counts_calls(&self) -> bool {
-        !self.rules.is_empty()
-            || !self.listed.is_empty()
-            || !self.switches.is_empty()
-            || self.surveys
-    }
-}
 
 /// For each instruction and caller, the number of the instruction's passes before the first one from that caller.
 pub type Callers = BTreeMap<(PreemptionPoint, u64), u32>;
