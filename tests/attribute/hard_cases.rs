@@ -105,6 +105,23 @@ fn a_narrow_race_at_the_end_of_a_run_is_found_and_its_log_replays() {
     assert!(!has_passed && output.contains("the last message is lost"), "{output}");
 }
 
+#[stormglass::test(seeds = 0..10)]
+async fn a_name_is_looked_up() {
+    tokio::net::lookup_host("localhost:80").await.unwrap().next().unwrap();
+    if has_bug("thread") {
+        std::thread::spawn(|| ()).join().unwrap();
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn only_threads_of_the_program_bring_a_sweep() {
+    for (work, is_swept) in [("none", false), ("thread", true)] {
+        let (has_passed, output) = run("hard_cases::a_name_is_looked_up", &[("PLANTED_BUG", work)]);
+        assert!(has_passed && output.contains("sweep:") == is_swept, "{work}: {output}");
+    }
+}
+
 fn only_switches(programs: Programs) -> Programs {
     programs.switch(THREAD_ORDER.off()).switch(HOLD_AT_CALL.off())
 }

@@ -21,11 +21,6 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.ends.borrow().survived_panics()
     }
 
-    /// True if its function has had a second thread.
-    pub(crate) fn has_created_threads(&self) -> bool {
-        self.running.as_ref().is_some_and(|it| it.peek_kernel().created_threads() > 1)
-    }
-
     /// Lets it start without a process. A crash loses the state of a program, so its driver remembers the exit.
     #[doc(hidden)]
     pub fn stay_down(&self, status: i32) {

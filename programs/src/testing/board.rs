@@ -8,6 +8,7 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::internal::Act;
 use stormglass_simulator::{Cluster, Event};
+use stormglass_symbols::Process;
 use stormglass_symbols::internal::{last_published, uninterrupted};
 
 use super::outline::Outline;
@@ -61,8 +62,10 @@ pub(super) struct Notes {
     pub(super) fault_phase: Option<(Duration, Duration)>,
     /// The true time at which the fault phase of this run ends.
     pub(super) heals: Duration,
-    /// The nodes that have created a thread.
-    pub(super) threaded: BTreeSet<NodeId>,
+    pub(super) has_threads: bool,
+    /// The nodes with a further thread that has looked up no name. Tokio starts a thread for such a lookup, and a sweep of
+    /// its places would only test tokio.
+    pub(super) swept: BTreeSet<NodeId>,
     /// The time at which the body has ended.
     pub(super) end: Option<Duration>,
 }
@@ -132,8 +135,11 @@ impl Board {
                 if program.startup().progress() == Progress::Ready {
                     notes.ready.insert(node);
                 }
-                if program.has_created_threads() {
-                    notes.threaded.insert(node);
+                let threads = program.running.as_ref().map(|it| it.peek_kernel().created_threads());
+                let further = threads.unwrap_or(0).saturating_sub(1);
+                notes.has_threads |= further > 0;
+                if further > program.process().map_or(0, Process::resolving_threads) {
+                    notes.swept.insert(node);
                 }
                 if node.0 == 0 && program.end.is_some() && notes.end.is_none() {
                     notes.end = Some(now);

@@ -93,7 +93,7 @@ impl Test {
             Some(phase) => with_all_faults(programs, phase),
             None => with_mild_faults(programs, &outline),
         };
-        if outline.threaded.is_empty() {
+        if !outline.has_threads {
             // That saves the decoding of the whole test program.
             programs = programs.switch(GIVE_WAY_IN_CODE.off());
         }
@@ -178,7 +178,7 @@ fn with_mild_faults(mut programs: Programs, outline: &Outline) -> Programs {
     let storm = (LEAST_FAULT_PHASE + 2 * outline.duration).min(LONGEST_SPAN / 4);
     programs.servers.common.longest_delay = Some(LONGEST_DELAY);
     programs.servers.spares_places = true;
-    programs.servers.wishes.swept_jobs = outline.threaded.iter().copied().map(NodeId).collect();
+    programs.servers.wishes.swept_jobs = outline.swept.iter().copied().map(NodeId).collect();
     let settings = Settings { faults, storm, ..Settings::default() };
     programs.settings(settings).longest_stall(LONGEST_STALL).learned_plan(false)
 }

@@ -38,8 +38,9 @@ pub(super) struct Outline {
     /// The time of its last step. Zero if it hangs after many steps, which no seed should repeat.
     pub(super) duration: Duration,
     pub(super) events: u64,
-    /// The numbers of the nodes that create threads.
-    pub(super) threaded: Vec<u32>,
+    pub(super) has_threads: bool,
+    /// The numbers of the nodes that get a sweep of schedules.
+    pub(super) swept: Vec<u32>,
     /// The places of the panics that it survives. They belong to the test, which may expect a `JoinError`.
     pub(super) panics: BTreeSet<String>,
     /// The real time of its run.
@@ -108,7 +109,8 @@ impl Outline {
                     fault_phase: notes.fault_phase,
                     duration: if is_busy_hang(world) { Duration::ZERO } else { notes.now },
                     events: world.events(),
-                    threaded: notes.threaded.iter().map(|node| node.0).collect(),
+                    has_threads: notes.has_threads,
+                    swept: notes.swept.iter().map(|node| node.0).collect(),
                     panics: body.map(Program::tolerated_panics).unwrap_or_default(),
                     cost,
                     is_partial: notes.missing.is_some(),

@@ -6,9 +6,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::ptr::{null, null_mut};
 use std::sync::PoisonError;
 
-use stormglass_kernel::Kernel;
 use stormglass_kernel::files::Files;
 use stormglass_kernel::internal::Reason;
+use stormglass_kernel::{Kernel, ThreadId};
 use stormglass_machine::FaultFamily;
 use stormglass_machine::internal::Point;
 
@@ -131,6 +131,13 @@ impl Process {
     pub fn has_several_tasks(&self) -> bool {
         // SAFETY: no thread of the process runs while the simulation does.
         unsafe { (*self.0).tasks.are_several() }
+    }
+
+    /// Number of the threads after its first one that have looked up a name.
+    #[doc(hidden)]
+    pub fn resolving_threads(&self) -> usize {
+        // SAFETY: no thread of the process runs while the simulation does.
+        unsafe { (*self.0).resolvers.range(ThreadId(1)..).count() }
     }
 
     /// See [`Kernel::copy_files`].

@@ -87,6 +87,11 @@ impl Process {
     }
 
     #[doc(hidden)]
+    pub fn resolving_threads(&self) -> usize {
+        0
+    }
+
+    #[doc(hidden)]
     pub fn end_with_waiting_tasks(&self) -> Vec<WaitingTask> {
         Vec::new()
     }

@@ -7,9 +7,10 @@ use std::ptr::null;
 use libc::{addrinfo, c_char, c_int};
 use stormglass_kernel::internal::O_LOOKUP;
 
+use crate::fibers::fiber::Fiber;
 use crate::library::define::symbols;
 use crate::library::fast::call;
-use crate::node::access::ask;
+use crate::node::access::{ask, with};
 use crate::system::real::real;
 
 /// The addresses of a host that a program asks for by name, as texts.
@@ -48,6 +49,7 @@ symbols! {
         found: *mut *mut addrinfo,
     ) -> c_int {
         let convert = real!(getaddrinfo as fn(*const c_char, *const c_char, *const addrinfo, *mut *mut addrinfo) -> c_int);
+        with(|state| state.resolvers.insert(Fiber::thread_id()));
         // SAFETY: the caller's. Hints consist of numbers and pointers.
         unsafe {
             let mut hints = hints.as_ref().copied().unwrap_or_else(|| std::mem::zeroed());

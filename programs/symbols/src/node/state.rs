@@ -3,7 +3,7 @@
 use std::any::{Any, TypeId};
 use std::backtrace::Backtrace;
 use std::cell::Cell;
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ffi::c_void;
 use std::rc::Rc;
 
@@ -54,6 +54,8 @@ pub(crate) struct State {
     /// There is such a thread.
     pub(crate) answers_calls: bool,
     pub(crate) tasks: Tasks,
+    /// The threads that have looked up a name.
+    pub(crate) resolvers: BTreeSet<ThreadId>,
     pub(crate) statics: Statics,
     pub(crate) has_own_statics: bool,
     pub(crate) environment: Environment,
@@ -96,6 +98,7 @@ impl State {
             calls: VecDeque::new(),
             answers_calls: false,
             tasks: Tasks::default(),
+            resolvers: BTreeSet::new(),
             statics,
             has_own_statics,
             shared: Shared::default(),

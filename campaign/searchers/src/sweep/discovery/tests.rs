@@ -5,7 +5,7 @@ use stormglass_simulator::Outcome;
 
 use super::*;
 use crate::toy_system::{step, system};
-use crate::{Made, Results, Rules, Scheduler, Work};
+use crate::{Depth, Made, Results, Rules, Scheduler, Work};
 
 /// The seed from which on the store also compacts its files.
 const COMPACTING: u64 = FIRST_SEED + 5;

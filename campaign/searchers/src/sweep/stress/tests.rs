@@ -10,7 +10,7 @@ use stormglass_simulator::{Faults, Outcome};
 use super::*;
 use crate::sweep::{discovery, holds};
 use crate::toy_system::{DB, WEB, step, system};
-use crate::{Made, NewSearcher, Results, Rules, Scheduler, Work};
+use crate::{Depth, Made, NewSearcher, Results, Rules, Scheduler, Work};
 
 const CLIENT: NodeId = NodeId(2);
 const TESTS: u64 = 200;
