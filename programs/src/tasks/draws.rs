@@ -33,13 +33,16 @@ impl Draws {
             2 => (false, true),
             _ => (true, true),
         };
+        let shares = *rng.pick(&[[0, 0], [0, 0], [4, 0], [4, 0], [0, 4], [2, 2]]);
+        // Delays are as frequent in a seed that also has the other faults.
+        let densest: u32 = if shares == [0, 0] { 2 } else { 1 };
         let mut rarity = |most| rng.below(most).min(rng.below(most));
-        let (scattered, runs) = (2 << rarity(12), 2 << rarity(5));
+        let (scattered, runs) = (densest << rarity(12), u64::from(densest) << rarity(5));
         Some(Draws {
             seed: mix(rng.next_u64() ^ u64::from(node.0)),
             scattered: has_scattered.then_some(scattered),
             runs: has_runs.then_some(runs),
-            shares: *rng.pick(&[[0, 0], [0, 0], [8, 0], [4, 0], [0, 4], [3, 2]]),
+            shares,
             left: MOST_FAULTS,
         })
     }
