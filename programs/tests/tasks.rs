@@ -3,8 +3,8 @@
 #[path = "../src/tasks/idle.rs"]
 mod idle;
 
-use std::sync::atomic::AtomicBool;
 use std::sync::atomic::Ordering::Relaxed;
+use std::sync::atomic::{AtomicBool, AtomicU32};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -97,17 +97,19 @@ fn local_tasks_the_main_task_and_other_runtimes_have_other_orders() {
     }
 }
 
-/// Two tasks add to a number under two locks. Neither ever waits, so no order of tasks loses an update.
+/// Two tasks use a channel between their read and their write. It has room, so no order of tasks loses an update.
 async fn split_update(_: Node) {
-    let number = Arc::new(tokio::sync::Mutex::new(0));
-    let add = async |number: Arc<tokio::sync::Mutex<u32>>| {
-        let read = *number.lock().await;
-        *number.lock().await = read + 1;
+    let (number, (events, _receiver)) = (Arc::new(AtomicU32::new(0)), mpsc::channel(4));
+    let add = async |number: Arc<AtomicU32>, events: mpsc::Sender<&str>| {
+        events.send("begins").await.unwrap();
+        let read = number.load(Relaxed);
+        events.send("has read").await.unwrap();
+        number.store(read + 1, Relaxed);
     };
-    for task in [spawn(add(number.clone())), spawn(add(number.clone()))] {
+    for task in [(); 2].map(|()| spawn(add(number.clone(), events.clone()))) {
         task.await.unwrap();
     }
-    assert_eq!(*number.lock().await, 2, "an update is lost");
+    assert_eq!(number.load(Relaxed), 2, "an update is lost");
 }
 
 /// A future takes any second poll as the sign that its flag is set.
@@ -135,9 +137,9 @@ fn assert_found_and_told(programs: impl Fn() -> Programs, site: &str, parts: [&s
 }
 
 #[test]
-fn a_low_budget_switches_tasks_at_a_lock_that_is_free() {
+fn a_low_budget_switches_tasks_at_a_channel_that_has_room() {
     let site = "task 1: a poll has a budget of only {1} operations";
-    let parts = ["an update is lost", "its 2nd operation returns Pending"];
+    let parts = ["an update is lost", "its 2nd operation or an earlier one returns Pending"];
     assert_found_and_told(|| ordered(split_update), site, parts);
 }
 

@@ -130,7 +130,7 @@ fn a_handled_panic_hides_no_later_failure() {
     assert_finds(test, "later failure", &["]: the real failure"]);
 }
 
-#[stormglass::test]
+#[stormglass::test(seeds = 0..256)]
 #[ignore = "slow"]
 fn threads_add_up() {
     let sum = Mutex::new(0);

@@ -29,6 +29,9 @@ fn digest(spec: &RunSpec) -> String {
     format!("{:016x}", stormglass_machine::internal::hash_of(spec))
 }
 
+/// No type of requests has more kinds.
+const MOST_KINDS: u32 = 10_000;
+
 impl Made {
     /// True if its failure is in the baseline of the test.
     pub(crate) fn is_accepted(&self) -> bool {
@@ -39,14 +42,15 @@ impl Made {
         )
     }
 
-    /// False if no run has such times, which only a damaged file does. Searchers compute with them.
+    /// False if no run has such times or counts, which only a damaged file does. Searchers compute with them.
     pub fn is_plausible(&self) -> bool {
-        let Observed { steps, requests, .. } = &self.observed;
+        let Observed { steps, requests, kinds_of_calls, .. } = &self.observed;
         let holds = steps.iter().flat_map(|it| &it.ways);
         let holds =
             holds.filter_map(|it| if let Way::Hold(lasts) = it { Some(*lasts) } else { None });
         steps.iter().map(|it| it.at).chain(holds).all(|it| it <= LONGEST_SPAN)
             && requests.iter().all(|it| it.start <= it.end.min(LONGEST_SPAN))
+            && *kinds_of_calls <= MOST_KINDS
     }
 }
 

@@ -57,7 +57,7 @@ pub mod internal {
     pub use crate::code::{
         library::Library,
         own::{is_installed, own_frame},
-        sites::{SiteFacts, SiteName, Sites},
+        sites::{SiteClass, SiteName, Sites},
         source::{Frame, Source},
     };
     pub use crate::interpreters::has_interpreter;

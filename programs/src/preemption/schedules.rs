@@ -82,16 +82,16 @@ impl Preemptor {
     /// Adds what the file of an instruction says about it.
     fn with_class(&self, passed: Passed) -> Passed {
         let place = PreemptionPoint::of_key(passed.place);
-        let facts =
-            self.tables.with(place).and_then(|(path, it)| Some((path, it.facts_of(place)?)));
-        let Some((path, facts)) = facts else { return passed };
+        let class =
+            self.tables.with(place).and_then(|(path, it)| Some((path, it.class_of(place)?)));
+        let Some((path, class)) = class else { return passed };
         // The survey of a function has only places that synchronize, and all its libraries lie in one file.
         let (touch, part) = if path.as_os_str() == OWN_EXECUTABLE {
-            (Touch::Shared, facts.module.into())
+            (Touch::Shared, class.module.into())
         } else {
-            let touch = if facts.is_atomic { Touch::Atomic } else { passed.touch };
+            let touch = if class.is_atomic { Touch::Atomic } else { passed.touch };
             (touch.min(passed.touch), hash_of(path.file_name()) as u32 >> 1)
         };
-        Passed { touch, part: part | u32::from(facts.is_in_runtime) << 31, ..passed }
+        Passed { touch, part: part | u32::from(class.is_in_runtime) << 31, ..passed }
     }
 }

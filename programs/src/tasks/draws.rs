@@ -10,14 +10,18 @@ use stormglass_symbols::internal::{Disturbance, Fault, MAIN_TASK};
 const MOST_FAULTS: u32 = 500;
 /// The longest delay that a log can have.
 const MOST_TURNS: u32 = 100;
+/// Number of the tasks, and of the polls of each, that count as early.
+const EARLY: u32 = 16;
 
-/// The faults of a seed. Those of a task do not depend on other tasks, until there have been too many.
+/// The faults of a seed. The faults of one task do not depend on other tasks, until there have been too many.
 pub(super) struct Draws {
     seed: u64,
     /// Each task has a fault in so many polls.
     scattered: Option<u32>,
     /// One in so many tasks has a fault in each of some polls in a row.
     runs: Option<u64>,
+    /// The first polls of the first tasks have further faults, since a small test has no other polls.
+    favours_early: bool,
     /// Of eight faults of a spawned task, so many are low budgets, and so many are spurious polls. The others are delays.
     shares: [u64; 2],
     left: u32,
@@ -42,6 +46,7 @@ impl Draws {
             seed: mix(rng.next_u64() ^ u64::from(node.0)),
             scattered: has_scattered.then_some(scattered),
             runs: has_runs.then_some(runs),
+            favours_early: rng.below(3) > 0,
             shares,
             left: MOST_FAULTS,
         })
@@ -54,13 +59,14 @@ impl Draws {
         let own = coming.checked_sub(first)?;
         let in_run = self.runs.and_then(|one_in| poll_in_run(random, one_in, own));
         let scattered = self.scattered.and_then(|one_in| scattered_poll(random, one_in, own));
-        let poll = in_run.into_iter().chain(scattered).min()?;
+        let early = if self.favours_early && task < EARLY { early_poll(random, own) } else { None };
+        let poll = [in_run, scattered, early].into_iter().flatten().min()?;
         self.left = self.left.checked_sub((poll == own).into())?;
         let [kind, size, ..] = mix(mix(random) ^ !u64::from(poll)).to_le_bytes().map(|it| it % 8);
         let [budgets, polls] = if task == MAIN_TASK { [0, 0] } else { self.shares };
         let disturbance = match u64::from(kind) {
             kind if kind < budgets => {
-                Disturbance::LowBudget([0, 1, 1, 1, 2, 2, 3, 5][size as usize])
+                Disturbance::LowBudget([1, 1, 1, 1, 2, 2, 3, 5][size as usize])
             }
             kind if kind < budgets + polls => Disturbance::SpuriousPoll,
             _ if in_run == Some(poll) => Disturbance::Delay(MOST_TURNS),
@@ -88,4 +94,10 @@ fn scattered_poll(random: u64, one_in: u32, polls: u32) -> Option<u32> {
         Some(block.checked_mul(one_in)? + drawn as u32 % one_in)
     };
     of_block(polls / one_in).filter(|poll| *poll >= polls).or_else(|| of_block(polls / one_in + 1))
+}
+
+/// The next early poll with a fault. The nth poll has one in one of 2n cases.
+fn early_poll(random: u64, polls: u32) -> Option<u32> {
+    let has_fault = |poll: u64| mix(mix(!random) ^ poll).is_multiple_of(2 * (poll + 1));
+    (polls..EARLY).find(|poll| has_fault((*poll).into()))
 }

@@ -22,7 +22,7 @@ const SEPARATOR: &str = ": ";
 
 /// The further faults of the family [`TASK_ORDER`].
 const LOW_BUDGET: FaultFamily<1> =
-    FaultFamily::new("a poll has a budget of only {} operations", [0..=127]);
+    FaultFamily::new("a poll has a budget of only {} operations", [1..=127]);
 const SPURIOUS_POLL: FaultFamily = FaultFamily::new("a poll is repeated without a wake-up", []);
 
 /// The point that describes a disturbance, and its parameter.
@@ -167,7 +167,7 @@ impl fmt::Display for Account {
             }
             Disturbance::LowBudget(operations) => write!(
                 out,
-                " {when} with little of tokio's cooperative budget: its {} operation returns Pending, even if it is ready",
+                " {when} with little of tokio's cooperative budget: its {} operation or an earlier one returns Pending, even if it is ready",
                 ordinal(operations)
             ),
             Disturbance::SpuriousPoll => {

@@ -17,8 +17,9 @@ const SWEPT_RUNS: u64 = 8;
 struct Cancellations {
     /// The schedule of a run without faults.
     plain: Schedule,
-    /// Number of the proposed waves. The first one counts the kinds of requests, and the second one has all other runs.
-    waves: u32,
+    /// Number of the kinds whose runs are proposed. `None` before the first run, which counts the kinds.
+    proposed: Option<u32>,
+    /// Most kinds of requests in one run so far.
     kinds: u32,
     /// Number of the runs that have a result.
     made: u64,
@@ -27,7 +28,7 @@ struct Cancellations {
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
     system.workload.cancels_calls.then_some(())?;
     let plain = Trial::of_all_types(system).schedule(system);
-    Some(Box::new(Cancellations { plain, waves: 0, kinds: 0, made: 0 }))
+    Some(Box::new(Cancellations { plain, proposed: None, kinds: 0, made: 0 }))
 }
 
 impl Cancellations {
@@ -40,23 +41,21 @@ impl Cancellations {
 impl Searcher for Cancellations {
     fn propose(&mut self) -> Vec<Proposal> {
         let sample = |spec, target| Proposal { is_sample: true, ..Proposal::new(spec, target) };
-        self.waves += 1;
-        match self.waves {
-            1 => vec![sample(self.spec(0, 0), None)],
-            2 => {
-                let target = Targets::default().add("clients give up on one kind of request");
-                let all = (0..ROUNDS).flat_map(|round| (0..self.kinds).map(move |it| (round, it)));
-                let run = |(round, kind)| sample(self.spec(round, kind), target.clone());
-                all.skip(1).map(run).collect()
-            }
-            _ => Vec::new(),
-        }
+        let Some(first) = self.proposed.replace(self.kinds) else {
+            return vec![sample(self.spec(0, 0), None)];
+        };
+        let target = Targets::default().add("clients give up on one kind of request");
+        let new = (0..ROUNDS).flat_map(|round| (first..self.kinds).map(move |kind| (round, kind)));
+        // Only a run with a target has shown a kind that the first run lacks.
+        let run = |(round, kind)| Proposal {
+            is_sequel: first > 0,
+            ..sample(self.spec(round, kind), target.clone())
+        };
+        new.filter(|it| *it != (0, 0)).map(run).collect()
     }
 
     fn observe(&mut self, _position: usize, observed: &mut Observed, _has_failed: bool) {
-        if self.waves == 1 {
-            self.kinds = observed.kinds_of_calls;
-        }
+        self.kinds = self.kinds.max(observed.kinds_of_calls);
         self.made += u64::from(self.kinds > 0);
     }
 
@@ -77,15 +76,17 @@ mod tests {
     use crate::toy_system::{execute, system};
 
     #[test]
-    fn each_kind_of_the_first_run_gets_each_round() {
+    fn each_kind_of_any_run_gets_each_round() {
         let mut system = system();
         assert!(searcher(&system).is_none());
         system.workload.cancels_calls = true;
         let mut searcher = searcher(&system).unwrap();
         let first = searcher.propose();
-        let mut observed = Observed { kinds_of_calls: 3, ..execute(&first[0].spec).observed };
+        let mut observed = Observed { kinds_of_calls: 2, ..execute(&first[0].spec).observed };
         searcher.observe(0, &mut observed, false);
-        let all = [first, searcher.propose()].concat();
+        let second = searcher.propose();
+        searcher.observe(0, &mut Observed { kinds_of_calls: 3, ..observed }, false);
+        let all = [first, second, searcher.propose()].concat();
         let key = |it: &Proposal| (it.spec.seed, it.spec.schedule().unwrap().cancelled_kind);
         let expected = (0..ROUNDS).flat_map(|round| (0..3).map(move |kind| (round, Some(kind))));
         assert_eq!(BTreeSet::from_iter(all.iter().map(key)), expected.collect());

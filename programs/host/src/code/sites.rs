@@ -21,7 +21,7 @@ use crate::processor::sites::sites_in;
 /// thousands, often without optimisation, so it decodes only the words that it needs.
 type Site = [[u8; 8]; 4];
 
-/// The position of a site, the number of sites in its function, its length, its class, and the facts of its function.
+/// The position of a site, the number of sites in its function, its length, its class, and the origin and module of its function.
 #[derive(Clone, Copy)]
 struct Numbers {
     position: u16,
@@ -53,7 +53,7 @@ const PAUSE: u8 = 3;
 /// This class repeats the sites at which the program calls a lock, a channel or an atomic operation. Unoptimised Rust
 /// makes many such calls through slots, and replay logs name those sites as plain ones. Only a shared file has this class.
 const SYNCHRONIZING: u8 = 4;
-/// The same in a runtime, such as the steps within a channel of tokio.
+/// The synchronizing sites in a runtime, such as the steps within a channel of tokio.
 const SYNCHRONIZING_IN_RUNTIME: u8 = 5;
 
 /// A sample has at least so many sites of a class, or half of them.
@@ -148,11 +148,11 @@ impl Sites {
         (PROGRAM..=ATOMIC).flat_map(|class| self.range(class, 0..u64::MAX)).map(breakpoint)
     }
 
-    /// The facts of a place. `None` if the file lacks it.
-    pub fn facts_of(&self, place: PreemptionPoint) -> Option<SiteFacts> {
+    /// The class of a place. `None` if the file lacks it.
+    pub fn class_of(&self, place: PreemptionPoint) -> Option<SiteClass> {
         let Numbers { class, is_in_runtime, module, .. } =
             Numbers::of(self.of_place(place).next()?);
-        Some(SiteFacts { is_atomic: class == ATOMIC, is_in_runtime, module })
+        Some(SiteClass { is_atomic: class == ATOMIC, is_in_runtime, module })
     }
 
     /// The breakpoints at the locks and the atomic operations of the program, without those of its runtime.
@@ -182,9 +182,9 @@ impl Sites {
     }
 }
 
-/// The facts by which a search ranks a site.
+/// The properties by which a search ranks a site.
 #[derive(Clone, Copy)]
-pub struct SiteFacts {
+pub struct SiteClass {
     /// It is a lock or an atomic operation.
     pub is_atomic: bool,
     /// It lies in a runtime.

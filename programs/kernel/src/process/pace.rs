@@ -27,7 +27,7 @@ pub(crate) enum Activity {
     Work,
     /// A reading of a clock.
     Reading,
-    /// The same while another thread gives way. A busy loop then probably waits for that thread.
+    /// A reading of a clock while another thread gives way. A busy loop then probably waits for that thread.
     ReadingAhead,
     /// A call that has found nothing to do.
     Poll,

@@ -2,7 +2,6 @@
 #![cfg_attr(not(target_arch = "x86_64"), expect(dead_code, reason = "no function runs there"))]
 
 use std::cell::{Cell, RefCell};
-use std::collections::BTreeSet;
 use std::mem::ManuallyDrop;
 use std::ops::RangeInclusive;
 use std::rc::Rc;
@@ -38,7 +37,7 @@ pub struct Fault {
 /// Gets the number of a task, and the [numbers](Polls) from its first poll to its coming one. Returns its next fault.
 pub type Plan = Box<dyn FnMut(u32, RangeInclusive<u32>) -> Option<Fault>>;
 
-/// The order of the main task and the tasks that a fault holds back.
+/// The order of the main task and the tasks that a fault has left behind.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum MainOrder {
     /// The main task may overtake them.
@@ -109,8 +108,8 @@ pub(super) struct Common {
     pub(super) has_node_ended: Cell<bool>,
     /// A spawned task is in its poll.
     pub(super) is_polling: Cell<bool>,
-    /// The numbers of the ready tasks that a fault has held back, since the main task has last let them run.
-    pub(super) held_back: RefCell<BTreeSet<u32>>,
+    /// A fault has disturbed a spawned task, since the main task has last [let the others run](MainOrder::Last).
+    pub(super) has_disturbed: Cell<bool>,
     /// The run is over, and each task is polled only for its stacks.
     pub(super) is_inspected: Cell<bool>,
 }
@@ -149,8 +148,6 @@ pub(super) struct Task {
     /// The next poll before which the plan is asked.
     pub(super) due: Cell<u32>,
     pub(super) waiting: Cell<Option<Waiting>>,
-    /// It may be among those that are [held back](Common::held_back).
-    pub(super) is_held_back: Cell<bool>,
     pub(super) inspected: RefCell<Option<Inspected>>,
 }
 
@@ -241,7 +238,6 @@ impl Tasks {
             polls: Cell::new(first_poll),
             due: Cell::new(if self.plan.is_some() { 0 } else { u32::MAX }),
             waiting: Cell::new(None),
-            is_held_back: Cell::new(false),
             // A task that begins after the end of the run is not polled.
             inspected: RefCell::new(self.common.is_inspected.get().then(Inspected::default)),
         });

@@ -116,7 +116,7 @@ impl Main {
         false
     }
 
-    /// True if the task must yield to those that a fault holds back. A task that stays behind is noted again at its next turn.
+    /// True if the task must yield, since a fault may have left other tasks behind. It yields until a whole round has no fault.
     #[inline]
     fn lets_others_run(&self) -> bool {
         let Relay { task, is_woken_by_task, .. } = &*self.relay;
@@ -124,11 +124,7 @@ impl Main {
             || self.order == MainOrder::Any
             || task.waiting.get().is_some()
             || task.common.is_inspected.get();
-        if may_overtake || task.common.held_back.borrow().is_empty() {
-            return false;
-        }
-        with(|_| task.common.held_back.borrow_mut().clear());
-        true
+        !may_overtake && task.common.has_disturbed.take()
     }
 }
 

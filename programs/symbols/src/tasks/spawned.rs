@@ -12,7 +12,7 @@ use std::task::{Wake, Waker};
 
 use super::layout::{self, Function, Header, Layout, Table};
 use super::list::Task;
-use super::turns::{Turn, lower_budget, use_budget, wake_after_others};
+use super::turns::{Turn, lower_budget, wake_after_others};
 use crate::node::access::with;
 
 /// Set before statics are copied, so all nodes have the same value.
@@ -120,12 +120,8 @@ unsafe fn poll(header: *mut Header) {
         match task.offer_turn() {
             Turn::Take => take_turn(header),
             Turn::TakeWithBudget(operations) => {
-                let task = task.clone();
                 lower_budget(operations);
                 take_turn(header);
-                if !use_budget() {
-                    task.hold_back();
-                }
             }
             Turn::TakeAndWake => {
                 let waker = task.waker.borrow().as_deref().cloned();
@@ -152,10 +148,10 @@ unsafe fn poll(header: *mut Header) {
 /// The task is alive and [`Adopted`], and the caller hands on the reference of its queue.
 #[inline(always)]
 unsafe fn take_turn(header: *mut Header) {
-    // SAFETY: the caller's. The node's list of tasks keeps their common data alive while the node runs.
+    // SAFETY: the caller's.
     unsafe {
         let Adopted { original, task, .. } = adopted(header);
-        let common = &*Rc::as_ptr(&task.common);
+        let common = task.common.clone();
         common.is_polling.set(true);
         (original.poll)(header);
         common.is_polling.set(false);

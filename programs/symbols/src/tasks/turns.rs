@@ -4,7 +4,9 @@ use std::backtrace::Backtrace;
 use std::pin::pin;
 use std::task::{Context, Waker};
 
-use super::list::{Disturbance, FOREIGN_WAKE, Inspected, Task, Waiting};
+use tokio::sync::Semaphore;
+
+use super::list::{Disturbance, FOREIGN_WAKE, Inspected, MAIN_TASK, Task, Waiting};
 use crate::ends::Ended;
 use crate::node::access::{stop, with};
 use crate::node::state::OWNER;
@@ -48,11 +50,8 @@ impl Task {
         if let Some(waiting) = self.waiting.take()
             && let Some(turn) = self.continue_delay(waiting)
         {
-            self.hold_back();
+            self.note_disturbance();
             return turn;
-        }
-        if self.is_held_back.take() {
-            with(|_| common.held_back.borrow_mut().remove(&self.number));
         }
         self.polls.set(polls.wrapping_add(1));
         common.turns.set(common.turns.get() + 1);
@@ -62,7 +61,11 @@ impl Task {
     /// Begins the fault of the coming poll, if it has one. Returns the way in which the task takes its turn.
     #[cold]
     fn begin_fault(&self) -> Turn {
-        match with(|state| state.tasks.follow_plan(self)).flatten() {
+        let disturbance = with(|state| state.tasks.follow_plan(self)).flatten();
+        if disturbance.is_some() {
+            self.note_disturbance();
+        }
+        match disturbance {
             Some(Disturbance::Delay(turns)) => {
                 let until = self.common.turns.get() + u64::from(turns);
                 self.waiting.set(Some(Waiting { until, seen: None, idle: 0 }));
@@ -74,11 +77,10 @@ impl Task {
         }
     }
 
-    /// Notes that the task is ready, and would have run without its fault.
-    #[cold]
-    pub(super) fn hold_back(&self) {
-        self.is_held_back.set(true);
-        with(|_| self.common.held_back.borrow_mut().insert(self.number));
+    fn note_disturbance(&self) {
+        if self.number != MAIN_TASK {
+            self.common.has_disturbed.set(true);
+        }
     }
 
     /// `None` if the delay is over. It also ends if no other task is ready, so it takes no time, even on a paused clock.
@@ -161,12 +163,12 @@ pub(super) fn wake_after_others(waker: &Waker) {
     let _ = pin!(tokio::task::yield_now()).poll(&mut Context::from_waker(waker));
 }
 
-/// Uses up the budget of the current poll, apart from so many operations.
+/// Uses up the budget of the current poll, apart from at most so many operations. Older versions of tokio lack `consume_budget`.
 pub(super) fn lower_budget(left: u32) {
-    _ = (left..BUDGET).all(|_| use_budget());
-}
-
-/// Uses one operation of the current poll's budget. Returns false if it has none.
-pub(super) fn use_budget() -> bool {
-    pin!(tokio::task::consume_budget()).poll(&mut Context::from_waker(Waker::noop())).is_ready()
+    let (semaphore, context) = (Semaphore::new(1), &mut Context::from_waker(Waker::noop()));
+    for _ in left..BUDGET {
+        if pin!(semaphore.acquire()).poll(context).is_pending() {
+            break;
+        }
+    }
 }
