@@ -140,7 +140,7 @@ pub use {stormglass_cli as cli, stormglass_incident as incident};
 ///
 /// | argument | meaning |
 /// |---|---|
-/// | `seeds = 0..1000` | The seeds. The default is 256, or down to 16 if a run is slow. |
+/// | `seeds = 0..1000` | The seeds. The default is 256, or down to 8 if a run is slow. |
 /// | `with = \|it\| it.allow_panic("closed")` | A function that changes the test's `Programs`. |
 /// | `flavor`, `worker_threads`, `start_paused` | As for `#[tokio::test]`. |
 ///

@@ -26,7 +26,8 @@ const SPARES_PER_HOST: u32 = 8;
 
 /// The seeds of a test that names none cost about so much, if each costs as much as the run without faults.
 const TIME_OF_SEEDS: Duration = Duration::from_secs(5);
-const FEWEST_SEEDS: u64 = 16;
+/// So few seeds get no sweep, which such an expensive test could not afford either.
+const FEWEST_SEEDS: u64 = 8;
 
 /// The behaviour of a test without faults.
 #[derive(Default, Serialize, Deserialize)]

@@ -31,11 +31,11 @@ pub struct Plan {
     pub holds_in_code: bool,
     /// The [clocks](PreemptionPoint::CLOCK) have breakpoints.
     pub traps_clocks: bool,
-    /// The kernel [notes](Kernel::take_callers) the callers that pass breakpoints.
+    /// The kernel [notes](crate::Kernel::take_callers) the callers that pass breakpoints.
     pub notes_callers: bool,
     /// Those of the sweep of schedules.
     pub switches: BTreeMap<PreemptionPoint, Switch>,
-    /// The kernel [lists](Kernel::take_passed) the places that threads pass.
+    /// The kernel [lists](crate::Kernel::take_passed) the places that threads pass.
     pub surveys: bool,
     /// `None` if all threads have the same priority.
     pub priorities: Option<Priorities>,
