@@ -1,4 +1,4 @@
-//! Small programs with common kinds of bugs, and their repairs. The benchmark in `published/strength` shares them.
+//! Small programs with common kinds of bugs, and their repairs. The benchmark in `benchmarks/published/strength` shares them.
 
 use std::io;
 use std::sync::atomic::AtomicBool;

@@ -1,4 +1,4 @@
-//! The node of S3. `published/object-store` tests it with a real client.
+//! The node of S3. `benchmarks/published/object-store` tests it with a real client.
 
 use std::io;
 

@@ -121,7 +121,7 @@ fn collect(folder: &Path, all: &mut BTreeSet<String>) {
         let (path, name) = (entry.path(), entry.file_name().display().to_string());
         // The names in `nats` are those of streams.
         let skipped =
-            ["published", "tools", "tests", "servers", "target", "nats"].contains(&&*name);
+            ["benchmarks", "tools", "tests", "servers", "target", "nats"].contains(&&*name);
         if path.is_dir() && !skipped && !name.starts_with('.') {
             collect(&path, all);
         } else if name.ends_with(".rs") {

@@ -278,8 +278,9 @@ fn refused(schema: &Value, value: &Value, path: &str) -> Option<String> {
 #[test]
 fn the_schema_accepts_all_examples_and_refuses_wrong_keys_and_types() {
     let schema = run(&["schema"]).object();
-    let mut all =
-        ["../examples", "../published/executables"].map(|it| files(it.as_ref(), "toml")).concat();
+    let mut all = ["../examples", "../benchmarks/published/executables"]
+        .map(|it| files(it.as_ref(), "toml"))
+        .concat();
     all.retain(|file| tables_of(file).is_ok_and(|it| it["nodes"].is_object()));
     assert!(all.len() > 20, "{all:?}");
     for file in all {

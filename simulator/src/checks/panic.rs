@@ -15,16 +15,16 @@ const OWN_CRATES: [(&str, &str); 15] = [
     ("simulator", "stormglass-simulator"),
     ("replay", "stormglass-replay"),
     ("programs", "stormglass-process"),
-    ("programs/conversations", "stormglass-conversations"),
-    ("programs/decoders", "stormglass-decoders"),
-    ("programs/flows", "stormglass-flows"),
-    ("programs/host", "stormglass-host"),
-    ("programs/http", "stormglass-http"),
-    ("programs/kernel", "stormglass-kernel"),
+    ("linux/host", "stormglass-host"),
+    ("linux/kernel", "stormglass-kernel"),
+    ("linux/symbols", "stormglass-symbols"),
     ("programs/manifest", "stormglass-manifest"),
-    ("programs/outside", "stormglass-outside"),
-    ("programs/stores", "stormglass-stores"),
-    ("programs/symbols", "stormglass-symbols"),
+    ("protocols/conversations", "stormglass-conversations"),
+    ("protocols/decoders", "stormglass-decoders"),
+    ("protocols/http", "stormglass-http"),
+    ("protocols/stores", "stormglass-stores"),
+    ("web/flows", "stormglass-flows"),
+    ("web/outside", "stormglass-outside"),
 ];
 
 /// The files of these crates that panic if a scenario calls them with wrong arguments.
@@ -182,7 +182,7 @@ mod tests {
         let checkout = "/home/stormglass/simulator/src/checks/panic.rs";
         let registry = "/registry/stormglass-simulator-0.1.0/src/checks/panic.rs";
         for (place, this_file, expected) in [
-            ("/home/stormglass/programs/kernel/src/files/tree.rs:7:9", checkout, true),
+            ("/home/stormglass/linux/kernel/src/files/tree.rs:7:9", checkout, true),
             ("/home/stormglass/simulator/src/world/queue/mod.rs:51", checkout, true),
             ("/home/stormglass/simulator/src/world/cluster.rs:395", checkout, false),
             ("/home/stormglass/machine/raft/src/log.rs:7", checkout, false),

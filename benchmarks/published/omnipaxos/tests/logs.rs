@@ -1,0 +1,6 @@
+//! The shrunk logs of the bugs in benchmarks/published/README.md.
+
+#[test]
+fn all_logs_still_fail() {
+    logs::assert_all_fail(published_omnipaxos::scenarios);
+}

@@ -1,6 +1,0 @@
-//! The shrunk logs of the bugs in published/README.md.
-
-#[test]
-fn all_logs_still_fail() {
-    logs::assert_all_fail(published_yrs::scenarios);
-}
