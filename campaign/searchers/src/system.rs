@@ -156,12 +156,17 @@ impl System {
 
     /// The extension with which the fault phase lasts until a time, as far as that is allowed.
     pub(crate) fn extension_until(&self, end: Duration) -> Duration {
-        let seconds = end.saturating_sub(self.settings.storm).as_millis().div_ceil(1_000);
-        Duration::from_secs(seconds as u64).min(self.latest() - self.settings.storm)
+        let usual = self.settings.storm;
+        whole_seconds_up(end.saturating_sub(usual)).min(self.latest() - usual)
     }
 
     /// Number of the types of requests.
     pub(crate) fn types(&self) -> u32 {
         self.workload.requests.len() as u32
     }
+}
+
+/// Rounds whole milliseconds up to whole seconds.
+pub(crate) fn whole_seconds_up(time: Duration) -> Duration {
+    Duration::from_secs(time.as_millis().div_ceil(1_000) as u64)
 }

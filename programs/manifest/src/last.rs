@@ -7,10 +7,11 @@ use stormglass_history::History;
 use stormglass_machine::Rng;
 use stormglass_process::internal::{Last, LastWorkload, Tries};
 use stormglass_simulator::internal::CounterKind;
-use stormglass_simulator::internal::execution::Example;
+use stormglass_simulator::internal::execution::{Example, Variation};
 use stormglass_simulator::{Asked, Verdict};
 
 use crate::checkers::PROGRESS;
+use crate::flows::double;
 use crate::manifest::{Clients, Manifest};
 use crate::protocol::body;
 use crate::requests::{Answer, Request};
@@ -116,12 +117,16 @@ impl LastWorkload<Request, Answer> for Clients {
         Some(type_of(&body(request)?).to_owned())
     }
 
-    fn double_click(&self, request: &Request) -> Option<Request> {
-        crate::flows::double_click(request)
+    fn variations(&self) -> Vec<Variation> {
+        let flows = if self.has_flows { self.examples(0) } else { Vec::new() };
+        (0..).zip(flows).map(|(kind, (name, _))| double::variation(kind, &name)).collect()
     }
 
     fn vary(&self, request: &Request, note: &str) -> Option<Request> {
-        crate::flows::detour::with_note(request, note)
+        match note {
+            double::KEY => double::double_click(request),
+            _ => crate::flows::detour::with_note(request, note),
+        }
     }
 
     fn is_self_contained(&self) -> bool {

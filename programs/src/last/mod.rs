@@ -14,7 +14,7 @@ use stormglass_history::History;
 use stormglass_kernel::internal::Family;
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::internal::execution::Example;
+use stormglass_simulator::internal::execution::{Example, Variation};
 use stormglass_simulator::internal::strategy::Workload;
 use stormglass_simulator::internal::{CounterKind, Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, Counters, LoggedRequest, Scenario, Verdict};
@@ -95,12 +95,12 @@ pub trait LastWorkload<Q: Kind, A>: Send + Sync {
         false
     }
 
-    /// For such a workload: the request that repeats the current step of this one.
-    fn double_click(&self, _request: &Q) -> Option<Q> {
-        None
+    /// For such a workload: the variations that need no study.
+    fn variations(&self) -> Vec<Variation> {
+        Vec::new()
     }
 
-    /// For such a workload: a request with a note of one of the driver's variations.
+    /// For such a workload: a request with a note of a variation.
     fn vary(&self, _request: &Q, _note: &str) -> Option<Q> {
         None
     }
@@ -247,15 +247,15 @@ where
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
         let name = |(.., request): (u32, NodeId, Q)| format!("{request:?}");
         let studying = self.driver.as_ref().and_then(|it| it.study());
+        let studied = studying.and_then(|it| Some(it.variations(self.studied()?)));
+        let unstudied = self.last.iter().flat_map(|it| it.workload.variations());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
         let families = families_of(&self.setup.settings.faults, &self.setup.switches);
         let stalls = families.has(Family::HOLD_AT_CALL) && families.has(Family::SLOW_SYNC);
         Workload {
             requests: examples.map(|(name, _)| name).collect(),
-            variations: studying
-                .and_then(|it| Some(it.variations(self.studied()?)))
-                .unwrap_or_default(),
+            variations: studied.into_iter().flatten().chain(unstudied).collect(),
             is_drawn: false,
             jobs: Vec::new(),
             cancels_calls: false,
@@ -367,10 +367,6 @@ where
     fn rival(&self, example @ Example { kind, round, .. }: Example) -> Option<Asked<Q>> {
         let number = FURTHER_ROUNDS + NUMBERS_OF_ROUND * u64::from(round) + u64::from(kind);
         self.sent(example, self.last().workload.rival(example, number)?)
-    }
-
-    fn double_click(&self, request: &Q) -> Option<Q> {
-        self.last().workload.double_click(request)
     }
 
     fn vary(&self, request: &Q, note: &str) -> Option<Q> {

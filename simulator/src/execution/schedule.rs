@@ -129,9 +129,7 @@ pub enum Ask {
     /// A client sends a random request of the type of an example. Each such request needs its own round, for its numbers.
     /// The client is one of the [senders](crate::strategy::Workload::senders).
     Fresh(Example),
-    /// A client repeats the current step of that example, which another client has sent.
-    DoubleClick(Example),
-    /// A client sends the [note](Variation::notes) with these positions about an example, to the node of the first client.
+    /// A client sends the [note](Variation::notes) with these positions about an example. Its [`Occasion`] decides the node.
     Varied(Example, [u32; 2]),
     /// A client sends a random transaction on the two keys of a round. The kind is its position in that round.
     Rival(Example),
@@ -166,6 +164,8 @@ pub struct Variation {
 }
 
 /// The runs of a [`Variation`]. A second client sends its last note just after the fault, if there is one.
+///
+/// Notes go to the node of the first client, except for [`EachStall`](Occasion::EachStall).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Occasion {
     /// The note replaces the request, in a run without faults.
@@ -174,10 +174,15 @@ pub enum Occasion {
     Stall(Stage),
     /// A statement of this step is stalled, even if it only reads.
     Wait(Stage),
+    /// Each statement of this step is stalled in a run of its own, also a read or the beginning of a transaction.
+    /// Outside calls count as statements. Of many statements, a sample with the first and the last one is stalled.
+    EachStatement(Stage),
+    /// The sweep stalls any step of the request for a race. The note goes to the second client's own node.
+    EachStall,
     /// This step fails between two effects.
     Failure(Stage),
     /// A transaction is stalled between two equal writes.
-    Locks,
+    EqualWrites,
     /// The first note prepares the system. The second one follows after this time, and has its writes stalled.
     Prepared(Duration),
 }
@@ -195,8 +200,7 @@ impl Ask {
     /// Its time.
     pub fn at(&self) -> Duration {
         match *self {
-            Ask::Request(it) | Ask::Fresh(it) | Ask::Rival(it) => it.at,
-            Ask::DoubleClick(it) | Ask::Varied(it, _) => it.at,
+            Ask::Request(it) | Ask::Fresh(it) | Ask::Rival(it) | Ask::Varied(it, _) => it.at,
             Ask::Procedure(_, at) => at,
         }
     }
@@ -231,19 +235,18 @@ impl Schedule {
         let request = |ask: &Ask, earlier: &[Asked<_>]| match *ask {
             Ask::Request(example) => last.example(example),
             Ask::Fresh(example) => last.fresh(example, earlier),
-            Ask::DoubleClick(example) => {
-                let asked = last.example(example)?;
-                Some(Asked { request: last.double_click(&asked.request)?, ..asked })
-            }
             Ask::Varied(example, [variation, note]) => {
-                let note =
-                    workload?.variations.get(variation as usize)?.notes.get(note as usize)?;
-                let asked = last.example(Example { client: 0, ..example })?;
-                Some(Asked {
-                    client: example.client,
-                    request: last.vary(&asked.request, note)?,
-                    ..asked
-                })
+                let Variation { occasion, notes, .. } =
+                    workload?.variations.get(variation as usize)?;
+                let asked = match occasion {
+                    Occasion::EachStall => last.example(example)?,
+                    _ => Asked {
+                        client: example.client,
+                        ..last.example(Example { client: 0, ..example })?
+                    },
+                };
+                let request = last.vary(&asked.request, notes.get(note as usize)?)?;
+                Some(Asked { request, ..asked })
             }
             Ask::Rival(example) => last.rival(example),
             Ask::Procedure(nth, at) => last.procedure(nth, at),

@@ -1,13 +1,15 @@
-//! The faults of one step, with their lengths and their sequels.
+//! The faults of one step, with their lengths and their scripts.
 
 use std::time::Duration;
 
 use stormglass_simulator::internal::LONGEST_DELAY;
+use stormglass_simulator::internal::execution::Occasion;
 use stormglass_simulator::internal::steps::{Repetition, Step, StepFault, Way};
 use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
 
 use super::lists::Listed;
-use super::trial::{Sequel, late_work};
+use super::script::Script;
+use super::trial::late_work;
 use crate::System;
 
 /// The time for which a crashed node stays down. Longer outages are those of [`Way::Silence`] and of seeds.
@@ -60,7 +62,7 @@ impl Breaker<'_> {
     }
 
     /// The run in which the request and its fault are repeated, if there is time for enough of them.
-    pub(super) fn repeated(&self, fault: StepFault) -> Option<(StepFault, Sequel)> {
+    pub(super) fn repeated(&self, fault: StepFault) -> Option<(StepFault, Script)> {
         let request = self.awaiting?;
         let interval = whole_millis(self.took(request) * 2 + fault.lasts) + MILLISECOND;
         let room = self.room().saturating_sub(fault.lasts);
@@ -70,8 +72,9 @@ impl Breaker<'_> {
         let is_only_pass = steps.filter(|it| it.place == self.step.place).count() == 1;
         let place = is_only_pass.then_some(self.step.place);
         let repetition = Some(Repetition { times, within: interval * times, place });
-        (times >= FEWEST_REPETITIONS)
-            .then_some((StepFault { repetition, ..fault }, Sequel::Repetition(interval)))
+        (times >= FEWEST_REPETITIONS).then(|| {
+            (StepFault { repetition, ..fault }, Script::repetition(request, times, interval))
+        })
     }
 
     /// Lets a delay or a hold outlast a request of another type.
@@ -113,15 +116,27 @@ impl Breaker<'_> {
         StepFault { lasts, ..fault }
     }
 
-    /// The runs in which a delay or a hold stalls the request that is in flight, while a second client sends one of each type.
-    pub(super) fn beside(&self, fault: StepFault) -> Vec<(StepFault, Sequel)> {
-        let workload = &self.system.workload;
-        let Some(own) = self.awaiting.filter(|_| workload.has_second_client()) else {
-            return vec![];
-        };
-        let held = |other| self.held(fault, other);
-        let double_click = workload.is_self_contained.then(|| (held(own), Sequel::DoubleClick));
-        let others = (0..self.system.types()).map(|other| (held(other), Sequel::Request(other)));
-        double_click.into_iter().chain(others).collect()
+    /// The type of the request that is in flight, if a second client can send a request beside it.
+    fn raced(&self) -> Option<u32> {
+        self.awaiting.filter(|_| self.system.workload.has_second_client())
+    }
+
+    /// The runs in which a delay or a hold stalls the request that is in flight, one for each of its variations of
+    /// [each stall](Occasion::EachStall).
+    pub(super) fn beside_notes(&self, fault: StepFault) -> Vec<(StepFault, Script)> {
+        let Some(own) = self.raced() else { return Vec::new() };
+        (0..)
+            .zip(&self.system.workload.variations)
+            .filter(|(_, it)| it.kind == own && it.occasion == Occasion::EachStall)
+            .map(|(nth, _)| (self.held(fault, own), Script::last_note(self.system, nth)))
+            .collect()
+    }
+
+    /// The runs in which a delay or a hold stalls the request that is in flight, each with the type that a second client sends.
+    pub(super) fn beside_requests(&self, fault: StepFault) -> Vec<(u32, (StepFault, Script))> {
+        let Some(own) = self.raced() else { return Vec::new() };
+        let run =
+            |other| (self.held(fault, other), Script::second_request(self.system, own, other));
+        (0..self.system.types()).map(|other| (other, run(other))).collect()
     }
 }

@@ -14,7 +14,8 @@ use super::faults::{Breaker, DOWN};
 use super::general::operators;
 use super::lists::Listed;
 use super::roles::{first_run, is_application};
-use super::trial::{Sequel, Trial, crash_within};
+use super::script::{Script, crash_within};
+use super::trial::Trial;
 use super::waves::Targets;
 use crate::{Coverage, Proposal, Searcher, System};
 
@@ -119,7 +120,7 @@ impl Holds {
         let Some(hold) = hold_at(step).map(|it| breaker.longest_hold(it)) else { return vec![] };
         let trial = |crash| Trial {
             faults: vec![hold],
-            sequel: Sequel::Overlap { crash },
+            script: Script { crash, ..Script::overlap(&self.system) },
             ..plain.clone()
         };
         let work = self.work.map_or(hold.lasts, |it| it * 2);

@@ -17,7 +17,8 @@
 //! | `cancellations` | a sixth searcher, whose clients give up within the calls of one kind of request |
 //! | `roles` | the stores, the writers and the members of clusters among the nodes |
 //! | `trial` | one run: its requests, its faults and its length |
-//! | `faults` | the lengths and sequels of the faults of one step |
+//! | `faults` | the lengths of the faults of one step |
+//! | `script` | the requests and faults that follow a first fault |
 //! | `procedures` | the faults that hit no single step, such as a deploy or a special date |
 
 pub(crate) mod cancellations;
@@ -30,6 +31,7 @@ mod procedures;
 mod reduced;
 mod roles;
 pub(crate) mod schedules;
+mod script;
 pub(crate) mod stress;
 mod trial;
 mod waves;

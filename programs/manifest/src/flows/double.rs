@@ -7,16 +7,23 @@ use stormglass_flows::Replay;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Exchange, Peers};
+use stormglass_simulator::internal::execution::{Occasion, Variation};
 
 use super::study::Studied;
 use super::{Attempt, Flows, Ledger, StepId};
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 
-/// The key that turns the request of a replay into its double click.
-const KEY: &str = "double_click";
+/// The key that turns the request of a replay into its double click. It is also the note of the [`variation`].
+pub(crate) const KEY: &str = "double_click";
 /// The other nodes are visible only at the beginning of a step, so a double click begins with one of its own.
 const FIRST_PAUSE: Duration = Duration::from_micros(1);
+
+/// The variation that gives each stall of a flow a double click.
+pub(crate) fn variation(kind: u32, flow: &str) -> Variation {
+    let name = format!("a double click in `{flow}`");
+    Variation { kind, name, occasion: Occasion::EachStall, notes: vec![KEY.to_owned()] }
+}
 
 /// The double click for the replay that a request begins.
 pub(crate) fn double_click(request: &Request) -> Option<Request> {

@@ -3,7 +3,7 @@
 pub(crate) mod burst;
 pub(crate) mod client;
 pub(crate) mod detour;
-mod double;
+pub(crate) mod double;
 mod ledger;
 pub(crate) mod study;
 mod variations;
@@ -21,7 +21,6 @@ use stormglass_process::internal::HttpRequest;
 use stormglass_simulator::internal::{NAMELY, ScopePart};
 use stormglass_simulator::{Counters, GapKind};
 
-pub(crate) use self::double::double_click;
 pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId, Stranded};
 use crate::Manifest;
 use crate::http::Endpoint;

@@ -65,7 +65,7 @@ impl Detours {
         }
         let again = |step| (step, Occasion::Alone, vec![Detour::Redelivers(step)]);
         all.extend(self.events.iter().map(|it| again(it.0)));
-        all.extend(self.is_reversible.then(|| (0, Occasion::Locks, vec![Detour::Reversed])));
+        all.extend(self.is_reversible.then(|| (0, Occasion::EqualWrites, vec![Detour::Reversed])));
         all
     }
 

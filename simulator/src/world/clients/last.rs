@@ -47,9 +47,6 @@ pub trait LastRequests<M: Machine, G> {
     /// The position of a request's type among the [examples](LastRequests::example).
     fn type_of(&self, request: &M::Request) -> Option<u32>;
 
-    /// The request that repeats the current step of this one, if that has several steps.
-    fn double_click(&self, request: &M::Request) -> Option<M::Request>;
-
     /// A request with a note of a [variation](crate::execution::Variation).
     fn vary(&self, _request: &M::Request, _note: &str) -> Option<M::Request> {
         None

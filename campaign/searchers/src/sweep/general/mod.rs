@@ -19,7 +19,8 @@ use super::faults::{Breaker, DOWN, fitting};
 use super::lists::{Listed, sampled};
 use super::procedures::{congestions, procedures};
 use super::roles::Roles;
-use super::trial::{Sequel, Trial, crash_within};
+use super::script::{Script, crash_within};
+use super::trial::Trial;
 use super::waves::{Planned, Targets};
 use crate::System;
 
@@ -48,18 +49,17 @@ pub(super) fn faults_of(step: &Step) -> impl Iterator<Item = StepFault> {
 }
 
 /// The runs that break a step.
-fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
+fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Script))> {
     let (Breaker { step, awaiting, .. }, mut runs) = (breaker, Vec::new());
     let beside = |fault| {
-        breaker.beside(fault).into_iter().map(|run| match run.1 {
-            Sequel::DoubleClick => (Tactic::DoubleClick, run),
-            Sequel::Request(other) if Some(other) == *awaiting => (Tactic::BesideCopy, run),
-            _ => (Tactic::BesideOther, run),
-        })
+        let notes = breaker.beside_notes(fault).into_iter().map(|run| (Tactic::BesideNote, run));
+        notes.chain(breaker.beside_requests(fault).into_iter().map(|(other, run)| {
+            (if Some(other) == *awaiting { Tactic::BesideCopy } else { Tactic::BesideOther }, run)
+        }))
     };
     let with_repetition = |[once, again]: [Tactic; 2], fault| {
         let repeated = breaker.repeated(fault).map(|run| (again, run));
-        [(once, (fault, Sequel::Nothing))].into_iter().chain(repeated)
+        [(once, (fault, Script::default()))].into_iter().chain(repeated)
     };
     for fault in faults_of(step) {
         match fault.way {
@@ -72,7 +72,7 @@ fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
             Way::Error => {
                 runs.extend(with_repetition([Tactic::Reset, Tactic::RepeatedReset], fault))
             }
-            Way::Close(_) => runs.push((Tactic::Close, (fault, Sequel::Nothing))),
+            Way::Close(_) => runs.push((Tactic::Close, (fault, Script::default()))),
             Way::Victim => runs
                 .extend(with_repetition([Tactic::FailedCall, Tactic::RepeatedFailedCall], fault)),
             Way::Delay(_) => {
@@ -91,42 +91,40 @@ fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Sequel))> {
                     .beyond_timeouts(breaker.room())
                     .next()
                     .filter(|_| step.actor == Actor::Server);
-                runs.extend(
-                    lasts.map(|lasts| {
-                        (Tactic::Pause, (StepFault { lasts, ..fault }, Sequel::Nothing))
-                    }),
-                );
+                runs.extend(lasts.map(|lasts| {
+                    (Tactic::Pause, (StepFault { lasts, ..fault }, Script::default()))
+                }));
             }
-            Way::Silence => runs.push((Tactic::Silence, (fault, Sequel::Nothing))),
+            Way::Silence => runs.push((Tactic::Silence, (fault, Script::default()))),
             Way::Stop if awaiting.is_none() => {}
             Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {
-                runs.push((Tactic::Restart, (fault, Sequel::Nothing)));
+                runs.push((Tactic::Restart, (fault, Script::default())));
             }
         }
     }
     runs.into_iter()
-        .map(|(tactic, (fault, sequel))| (tactic, (breaker.with_length(fault), sequel)))
+        .map(|(tactic, (fault, script))| (tactic, (breaker.with_length(fault), script)))
         .collect()
 }
 
 /// The runs in which callers give up while a message between two servers is late: the client alone, and a backlog of requests.
-fn cancellations(breaker: &Breaker<'_>, delay: StepFault) -> Vec<(Tactic, (StepFault, Sequel))> {
-    let Breaker { lists, step, awaiting, .. } = breaker;
+fn cancellations(breaker: &Breaker<'_>, delay: StepFault) -> Vec<(Tactic, (StepFault, Script))> {
+    let Breaker { system, lists, step, awaiting } = breaker;
     let is_with_client = |it: &Step| {
         it.actor == Actor::Client
             && (it.id.node == step.id.node || Way::Delay(it.id.node) == delay.way)
     };
-    if awaiting.is_none_or(|it| lists[it as usize + 1].steps.iter().any(is_with_client)) {
+    let Some(own) = awaiting.filter(|it| !lists[*it as usize + 1].steps.iter().any(is_with_client))
+    else {
         return Vec::new();
-    }
+    };
     let of_client = breaker.beyond_patience();
     let of_any = of_client.or_else(|| breaker.beyond_timeouts(breaker.longest_delay()).next());
-    let all =
-        [(Tactic::Cancel, of_client, Sequel::Nothing), (Tactic::Backlog, of_any, Sequel::Backlog)];
-    let run = |(tactic, lasts, sequel): (_, Option<_>, _)| {
-        Some((tactic, (StepFault { lasts: lasts?, ..delay }, sequel)))
-    };
-    all.into_iter().filter_map(run).collect()
+    let late = |lasts| StepFault { lasts, ..delay };
+    let cancel = of_client.map(|lasts| (Tactic::Cancel, (late(lasts), Script::default())));
+    let backlog =
+        of_any.map(|lasts| (Tactic::Backlog, (late(lasts), Script::backlog(system, own, lasts))));
+    cancel.into_iter().chain(backlog).collect()
 }
 
 /// The run in which a store loses its power during a slow sync. It shows answers that do not wait for the sync.
@@ -134,12 +132,15 @@ fn interrupted_sync(
     system: &System,
     own: &Listed,
     step: &Step,
-) -> Option<(Tactic, (StepFault, Sequel))> {
+) -> Option<(Tactic, (StepFault, Script))> {
     system.crash(step.id.node, step.at, DOWN)?;
     step.faults().find_map(|fault| {
         let Way::Hold(lasts) = fault.way else { return None };
-        let crash = Sequel::Crash(crash_within(lasts, own.took().unwrap_or(lasts)));
-        Some((Tactic::Durability, (StepFault { lasts, ..fault }, crash)))
+        let crash = Some(crash_within(lasts, own.took().unwrap_or(lasts)));
+        Some((
+            Tactic::Durability,
+            (StepFault { lasts, ..fault }, Script { crash, ..Script::default() }),
+        ))
     })
 }
 
@@ -249,12 +250,12 @@ fn first_faults_of(
         });
         choices.extend(interrupted_sync(system, own, step).filter(|_| is_store));
         let target = targets.add(&step.name);
-        runs.extend(choices.into_iter().map(|(tactic, (fault, sequel))| {
-            let trial = Trial { request, faults: vec![fault], sequel, ..Trial::default() };
+        runs.extend(choices.into_iter().map(|(tactic, (fault, script))| {
             // A recovery has many steps, so only their first passes count. After a silence, a second fault could
             // double the back-off.
-            let listing = (sequel == Sequel::Nothing && fault.way != Way::Silence)
+            let listing = (script == Script::default() && fault.way != Way::Silence)
                 .then_some(Listing { first: 1, ..Listing::default() });
+            let trial = Trial { request, faults: vec![fault], script, ..Trial::default() };
             let spec = RunSpec { listing, ..trial.spec(system) };
             let rank = match tactic {
                 Tactic::Restart if is_store && step.action.is_on_file() => {

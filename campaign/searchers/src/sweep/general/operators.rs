@@ -4,6 +4,7 @@
 //! data, and the operator runs again.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use stormglass_simulator::internal::steps::{Actor, Step, Way};
 
@@ -12,7 +13,8 @@ use super::order::{Tactic, Turns};
 use crate::System;
 use crate::sweep::faults::Breaker;
 use crate::sweep::lists::{Listed, samples};
-use crate::sweep::trial::{Sequel, Trial};
+use crate::sweep::script::Script;
+use crate::sweep::trial::Trial;
 use crate::sweep::waves::{Planned, Targets};
 
 /// Of the equal calls of an operator, so many fail. A checkpoint syncs many files whose names differ only in their numbers.
@@ -50,22 +52,24 @@ pub(super) fn runs(
     turns: &mut Turns,
     targets: &mut Targets,
 ) -> Vec<((Tactic, usize), Planned)> {
-    let (rerun, mut runs) = (Sequel::Rerun(own.took().unwrap_or_default()), Vec::new());
+    let rerun = |fault| plain.rerun(system, &fault, own.took().unwrap_or_default());
+    let mut runs = Vec::new();
     let usual = BTreeSet::from_iter(lists.iter().flat_map(|it| &it.steps).map(|it| it.place));
     for step in work(system, lists, own) {
         let (target, breaker) =
             (targets.add(&step.name), Breaker { system, lists, step, awaiting: None });
         for fault in faults_of(step) {
-            let ((tactic, turn), fault, sequel) = match fault.way {
+            let ((tactic, turn), fault, script) = match fault.way {
                 Way::Hold(_) | Way::HoldBefore { .. } if system.types() == 0 => continue,
                 Way::Hold(_) | Way::HoldBefore { .. } => {
-                    ((Tactic::BesideCopy, 0), breaker.held_for_round(fault), Sequel::Round)
+                    let script = Script::each_type(system, Duration::ZERO);
+                    ((Tactic::BesideCopy, 0), breaker.held_for_round(fault), script)
                 }
-                Way::Error => (turns.next(Tactic::FailedOperator, step), fault, rerun),
-                _ => (turns.next(Tactic::Durability, step), fault, rerun),
+                Way::Error => (turns.next(Tactic::FailedOperator, step), fault, rerun(fault)),
+                _ => (turns.next(Tactic::Durability, step), fault, rerun(fault)),
             };
             let rank = (tactic, if usual.contains(&step.place) { turn } else { turn / OWN_TURNS });
-            let trial = Trial { faults: vec![fault], sequel, ..plain.clone() };
+            let trial = Trial { faults: vec![fault], script, ..plain.clone() };
             runs.push((rank, Planned { spec: trial.spec(system), trial, target: target.clone() }));
         }
     }

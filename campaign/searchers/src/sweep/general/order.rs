@@ -21,8 +21,8 @@ pub(super) enum Tactic {
     Silence,
     /// A request is held at a step, while another one of its type runs from beginning to end.
     BesideCopy,
-    /// A step of a flow is held, while its user sends it again.
-    DoubleClick,
+    /// A request is held, while a second client sends the note of a variation, such as a double click.
+    BesideNote,
     /// Most clients treat an orderly close like a reset.
     Close,
     /// The client gives up while a message between two servers is late.
@@ -44,7 +44,7 @@ impl Tactic {
     /// In the sweep of flows, it has a run in one of so many rounds. Expensive and rarely needed runs have fewer.
     fn period(self) -> usize {
         match self {
-            Tactic::Reset | Tactic::BesideCopy | Tactic::DoubleClick => 1,
+            Tactic::Reset | Tactic::BesideCopy | Tactic::BesideNote => 1,
             Tactic::FailedCall | Tactic::Restart | Tactic::Durability | Tactic::FailedOperator => 2,
             Tactic::Delay
             | Tactic::Silence
@@ -84,7 +84,7 @@ fn is_effect(step: &Step) -> bool {
 pub(super) fn distance(tactic: Tactic, steps: &[Step], nth: usize) -> usize {
     let (earlier, later) = (&steps[..=nth], &steps[nth..]);
     let distance = match tactic {
-        Tactic::BesideCopy | Tactic::DoubleClick | Tactic::BesideOther => {
+        Tactic::BesideCopy | Tactic::BesideNote | Tactic::BesideOther => {
             later.iter().position(is_effect)
         }
         // The faults after one effect leave the same data, and a flow has dozens of effects. So each gets one at first.

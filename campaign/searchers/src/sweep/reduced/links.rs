@@ -12,7 +12,7 @@ use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
 use super::Entry;
 use super::trace::{Item, Kind};
 use super::uses::Use;
-use crate::sweep::trial::Sequel;
+use crate::sweep::script::Script;
 use crate::sweep::waves::Targets;
 
 /// The pairs of nodes that have had their faults, and the timeouts that a message has exceeded there.
@@ -44,7 +44,7 @@ impl Links {
             faults.extend(self.delay(used, item));
             let (target, earlier) = (targets.add(&used.step(item).name), entries.len());
             entries.extend(
-                faults.into_iter().map(|it| Entry::of(used.run((it, Sequel::Nothing), &target))),
+                faults.into_iter().map(|it| Entry::of(used.run((it, Script::default()), &target))),
             );
             used.place(item, &mut entries[earlier..]);
         }

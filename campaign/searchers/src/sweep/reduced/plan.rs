@@ -13,7 +13,7 @@ use super::trace::{Item, Kind, next_with, share_input};
 use super::uses::{Job, Use};
 use crate::Target;
 use crate::sweep::faults::fitting;
-use crate::sweep::trial::Sequel;
+use crate::sweep::script::Script;
 use crate::sweep::waves::{Planned, Targets};
 
 /// Of the equal steps of a reaction, so many are listed.
@@ -63,7 +63,7 @@ impl<'p> Plan<'p> {
         let target = self.target(position);
         let faults = fitting(&self.used.steps()[position]).filter(|it| ways.contains(&it.way));
         self.entries
-            .extend(faults.map(|it| Entry::of(self.used.run((it, Sequel::Nothing), &target))));
+            .extend(faults.map(|it| Entry::of(self.used.run((it, Script::default()), &target))));
     }
 
     pub(super) fn add_job(&mut self, job: Job, items: &[Item], is_new: &dyn Fn(&Item) -> bool) {
@@ -86,10 +86,9 @@ impl<'p> Plan<'p> {
             let may_change =
                 item.kind.is_effect() || last_wait.is_some_and(|it| it.position == item.position);
             if item.kind != Kind::Request && (relies || may_change && is_new(item)) {
-                // A double click meets the locks of a transaction in the same way as at its earlier stall.
-                let has_double_click =
-                    matches!(job, Job::Request(_)) && (relies || !is_window_open);
-                self.add_stalls(item, relies, has_double_click);
+                // A repeated step meets the locks of a transaction in the same way as at its earlier stall.
+                let has_notes = matches!(job, Job::Request(_)) && (relies || !is_window_open);
+                self.add_stalls(item, relies, has_notes);
             }
             is_window_open = (is_window_open || relies) && !item.kind.is_effect();
             match item.kind {
@@ -128,7 +127,7 @@ impl<'p> Plan<'p> {
         };
         let reaction = Some(used.time_of_reaction(received));
         let listing = Some(Listing { first: PASSES_OF_REACTION, reaction, ..Listing::default() });
-        let mut run = used.run((fault, Sequel::Nothing), &target);
+        let mut run = used.run((fault, Script::default()), &target);
         run.spec.listing = listing;
         let repeated = used.breaker(received).repeated(fault).filter(|_| way == Way::Error);
         let repetition = repeated.map(|it| used.run(it, &target));
@@ -153,7 +152,7 @@ impl<'p> Plan<'p> {
     /// Lets an effect fail before it happens, lose its answer, and meet a kill. Its work has so many effects.
     fn add_effect(&mut self, item: &Item, place @ (job, earlier): (Job, usize), count: usize) {
         let (used, target) = (self.used, self.target(item.position));
-        let single = |fault| used.run((fault, Sequel::Nothing), &target);
+        let single = |fault| used.run((fault, Script::default()), &target);
         let is_between = (earlier > 0).then_some(0);
         let mut lost = None;
         if matches!(item.kind, Kind::Commit | Kind::Write) {
@@ -189,7 +188,7 @@ impl<'p> Plan<'p> {
     /// Crashes a database between the commits of one statement. A lost connection would not stop that statement.
     fn add_inner_crashes(&mut self, item: &Item) {
         for crash in self.used.inner_commits(item).crashes {
-            let run = self.used.run((crash, Sequel::Nothing), &self.target(item.position));
+            let run = self.used.run((crash, Script::default()), &self.target(item.position));
             self.add(Entry::of(run), Some(0));
         }
     }
@@ -213,7 +212,7 @@ impl<'p> Plan<'p> {
             Some((it, databases.iter().find_map(|peer| used.fault(Some(it), Way::Delay(*peer)))?))
         })?;
         let (fault, target) = (used.breaker(position).held(fault, request), self.target(position));
-        self.add(Entry::of(used.run((fault, Sequel::Nothing), &target)), Some(1));
+        self.add(Entry::of(used.run((fault, Script::default()), &target)), Some(1));
         Some(())
     }
 
@@ -247,7 +246,7 @@ impl<'p> Plan<'p> {
         let target = self.target(item.position);
         let errors = self.failing_calls(item).into_iter();
         self.entries
-            .extend(errors.map(|it| Entry::of(self.used.run((it, Sequel::Nothing), &target))));
+            .extend(errors.map(|it| Entry::of(self.used.run((it, Script::default()), &target))));
     }
 
     /// Loses the answer to a request that has had effects. If those are in files, the power also fails after the answer.
@@ -300,12 +299,14 @@ impl<'p> Plan<'p> {
         within.take_while(|it| it.position < commit.position).find(|it| it.kind == Kind::Write)?;
         let (position, fault) = self.stalls(commit).pop()?;
         let (fault, target) = (used.breaker(position).held(fault, own), self.target(position));
-        self.entries.push(Entry::of(used.run((fault, Sequel::Nothing), &target)));
+        self.entries.push(Entry::of(used.run((fault, Script::default()), &target)));
         Some(())
     }
 
     /// Stalls an item beside each request that conflicts with it. A write that `relies` on a read predicts a race.
-    fn add_stalls(&mut self, item: &Item, relies: bool, has_double_click: bool) {
+    ///
+    /// With `has_notes`, the variations of each stall get their runs, too.
+    fn add_stalls(&mut self, item: &Item, relies: bool, has_notes: bool) {
         let (used, step) = (self.used, self.used.step(item));
         for (position, fault) in self.stalls(item) {
             if self.entries.iter().any(|it| {
@@ -314,14 +315,15 @@ impl<'p> Plan<'p> {
                 continue;
             }
             let target = self.target(position);
-            for run @ (_, sequel) in used.breaker(position).beside(fault) {
-                match sequel {
-                    Sequel::Request(other) if Some(other) != used.trial.request => {
-                        let conflicts = used.conflicts(other, &step.meaning);
-                        self.entries.extend(conflicts.then(|| Entry::of(used.run(run, &target))));
-                    }
-                    Sequel::DoubleClick if !has_double_click => {}
-                    _ => self.add(Entry::of(used.run(run, &target)), relies.then_some(1)),
+            let (breaker, prediction) = (used.breaker(position), relies.then_some(1));
+            for run in breaker.beside_notes(fault).into_iter().filter(|_| has_notes) {
+                self.add(Entry::of(used.run(run, &target)), prediction);
+            }
+            for (other, run) in breaker.beside_requests(fault) {
+                if Some(other) == used.trial.request {
+                    self.add(Entry::of(used.run(run, &target)), prediction);
+                } else if used.conflicts(other, &step.meaning) {
+                    self.add(Entry::of(used.run(run, &target)), None);
                 }
             }
         }

@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_machine::internal::hash_of;
 use stormglass_machine::{FaultFamily, NodeId, Time};
 use stormglass_simulator::internal::execution::{
-    Ask, End, Observed, Occasion, Plan, RunSpec, Variation,
+    Ask, End, Observed, Occasion, Plan, RunSpec, Stage, Variation,
 };
 use stormglass_simulator::internal::steps::{
     Action, Actor, Change, Meaning, Passage, Protocol, Status, Step, StepId, Way,
@@ -145,7 +145,13 @@ fn shop(flows: &[&str]) -> System {
     let mut system = System { depth: Depth::Reduced, ..system() };
     system.workload.requests = flows.iter().map(|it| (*it).to_owned()).collect();
     system.workload.is_self_contained = true;
+    system.workload.variations =
+        (0..system.types()).map(|kind| variation(kind, Occasion::EachStall)).collect();
     system
+}
+
+fn variation(kind: u32, occasion: Occasion) -> Variation {
+    Variation { kind, name: "a variation".to_owned(), occasion, notes: vec!["a note".to_owned()] }
 }
 
 fn scheduler(depth: Depth, rules: Rules, results: Results) -> Scheduler {
@@ -214,10 +220,44 @@ fn a_detour_without_a_second_client_is_a_gap() {
         search(&mut scheduler, &[]);
         Vec::from_iter(scheduler.progress().coverage.gaps).concat()
     };
-    let (name, notes) = ("a race".to_owned(), Vec::new());
-    let race = Variation { kind: 0, name, occasion: Occasion::Locks, notes };
-    assert_eq!(gaps(1, Vec::new()), "");
+    let race = variation(0, Occasion::EqualWrites);
+    assert_eq!(gaps(1, vec![variation(0, Occasion::EachStall)]), "");
     assert!(gaps(1, vec![race]).contains("the detours that need a second client are left out"));
+}
+
+/// The names of the steps that are stalled just before a second client sends the note of a variation.
+fn stalled_for(occasion: Occasion, depth: Depth) -> Vec<String> {
+    let mut system = System { depth, ..shop(&["buy"]) };
+    system.workload.variations = vec![variation(0, occasion)];
+    let mut runs = search(&mut whole_sweep_of(&system), &[]);
+    runs.retain(|run| {
+        let spec = &run.proposal.spec;
+        let asks = spec.schedule().and_then(|it| it.asks.as_deref());
+        let Some([.., Ask::Varied(note, [0, 0])]) = asks else { return false };
+        let stall = spec.faults[0];
+        assert_eq!((note.client, note.at), (1, stall.at + Duration::from_millis(1)));
+        assert!(note.at < stall.at + stall.lasts);
+        true
+    });
+    broken(&runs, Way::Delay(DB), false)
+}
+
+#[test]
+fn a_variation_of_each_statement_stalls_eight_from_the_first_to_the_last() {
+    let stalled = stalled_for(Occasion::EachStatement(Stage::default()), Depth::Reduced);
+    let mut expected = STATEMENTS.map(|(name, ..)| format!("sends {name}")).to_vec();
+    expected.remove(1);
+    assert_eq!(stalled, expected);
+    let other_step = Stage { writes: 1, is_write: true };
+    assert_eq!(stalled_for(Occasion::EachStatement(other_step), Depth::Reduced), [""; 0]);
+}
+
+#[test]
+fn a_variation_of_each_stall_also_belongs_to_the_unreduced_sweep() {
+    let reduced = BTreeSet::from_iter(stalled_for(Occasion::EachStall, Depth::Reduced));
+    assert_eq!(reduced, ["sends UPDATE stock", "sends INSERT order"].map(String::from).into());
+    let all = BTreeSet::from_iter(stalled_for(Occasion::EachStall, Depth::Unreduced));
+    assert_eq!(all.len(), STATEMENTS.len());
 }
 
 #[test]

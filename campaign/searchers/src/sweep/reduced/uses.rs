@@ -20,7 +20,8 @@ use super::services::{Cause, causes};
 use super::trace::{Item, Kind, drop_housekeeping, items};
 use crate::sweep::faults::{Breaker, fitting};
 use crate::sweep::lists::Listed;
-use crate::sweep::trial::{FIRST_PASSES, Sequel, Trial};
+use crate::sweep::script::Script;
+use crate::sweep::trial::{FIRST_PASSES, Trial};
 use crate::sweep::waves::{Planned, Targets};
 use crate::{Claim, System, Target};
 
@@ -280,13 +281,12 @@ impl<'u> Use<'u> {
 
     pub(super) fn run(
         &self,
-        (fault, sequel): (StepFault, Sequel),
+        (fault, script): (StepFault, Script),
         target: &Option<Target>,
     ) -> Planned {
-        let is_alone =
-            !matches!(sequel, Sequel::Request(other) if Some(other) != self.trial.request);
+        let is_alone = script.requests.iter().all(|it| Some(it.kind) == self.trial.request);
         let faults = self.between_commits(fault).unwrap_or_else(|| vec![fault]);
-        let trial = Trial { faults, sequel, is_alone, ..self.trial.clone() };
+        let trial = Trial { faults, script, is_alone, ..self.trial.clone() };
         Planned { spec: trial.spec(self.system), trial, target: target.clone() }
     }
 

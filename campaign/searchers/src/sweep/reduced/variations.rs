@@ -15,11 +15,14 @@ use super::trace::{Item, Kind, next_with};
 use super::uses::{Job, Use};
 use crate::System;
 use crate::sweep::faults::Breaker;
-use crate::sweep::trial::{Sequel, Trial};
+use crate::sweep::script::Script;
+use crate::sweep::trial::Trial;
 use crate::sweep::waves::{Planned, Targets};
 
 /// Most places of one step that get a run for one variation.
 const MOST_PLACES: usize = 4;
+/// Most statements of one step that get a run for a variation of [each statement](Occasion::EachStatement).
+const MOST_STATEMENTS: usize = 8;
 
 fn all(system: &System) -> impl Iterator<Item = (u32, &Variation)> {
     (0..)
@@ -27,7 +30,7 @@ fn all(system: &System) -> impl Iterator<Item = (u32, &Variation)> {
         .filter(|it| system.workload.has_second_client() || it.1.occasion == Occasion::Alone)
 }
 
-/// Up to so many of some items. They are spread evenly, and include the last one.
+/// Up to so many of some items. They are spread evenly, and include the last one. Two or more also include the first one.
 fn spread<'i>(all: &[&'i Item], most: usize) -> impl Iterator<Item = &'i Item> {
     let count = all.len().min(most);
     (1..=count)
@@ -67,7 +70,10 @@ pub(super) fn prepared(system: &System, later: &[Trial]) -> Vec<Trial> {
 
 /// Adds the variations that get no run. `has_use` tells if the preparation of a variation has been listed.
 pub(super) fn find_gaps(system: &System, has_use: impl Fn(u32) -> bool, gaps: &mut Gaps) {
-    if all(system).count() < system.workload.variations.len() {
+    // The variations of each stall are among the races, which one client never has.
+    let is_left_out =
+        |it: &Variation| !matches!(it.occasion, Occasion::Alone | Occasion::EachStall);
+    if !system.workload.has_second_client() && system.workload.variations.iter().any(is_left_out) {
         gaps.add("the detours that need a second client are left out", "raise `clients.count`");
     }
     for (nth, Variation { name, occasion, .. }) in all(system) {
@@ -115,12 +121,13 @@ impl Use<'_> {
             let is_write = !step.meaning.writes.is_empty();
             let counts = match occasion {
                 Occasion::Wait(_) => !step.meaning.reads.is_empty() || item.kind == Kind::Call,
+                Occasion::EachStatement(_) => item.kind != Kind::File,
                 // Applications often ignore an error of their cache, and go on.
                 Occasion::Failure(_) => {
                     is_effect && (has_effect || step.meaning.protocol == Protocol::Redis)
                         || item.kind == Kind::File
                 }
-                Occasion::Locks => {
+                Occasion::EqualWrites => {
                     is_write
                         && step
                             .meaning
@@ -138,11 +145,12 @@ impl Use<'_> {
         let (best, others): (Vec<_>, Vec<_>) = all.into_iter().partition(|it| {
             matches!(occasion, Occasion::Stall(_) | Occasion::Prepared(_)) && self.relies(it, items)
         });
-        let room = MOST_PLACES.saturating_sub(best.len());
-        (
-            spread(&best, MOST_PLACES).chain(spread(&others, room)).collect(),
-            best.len() + others.len(),
-        )
+        let most = match occasion {
+            Occasion::EachStatement(_) => MOST_STATEMENTS,
+            _ => MOST_PLACES,
+        };
+        let room = most.saturating_sub(best.len());
+        (spread(&best, most).chain(spread(&others, room)).collect(), best.len() + others.len())
     }
 
     /// True for an effect on a table that an earlier one of the `items` has read.
@@ -183,11 +191,12 @@ impl Plan<'_> {
     pub(super) fn add_variations(&mut self, job: Job, items: &[Item]) {
         let (used, stage) = (self.used, self.used.stage(job));
         let fits = |it: &Variation| match it.occasion {
-            Occasion::Stall(own) | Occasion::Wait(own) | Occasion::Failure(own) => {
-                Some(own) == stage
-            }
-            Occasion::Locks => stage.is_some(),
-            Occasion::Alone | Occasion::Prepared(_) => false,
+            Occasion::Stall(own)
+            | Occasion::Wait(own)
+            | Occasion::EachStatement(own)
+            | Occasion::Failure(own) => Some(own) == stage,
+            Occasion::EqualWrites => stage.is_some(),
+            Occasion::Alone | Occasion::EachStall | Occasion::Prepared(_) => false,
         };
         for (nth, _) in
             all(used.system).filter(|it| Some(it.1.kind) == used.trial.request && fits(it.1))
@@ -203,13 +212,15 @@ impl Plan<'_> {
         let items = &used.work_of(items);
         let (places, fitting) = used.places(occasion, items);
         if places.len() < fitting {
-            self.gaps.add(&format!("{name} gets faults at only {MOST_PLACES} of its places"), "");
+            self.gaps
+                .add(&format!("{name} gets faults at only {} of its places", places.len()), "");
         }
         for item in places {
             let faults = match occasion {
                 Occasion::Failure(_) => Vec::from_iter(self.failure(item)),
                 _ => Vec::from_iter(
                     used.late_read(item, items)
+                        .filter(|_| !matches!(occasion, Occasion::EachStatement(_)))
                         .map_or_else(|| self.stalls(item), |it| vec![it])
                         .into_iter()
                         .map(|(position, fault)| {
@@ -223,9 +234,10 @@ impl Plan<'_> {
                 ),
             };
             for fault in faults.into_iter().filter(|it| seen.insert(it.step)) {
-                let mut entry = [Entry::of(
-                    used.run((fault, Sequel::Varied(nth)), &self.target(item.position)),
-                )];
+                let mut entry = [Entry::of(used.run(
+                    (fault, Script::last_note(used.system, nth)),
+                    &self.target(item.position),
+                ))];
                 if used.trial.variation.is_none() {
                     used.place(item, &mut entry);
                 }
