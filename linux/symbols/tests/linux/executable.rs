@@ -33,13 +33,9 @@ pub(super) fn is_wanted() -> bool {
     env::var_os("STORMGLASS_TEST_EXECUTABLES").is_some() || is_inside()
 }
 
-/// Replaces the observations of a node that has differed from Linux. A test may catch that panic, and try again.
-pub(super) const DIFFERS: &str = "differs";
-
-/// Keeps only the verdict on the last node, since each later node of a long series reads all that is kept.
-pub(super) fn note_verdict(is_same: bool) {
-    let verdict = if is_same { "" } else { DIFFERS };
-    OBSERVED.with_borrow_mut(|all| all.last_mut().map(|last| verdict.clone_into(last)));
+/// Drops the observations of the last node, since each later node of a long series reads all that is kept.
+pub(super) fn forget_last_node() {
+    OBSERVED.with_borrow_mut(|all| all.last_mut().map(String::clear));
 }
 
 /// True in the test program that a node runs.

@@ -7,7 +7,7 @@ use std::sync::mpsc::{Sender, channel};
 use libc::*;
 use stormglass_machine::Rng;
 
-use super::{Seen, compare};
+use super::{Seen, for_each_seed, same_in_some_run};
 
 static WORDS: [AtomicU32; 3] = [const { AtomicU32::new(0) }; 3];
 /// A new thread waits here. Its move to another word proves that it waits.
@@ -90,11 +90,11 @@ fn run(seen: &Seen, name: &str, rng: &mut Rng) {
 
 #[test]
 fn random_futexes_wake_the_threads_that_linux_wakes() {
-    compare(0..10, run);
+    same_in_some_run(for_each_seed(0..10, run));
 }
 
 #[test]
 #[ignore = "slow"]
 fn many_random_futexes_wake_the_threads_that_linux_wakes() {
-    compare(7_001_000..7_001_100, run);
+    same_in_some_run(for_each_seed(7_001_000..7_001_100, run));
 }

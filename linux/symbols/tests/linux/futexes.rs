@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicU32, Ordering};
 
 use libc::{FUTEX_CMP_REQUEUE, FUTEX_WAIT, FUTEX_WAIT_BITSET, FUTEX_WAKE, FUTEX_WAKE_BITSET};
 
-use super::same;
 use super::time::{SHORT, soon, timed};
+use super::{same, same_in_some_run};
 
 /// Starts a thread for each bitset. Returns when all wait at `word`.
 fn wait_with<'scope>(
@@ -47,7 +47,7 @@ fn a_wait_checks_its_arguments_and_times_out() {
 
 #[test]
 fn a_wake_selects_by_count_and_by_bitset() {
-    same(|seen| {
+    same_in_some_run(|seen| {
         let words = Default::default();
         std::thread::scope(|scope| {
             wait_with(scope, &words, &[1, 2, 2, 3, 4, 4, 4]);
@@ -64,7 +64,7 @@ fn a_wake_selects_by_count_and_by_bitset() {
 
 #[test]
 fn a_wake_with_an_operation_changes_the_second_word() {
-    same(|seen| {
+    same_in_some_run(|seen| {
         let (words, first) = (Default::default(), 0_u32);
         std::thread::scope(|scope| {
             wait_with(scope, &words, &[1; 3]);

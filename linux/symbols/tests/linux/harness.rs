@@ -16,7 +16,7 @@ use crate::FORKING;
 
 /// The real time after which a child process is killed.
 const PATIENCE: Duration = Duration::from_secs(60);
-/// Most runs of one test on Linux.
+/// Most runs on Linux of a test whose result varies there.
 const RUNS_ON_LINUX: usize = 3;
 /// The virtual time after which a node counts as stuck.
 const DAY: Duration = Duration::from_secs(86_400);
@@ -75,11 +75,26 @@ pub(crate) unsafe fn call_by_name<const N: usize>(name: &str, given: [usize; N])
 /// Fails unless the test returns and observes the same on both sides.
 #[track_caller]
 pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
-    if executable::is_inside() {
-        return assert_ne!(as_node(test), executable::DIFFERS);
-    }
+    same_within(1, test);
+}
+
+/// Like [`same`], for a test whose result varies on Linux. The node is right if one of a few real runs behaves like it.
+///
+/// For example, about one in 200,000 threads that were moved to another futex wakes spuriously, and waits again at its
+/// first address. Under load, Linux may also deliver a packet only after its call has returned.
+#[track_caller]
+pub(crate) fn same_in_some_run(test: impl Fn(&Seen) + Clone + 'static) {
+    same_within(RUNS_ON_LINUX, test);
+}
+
+#[track_caller]
+fn same_within(runs: usize, test: impl Fn(&Seen) + Clone + 'static) {
     let node = as_node(test.clone());
-    let linux = closest_run(|| on_linux(&test), &node);
+    if executable::is_inside() {
+        return;
+    }
+    executable::forget_last_node();
+    let linux = closest_run(runs, || on_linux(&test), &node);
     assert_eq!(linux.lines().last(), Some(END), "on Linux:\n{linux}");
     let mut differences = String::new();
     let mut lines = node.lines();
@@ -93,16 +108,12 @@ pub(crate) fn same(test: impl Fn(&Seen) + Clone + 'static) {
         }
     }
     lines.for_each(|line| writeln!(differences, " node: {line}").unwrap());
-    executable::note_verdict(differences.is_empty());
     assert!(differences.is_empty(), "the node differs:\n{differences}");
 }
 
-/// The first run on Linux that observes the same as the node, or else the last one.
-///
-/// Linux is not deterministic. For example, about one in 200,000 threads that were moved to another futex wakes
-/// spuriously, and waits again at its first address. A node is right if one real run behaves like it.
-fn closest_run(mut run_on_linux: impl FnMut() -> String, node: &str) -> String {
-    for _ in 1..RUNS_ON_LINUX {
+/// The first of so many runs on Linux that observes the same as the node, or else the last one.
+fn closest_run(runs: usize, mut run_on_linux: impl FnMut() -> String, node: &str) -> String {
+    for _ in 1..runs {
         let linux = run_on_linux();
         if linux == node {
             return linux;
@@ -115,20 +126,28 @@ fn closest_run(mut run_on_linux: impl FnMut() -> String, node: &str) -> String {
 fn a_disturbed_run_on_linux_is_repeated() {
     let closest = |runs: [&str; RUNS_ON_LINUX]| {
         let mut runs = runs.into_iter();
-        closest_run(|| runs.next().unwrap().to_owned(), "right")
+        closest_run(RUNS_ON_LINUX, || runs.next().unwrap().to_owned(), "right")
     };
     assert_eq!(closest(["killed", "right", "killed"]), "right");
     assert_eq!(closest(["killed", "other", "last"]), "last");
 }
 
-/// Like [`same`], for a random sequence of calls from each seed. The sequence gets a name for its observations.
+/// Like [`same`], for a random sequence of calls from each seed.
 #[track_caller]
 pub(crate) fn compare(seeds: Range<u64>, sequence: fn(&Seen, &str, &mut Rng)) {
-    same(move |seen| {
+    same(for_each_seed(seeds, sequence));
+}
+
+/// The test that makes a random sequence of calls from each seed. The sequence gets a name for its observations.
+pub(crate) fn for_each_seed(
+    seeds: Range<u64>,
+    sequence: fn(&Seen, &str, &mut Rng),
+) -> impl Fn(&Seen) + Clone {
+    move |seen| {
         for seed in seeds.clone() {
             sequence(seen, &format!("seed {seed}"), &mut Rng::new(seed, "calls", 0));
         }
-    });
+    }
 }
 
 pub(super) fn on_linux(test: impl Fn(&Seen)) -> String {

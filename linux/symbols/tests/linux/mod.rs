@@ -60,4 +60,4 @@ mod udp;
 mod unix;
 mod urgent;
 
-pub(crate) use harness::{Seen, as_node, compare, or_errno, same};
+pub(crate) use harness::{Seen, as_node, compare, for_each_seed, or_errno, same, same_in_some_run};

@@ -1,14 +1,12 @@
 //! Random sequences of calls on sockets, pipes, counters and epoll sets.
 
 use std::collections::BTreeMap;
-use std::ops::Range;
-use std::panic::catch_unwind;
 
 use libc::*;
 use stormglass_machine::Rng;
 
 use super::net::*;
-use super::{Seen, compare};
+use super::{Seen, for_each_seed, same_in_some_run};
 
 const CALLS: usize = 60;
 
@@ -204,21 +202,13 @@ fn run(seen: &Seen, name: &str, rng: &mut Rng) {
     );
 }
 
-fn compare_patiently(seeds: Range<u64>) {
-    let once = || compare(seeds.clone(), run);
-    // Under load, Linux may deliver a packet only after its call has returned. A true difference repeats.
-    if (0..2).all(|_| catch_unwind(once).is_err()) {
-        once();
-    }
-}
-
 #[test]
 fn random_calls_have_the_results_of_linux() {
-    compare_patiently(0..100);
+    same_in_some_run(for_each_seed(0..100, run));
 }
 
 #[test]
 #[ignore = "slow"]
 fn many_random_calls_have_the_results_of_linux() {
-    compare_patiently(7_001_000..7_002_000);
+    same_in_some_run(for_each_seed(7_001_000..7_002_000, run));
 }
