@@ -310,8 +310,8 @@ where
                 duty.service().inspect(|it| it.set_healed(cluster.time_in_recovery().is_some()));
             }
         }
-        if self.servers.directed.is_some() {
-            cluster.common::<Shared>().board.observe(cluster, event);
+        if let Some(directed) = self.servers.directed {
+            cluster.common::<Shared>().board.observe(cluster, event, directed.is_outline);
         }
         checker.observe(cluster, event);
         if let Some(driver) = &self.driver {

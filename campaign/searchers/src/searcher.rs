@@ -66,6 +66,11 @@ impl Proposal {
         Proposal { spec, target, request: None, is_sequel: false, is_sample: false }
     }
 
+    /// A run that each part proposes, and without which the search is complete.
+    pub(crate) fn sample(spec: RunSpec, target: Option<Target>) -> Proposal {
+        Proposal { is_sample: true, ..Proposal::new(spec, target) }
+    }
+
     /// Its expected time, in tenths of a run without faults.
     pub fn weight(&self) -> u64 {
         let of_fault = |it: &StepFault| match it.repetition {

@@ -33,7 +33,13 @@ impl Report {
 
     /// The first line of the report: passed or failed.
     pub fn verdict(&self) -> impl fmt::Display + '_ {
-        fmt::from_fn(|out| self.write_verdict(out))
+        fmt::from_fn(|out| self.write_verdict(out, true))
+    }
+
+    /// The [verdict](Report::verdict) without the number of failures, for a caller that merges failures.
+    #[doc(hidden)]
+    pub fn verdict_without_count(&self) -> impl fmt::Display + '_ {
+        fmt::from_fn(|out| self.write_verdict(out, false))
     }
 
     /// The report without its verdict and its failures.
@@ -131,7 +137,7 @@ impl Report {
     /// A few lines on what the seeds have reached.
     pub(crate) fn summary(&self) -> impl fmt::Display + '_ {
         fmt::from_fn(|out| {
-            self.write_verdict(out)?;
+            self.write_verdict(out, true)?;
             self.write_size(out)?;
             self.write_sometimes(out)?;
             self.write_effort_or_states(out)?;
@@ -150,7 +156,7 @@ impl Report {
     }
 
     fn write(&self, out: &mut Formatter<'_>, program: &str) -> fmt::Result {
-        self.write_verdict(out)?;
+        self.write_verdict(out, true)?;
         self.write_size(out)?;
         for found in &self.failures {
             self.write_failure(out, found, &LogCommands::of(program), Form::default())?;
@@ -198,10 +204,10 @@ impl Report {
         self.write_expected(out)
     }
 
-    fn write_verdict(&self, out: &mut Formatter<'_>) -> fmt::Result {
+    fn write_verdict(&self, out: &mut Formatter<'_>, counts_failures: bool) -> fmt::Result {
         let title = title(&self.scenario, self.planted.as_deref());
         let beyond = if self.beyond { " beyond tolerance" } else { "" };
-        write_line!(out, "{title}{beyond}: {}", self.conclusion())
+        write_line!(out, "{title}{beyond}: {}", self.conclusion(counts_failures))
     }
 
     fn write_size(&self, out: &mut Formatter<'_>) -> fmt::Result {
@@ -260,7 +266,7 @@ impl Report {
     }
 
     /// Passed or failed, with the reason if there is no violation.
-    fn conclusion(&self) -> String {
+    fn conclusion(&self, counts_failures: bool) -> String {
         let unseen = self.missed().count();
         if !self.missing.is_empty() {
             return format!("FAILED: the seeds {} are missing", self.missing);
@@ -302,7 +308,7 @@ impl Report {
                 self.seeds_run,
                 listed(self.missed())
             ),
-            (false, failures @ 2.., _) => {
+            (false, failures @ 2.., _) if counts_failures => {
                 let causes = counted(self.cause_count() as u64, "cause");
                 format!("FAILED: {failures} distinct failures, probably {causes}")
             }

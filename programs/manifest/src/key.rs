@@ -19,8 +19,6 @@ impl Manifest {
     pub(crate) fn key_without_accepted(&self) -> Key {
         let mut rest = self.clone();
         rest.checks.automatic.accepted.clear();
-        // Its default comes with the table `[checks]`, which a first accepted finding creates. The text has any other value.
-        rest.checks.times = 0;
         rest.text = without_accepted(&self.file, &self.text).unwrap_or(rest.text);
         Key::of(rest)
     }

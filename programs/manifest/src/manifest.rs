@@ -187,7 +187,7 @@ pub(crate) struct Clients {
     pub(crate) without_declined: Vec<String>,
 }
 
-#[derive(Clone, Debug, Default, Hash)]
+#[derive(Clone, Debug, Hash)]
 pub(crate) struct Checks {
     /// Number of times that each `anytime` command runs.
     pub(crate) times: u32,
@@ -200,6 +200,20 @@ pub(crate) struct Checks {
     pub(crate) automatic: Automatic,
     /// The servers whose data are compared, in place of those that are found. An empty list says that there are no data.
     pub(crate) stores: Option<Vec<stormglass_stores::Address>>,
+}
+
+impl Default for Checks {
+    /// The checks of a manifest without the table `[checks]`, or with an empty one.
+    fn default() -> Checks {
+        Checks {
+            times: 3,
+            sometimes: Vec::new(),
+            allowed_assertions: Vec::new(),
+            history: None,
+            automatic: Automatic::default(),
+            stores: None,
+        }
+    }
 }
 
 /// The durations of a run.

@@ -121,7 +121,8 @@ pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Ac
             if preempted.stack.is_empty() {
                 preempted.stack.extend(sites.at(place).take(1).map(|site| site.address));
             }
-            (tables.name(place).map(describe_site).unwrap_or_default(), path)
+            let name = tables.name_in(&path, &sites, place);
+            (name.map(describe_site).unwrap_or_default(), path)
         }
     };
     let start = match preempted.preemption.hold {

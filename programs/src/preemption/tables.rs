@@ -107,8 +107,18 @@ impl Tables {
     /// The name of a place.
     pub(super) fn name(&self, place: PreemptionPoint) -> Option<SiteName> {
         let (path, sites) = self.with(place)?;
+        self.name_in(&path, &sites, place)
+    }
+
+    /// The name of a place, given the [file](Tables::with) that has it.
+    pub(super) fn name_in(
+        &self,
+        path: &Path,
+        sites: &Sites,
+        place: PreemptionPoint,
+    ) -> Option<SiteName> {
         let mut names = self.names.lock().unwrap_or_else(PoisonError::into_inner);
-        names.entry(place).or_insert_with(|| sites.name(&path, place)).clone()
+        names.entry(place).or_insert_with(|| sites.name(path, place)).clone()
     }
 
     /// A file that has a place, with its sites.

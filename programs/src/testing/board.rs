@@ -115,11 +115,12 @@ impl Board {
         });
     }
 
-    /// Notes the changes that an event has made.
+    /// Notes the changes that an event has made. Only the run of an outline notes threads.
     pub(crate) fn observe<Q, A>(
         &self,
         cluster: &Cluster<Program<Q, A>>,
         event: Event<'_, Program<Q, A>>,
+        is_outline: bool,
     ) where
         Program<Q, A>: stormglass_machine::Machine,
         Q: 'static,
@@ -135,11 +136,14 @@ impl Board {
                 if program.startup().progress() == Progress::Ready {
                     notes.ready.insert(node);
                 }
-                let threads = program.running.as_ref().map(|it| it.peek_kernel().created_threads());
-                let further = threads.unwrap_or(0).saturating_sub(1);
-                notes.has_threads |= further > 0;
-                if further > program.process().map_or(0, Process::resolving_threads) {
-                    notes.swept.insert(node);
+                if is_outline {
+                    let threads =
+                        program.running.as_ref().map(|it| it.peek_kernel().created_threads());
+                    let further = threads.unwrap_or(0).saturating_sub(1);
+                    notes.has_threads |= further > 0;
+                    if further > program.process().map_or(0, Process::resolving_threads) {
+                        notes.swept.insert(node);
+                    }
                 }
                 if node.0 == 0 && program.end.is_some() && notes.end.is_none() {
                     notes.end = Some(now);

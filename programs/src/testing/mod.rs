@@ -74,6 +74,8 @@ pub(crate) struct Directed {
     pub(crate) least_events: u64,
     /// The number of seeds that fit into the usual time of a test, if the user has named none.
     pub(crate) affordable_seeds: Option<u64>,
+    /// The run is made for an [`Outline`], so it notes the threads of its nodes.
+    pub(crate) is_outline: bool,
 }
 
 impl Test {
@@ -104,7 +106,8 @@ impl Test {
         common.divides_small_writes = true;
         common.rules.places_of_jobs.extend(outline.panics.iter().cloned());
         let affordable_seeds = limits_seeds.then(|| outline.affordable_seeds());
-        programs.servers.directed = Some(Directed { least_events: 0, affordable_seeds });
+        programs.servers.directed =
+            Some(Directed { least_events: 0, affordable_seeds, is_outline: false });
         programs.servers.outline = outline.encoded(self);
         let time_to_end = (USUAL_TIME_TO_END + 2 * outline.duration).min(LONGEST_SPAN / 2);
         self.changed_by_user(programs.must_end_within(BODY, time_to_end))
@@ -142,7 +145,8 @@ impl Test {
         if spares > 0 {
             programs = programs.beside("spare-host", spares, |it| with_main(&plain_host(), it));
         }
-        programs.servers.directed = Some(Directed { least_events: 0, affordable_seeds: None });
+        programs.servers.directed =
+            Some(Directed { least_events: 0, affordable_seeds: None, is_outline: false });
         let rules = &mut programs.servers.common.rules;
         rules.is_of_attribute = true;
         rules.messages_of_jobs.extend(self.expected_panic.map(str::to_owned));

@@ -84,8 +84,11 @@ impl Outline {
     fn next(&self, test: Test) -> Option<Outline> {
         let mut programs = test.cluster(self).switch(GIVE_WAY_IN_CODE.off());
         programs.servers.common.rules.messages_of_jobs.push(String::new());
-        programs.servers.directed =
-            Some(Directed { least_events: EVENTS_OF_HANG, affordable_seeds: None });
+        programs.servers.directed = Some(Directed {
+            least_events: EVENTS_OF_HANG,
+            affordable_seeds: None,
+            is_outline: true,
+        });
         let programs = (test.with)(programs).learned_plan(false);
         programs.prepare().ok()?;
         let run = |steps: &mut Steps<'_>| {

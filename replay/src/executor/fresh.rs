@@ -16,7 +16,7 @@ use crate::child::events::{LatestStep, Reported};
 use crate::child::wire::{FromChild, receive, send_answer, send_event};
 use crate::dynamic::totals::Totals;
 use crate::dynamic::world::{AnyWorld, Simulate};
-use crate::executor::interface::View;
+use crate::executor::interface::{Executed, View};
 use crate::executor::protocol::Done;
 
 /// Work for a process: makes a run in a world, and may report its events.
@@ -38,6 +38,15 @@ pub(super) fn prepare_own_start(scenario: &dyn Simulate) {
     {
         cancel::abandon(&format!("{}: {error}", scenario.name()));
     }
+}
+
+/// Makes a run in this process. The lists of its result are in the form that other processes can read.
+pub(super) fn execute_portably(
+    world: &dyn AnyWorld,
+    spec: &Spec<'_>,
+    view: &View,
+) -> Executed<String> {
+    world.runs().execute(spec, view).with_lists(|list| world.portable(&list))
 }
 
 impl Fresh<'_> {
@@ -92,9 +101,7 @@ impl Fresh<'_> {
 
     /// Makes a run. If that ends its process, makes the run up to the fatal step.
     pub(super) fn execute(&self, spec: &RunSpec, view: &View) -> Done {
-        let work: &Work<'_, _> = &|world, spec, _| {
-            world.runs().execute(spec, view).with_lists(|list| world.portable(&list))
-        };
+        let work: &Work<'_, _> = &|world, spec, _| execute_portably(world, spec, view);
         let call = |spec: &RunSpec| self.call(spec, work, &mut |_| {});
         let up_to = |fatal| call(&spec.clone().ending(End::Fatal(fatal)));
         let (executed, totals) = call(spec).unwrap_or_else(|status| {

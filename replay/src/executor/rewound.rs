@@ -8,6 +8,7 @@ use stormglass_simulator::internal::{Link, Snapshots};
 
 use crate::child::wire::{receive, send};
 use crate::dynamic::world::{AnyWorld, Simulate};
+use crate::executor::fresh::execute_portably;
 use crate::executor::interface::{Executed, Seen, View};
 use crate::executor::protocol::Done;
 
@@ -102,6 +103,6 @@ impl<'s> Rewound<'s> {
 
 fn execute(world: &dyn AnyWorld, spec: &RunSpec) -> Done {
     let spec = spec.with_list(|json| world.numbered(json));
-    let executed = world.runs().execute(&spec.borrowed(), &View::Outcome);
-    Done { executed: executed.with_lists(|list| world.portable(&list)), totals: world.totals() }
+    let executed = execute_portably(world, &spec.borrowed(), &View::Outcome);
+    Done { executed, totals: world.totals() }
 }

@@ -40,16 +40,15 @@ impl Cancellations {
 
 impl Searcher for Cancellations {
     fn propose(&mut self) -> Vec<Proposal> {
-        let sample = |spec, target| Proposal { is_sample: true, ..Proposal::new(spec, target) };
         let Some(first) = self.proposed.replace(self.kinds) else {
-            return vec![sample(self.spec(0, 0), None)];
+            return vec![Proposal::sample(self.spec(0, 0), None)];
         };
         let target = Targets::default().add("clients give up on one kind of request");
         let new = (0..ROUNDS).flat_map(|round| (first..self.kinds).map(move |kind| (round, kind)));
         // Only a run with a target has shown a kind that the first run lacks.
         let run = |(round, kind)| Proposal {
             is_sequel: first > 0,
-            ..sample(self.spec(round, kind), target.clone())
+            ..Proposal::sample(self.spec(round, kind), target.clone())
         };
         new.filter(|it| *it != (0, 0)).map(run).collect()
     }

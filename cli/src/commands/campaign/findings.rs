@@ -48,13 +48,6 @@ fn write(files: &[(&Path, &str)]) {
     }
 }
 
-/// The verdict without a number of failures, since one finding may stand for several.
-fn verdict_of_flows(report: &Report) -> String {
-    let mut report = report.clone();
-    report.failures.truncate(1);
-    report.verdict().to_string()
-}
-
 /// Names the messages of a table by their routes. A flow that polls has more messages than routes, and keeps its names.
 fn with_routes(table: &[Tried], routes_of: &dyn Fn(&str) -> Option<Vec<String>>) -> Vec<Tried> {
     let (flows, mut named) =
@@ -110,8 +103,8 @@ impl Findings {
             explain_all(manifest, &**scenario, &mut all, (&options.out, is_complete));
             all.iter().for_each(|it| findings.write_files(it));
             all = by_cause(all);
-            let (page, verdict) =
-                (options.out.join(format!("{}.html", report.scenario)), verdict_of_flows(report));
+            let page = options.out.join(format!("{}.html", report.scenario));
+            let verdict = report.verdict_without_count().to_string();
             let table = with_routes(table, &|flow| manifest.requests_of(flow));
             let html =
                 output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, &table);
@@ -130,7 +123,11 @@ impl Findings {
     }
 
     pub(super) fn verdict(&self, report: &Report) -> String {
-        if self.page.is_some() { verdict_of_flows(report) } else { report.verdict().to_string() }
+        match self.page {
+            // One finding of flows may stand for several failures.
+            Some(_) => report.verdict_without_count().to_string(),
+            None => report.verdict().to_string(),
+        }
     }
 
     fn replay_command(&self, log: &Path) -> String {

@@ -38,7 +38,6 @@ impl Sites {
             self.sites[index].calls.clone_from(&site.calls);
         }
         self.passes.clone_from(&earlier.passes);
-        (self.is_closed, self.is_paused) = (earlier.is_closed, earlier.is_paused);
     }
 
     /// The state of this run, if it has one of this type.

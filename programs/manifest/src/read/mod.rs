@@ -407,7 +407,7 @@ fn checks(table: &Table) -> Result<Checks, Error> {
         (messages("sometimes")?, messages("allow_assertions")?);
     sometimes.sort();
     sometimes.dedup();
-    let times = table.read("times", |times| times.number(1..=100))?.unwrap_or(3);
+    let times = table.read("times", |times| times.number(1..=100))?;
     let mode = match table.read("automatic", Value::boolean)? {
         Some(true) => Mode::Fail,
         Some(false) => Mode::Off,
@@ -417,7 +417,7 @@ fn checks(table: &Table) -> Result<Checks, Error> {
     let fail_on = fail_on.filter(|it| *it != Damage::Error);
     let automatic = Automatic { mode, accepted: messages("accept")?, fail_on };
     Ok(Checks {
-        times,
+        times: times.unwrap_or(Checks::default().times),
         sometimes,
         allowed_assertions,
         history: None,

@@ -132,7 +132,7 @@ impl Harm {
     /// A crash that loses the unflushed records.
     pub const POWER_FAILURE: Harm = Harm::Crash(Harm::ALL_RECORDS);
     /// Number of the records that it loses.
-    pub const ALL_RECORDS: u32 = 1_000;
+    pub const ALL_RECORDS: u32 = crate::decisions::candidates::ALL_RECORDS;
 
     /// The faults of a node in a cluster of `count` nodes.
     pub fn all(count: u32) -> impl Iterator<Item = Harm> {

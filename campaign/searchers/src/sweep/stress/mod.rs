@@ -42,9 +42,8 @@ pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
 
 impl Searcher for Stress {
     fn propose(&mut self) -> Vec<Proposal> {
-        let sample = |spec, target| Proposal { is_sample: true, ..Proposal::new(spec, target) };
         if !std::mem::replace(&mut self.has_begun, true) {
-            return vec![sample(first_run(&self.system), None)];
+            return vec![Proposal::sample(first_run(&self.system), None)];
         }
         let Some(store) = &self.store else { return Vec::new() };
         let (first, end) = (self.proposed, MOST_TESTS.min(self.proposed + WAVE));
@@ -52,7 +51,7 @@ impl Searcher for Stress {
         let target = Targets::default().add("requests, operators and faults meet at random");
         let test =
             |seed| RunSpec::new(seed, Plan::Scheduled(scenes::draw(&self.system, store, seed)));
-        (first..end).map(|nth| sample(test(FIRST_SEED + nth), target.clone())).collect()
+        (first..end).map(|nth| Proposal::sample(test(FIRST_SEED + nth), target.clone())).collect()
     }
 
     fn observe(&mut self, _position: usize, observed: &mut Observed, has_failed: bool) {
