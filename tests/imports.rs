@@ -1,4 +1,4 @@
-//! No files of `campaign`, `replay` or `linux/symbols` import each other in a cycle.
+//! No files of the listed crates import each other in a cycle.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -102,7 +102,7 @@ fn entangled(modules: &Modules) -> Vec<String> {
 
 #[test]
 fn no_files_import_each_other() {
-    for package in ["campaign", "replay", "linux/symbols"] {
+    for package in ["campaign", "replay", "linux/images", "linux/symbols", "protocols/http"] {
         let mut modules = Modules::new();
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(package).join("src");
         read(&folder, &Name::new(), &mut modules);
