@@ -244,11 +244,12 @@ fn stalled_for(occasion: Occasion, depth: Depth) -> Vec<String> {
 
 #[test]
 fn a_variation_of_each_statement_stalls_eight_from_the_first_to_the_last() {
-    let stalled = stalled_for(Occasion::EachStatement(Stage::default()), Depth::Reduced);
+    let first_step = Stage { writes: 0, is_write: true };
+    let stalled = stalled_for(Occasion::EachStatement(first_step), Depth::Reduced);
     let mut expected = STATEMENTS.map(|(name, ..)| format!("sends {name}")).to_vec();
     expected.remove(1);
     assert_eq!(stalled, expected);
-    let other_step = Stage { writes: 1, is_write: true };
+    let other_step = Stage { writes: 1, ..first_step };
     assert_eq!(stalled_for(Occasion::EachStatement(other_step), Depth::Reduced), [""; 0]);
 }
 
