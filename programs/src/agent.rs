@@ -77,6 +77,11 @@ pub trait Peers {
     /// The files of a node that is up.
     fn files(&self, node: NodeId) -> Option<Files>;
 
+    /// The times until the threads and the timers of a node continue by themselves.
+    fn timers(&self, _node: NodeId) -> Vec<Duration> {
+        Vec::new()
+    }
+
     /// Passes the [notes](Agent::notes) of a node's agent, or its [`Service`](crate::internal::Service).
     fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any));
 }
@@ -100,6 +105,12 @@ where
 
     fn files(&self, node: NodeId) -> Option<Files> {
         self.get(node)?.current_files()
+    }
+
+    fn timers(&self, node: NodeId) -> Vec<Duration> {
+        let running = self.get(node).and_then(|program| program.running.as_ref());
+        let deadlines = running.into_iter().flat_map(|it| it.peek_kernel().deadlines());
+        deadlines.map(|deadline| deadline.since(self.clock(node))).collect()
     }
 
     fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any)) {

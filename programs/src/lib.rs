@@ -125,7 +125,9 @@ pub mod internal {
     pub use crate::outside::server::{Server as OutsideServer, not_simulated};
     pub use crate::outside::{Fires, Service, ServicePlan};
     pub use crate::places::NotedStep;
-    pub use crate::preparation::{Commits, Laboratory, Study, Unprepared, observe_activities};
+    pub use crate::preparation::{
+        Branch, Commits, Laboratory, Outlet, Study, Unprepared, observe_activities,
+    };
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
     pub use crate::program::orders::{Orders, Server, Task, TaskResult};

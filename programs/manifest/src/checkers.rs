@@ -16,11 +16,9 @@ use stormglass_simulator::{
 use crate::antithesis::Timeline;
 use crate::assertions::Assertions;
 use crate::automatic::Warnings;
-use crate::automatic::footprint::ONCE;
-use crate::automatic::footprint::checker::Notes;
-use crate::automatic::footprint::finding::Finding;
 use crate::automatic::timers::Timers;
 use crate::automatic::watch::Watch;
+use crate::flows::checker::Notes;
 use crate::gaps::Usage;
 use crate::known::Signs;
 use crate::manifest::Role;
@@ -28,6 +26,8 @@ use crate::operators::Progress;
 use crate::requests::{Answer, Request, Text};
 use crate::work::Work;
 use crate::{Manifest, outside};
+use stormglass_oracle::finding::Finding;
+use stormglass_oracle::finding::ONCE;
 
 /// The machine of each node.
 pub(crate) type Node = Program<Request, Answer>;
@@ -86,8 +86,8 @@ pub(crate) struct Checkers {
     have_lost: BTreeSet<NodeId>,
     /// The checkers of work and of data that run. They end by themselves.
     working: BTreeSet<NodeId>,
-    /// The checker of data, while it lets a user come back.
-    comeback: Option<NodeId>,
+    /// The checker of data, while it checks the recovery.
+    recovering: Option<NodeId>,
     /// The time at which the system has had its `recovery` after the faults and the last change.
     quiet: Time,
     /// The nodes of checks whose command has ended.
@@ -172,7 +172,7 @@ impl Checkers {
         if let Some(problem) = program.wrong_answer() {
             self.report(PROTOCOL, format!("{}: {problem}", manifest.host(node)).into());
         }
-        if self.comeback == Some(node) {
+        if self.recovering == Some(node) {
             self.data_compared(manifest, cluster, node);
         }
         for effect in effects {
@@ -197,7 +197,7 @@ impl Checkers {
 
     fn data_compared(&mut self, manifest: &Manifest, cluster: &Cluster<Node>, node: NodeId) {
         cluster.read_notes(node, &mut |notes| {
-            let Some(notes @ Notes { awaits_comeback, copy, unread, with_sqlite, .. }) =
+            let Some(notes @ Notes { continues, copy, unread, with_sqlite, .. }) =
                 notes.downcast_ref()
             else {
                 return;
@@ -207,22 +207,22 @@ impl Checkers {
                 && manifest.checks.automatic.fails()
                 && (call.repetition == Repetition::Harmful || self.watch.is_calm())
             {
-                let cause = "the same requests make it less often in turns";
+                let cause = "the same requests make it less often in a serial run";
                 self.report(outside::ONCE, outside::repetition(manifest, cluster, call, cause));
             }
             self.ended.extend(unread.is_none().then_some(node));
-            self.comeback = awaits_comeback.then_some(node);
+            self.recovering = continues.then_some(node);
             let finding = notes.finding(self.watch.is_calm(), self.watch.has_only_stalled());
             let may_be_undone = finding.is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
             let hint = if may_be_undone { UNDONE_COMMITS } else { "" };
-            if let Some(Finding { property, name, companions, detail, calls, .. }) = finding
+            if let Some(finding @ Finding { property, name, companions, detail, .. }) = finding
                 && let Some(violation) =
                     manifest.checks.automatic.report(&mut self.warnings, (name, companions), || {
                         format!("{detail}{hint}")
                     })
             {
-                self.report(property, violation.shown_by(calls.iter().copied()));
+                self.report(property, violation.shown_by(notes.calls_of(finding)));
             }
         });
     }
@@ -269,7 +269,7 @@ impl Checkers {
     pub(crate) fn delay(&self, now: Time, next: Option<&Request>) -> bool {
         !self.running.is_empty() && now <= self.deadline
             || !self.working.is_empty()
-            || next.is_none() && self.comeback.is_some()
+            || next.is_none() && self.recovering.is_some()
             || next == Some(&Request::Check) && now < self.quiet
     }
 
@@ -381,7 +381,7 @@ impl Checkers {
         self.has_recovered
             && self.running.is_empty()
             && self.working.is_empty()
-            && self.comeback.is_none()
+            && self.recovering.is_none()
             && !self.timeline.is_busy()
     }
 

@@ -125,7 +125,7 @@ impl LastWorkload<Request, Answer> for Clients {
     fn vary(&self, request: &Request, note: &str) -> Option<Request> {
         match note {
             double::KEY => double::double_click(request),
-            _ => crate::flows::detour::with_note(request, note),
+            _ => crate::flows::notes::with_note(request, note),
         }
     }
 

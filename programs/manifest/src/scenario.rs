@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::RANDOM_CHOICE;
 use stormglass_machine::{NodeId, Rng, Time};
+use stormglass_oracle::finding;
 use stormglass_process::internal::{Agent, Driver, Duty, Key, Study, Unprepared};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
@@ -15,11 +16,11 @@ use stormglass_simulator::internal::strategy::{Damage, Operator};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
-use crate::automatic::footprint::{self, checker::Checker};
 use crate::automatic::timers::TIMERS;
 use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::checkers::{self, CHECKS, CHECKS_END, Checkers, PROGRESS, PROTOCOL};
 use crate::findings;
+use crate::flows::checker::Checker;
 use crate::http::client::Client;
 use crate::manifest::{Clients, Command, Content, Group, Node, Role};
 use crate::operators::{EQUAL, FINISH, HEALTHY, UP};
@@ -166,7 +167,7 @@ impl Manifest {
             programs = programs.sometimes(SUCCESS, |world, _| world.ghost().has_succeeded);
         }
         let of_work = work::PROPERTIES.into_iter().filter(|_| !self.work.is_empty());
-        let of_data = footprint::PROPERTIES.into_iter().filter(|_| self.data_checker().is_some());
+        let of_data = finding::PROPERTIES.into_iter().filter(|_| self.data_checker().is_some());
         for property in of_work.chain(of_data) {
             programs = programs
                 .always(property, move |world, _| Checkers::verdict(world.ghost(), property));
@@ -374,9 +375,9 @@ impl Driver<Request, Answer, Checkers> for Manifest {
             work::DONE,
             ANSWERED,
             NO_LEAK,
-            footprint::ONCE,
-            footprint::WHOLE,
-            footprint::IN_TURNS,
+            finding::ONCE,
+            finding::WHOLE,
+            finding::SERIALIZABLE,
         ]
     }
 
@@ -393,7 +394,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
             (FINISH, Damage::Stuck),
             (work::READABLE, Damage::Stuck),
             (PROTOCOL, Damage::Error),
-            (footprint::HONEST, Damage::Error),
+            (finding::HONEST, Damage::Error),
             (platform::FINISH, Damage::Stuck),
             (platform::NO_DROPS, Damage::Error),
         ]

@@ -267,7 +267,7 @@ fn the_retry_after_a_charge_needs_a_key_or_a_refund() {
     let with = |flaw| service(flaw, &format!("{ORDER}, 'POST /pay/{{1.id}}'"));
     let signature =
         "outside calls take effect once [POST pay.test/charges, namely for POST /pay/{1.id}]";
-    with("plain again").assert_run_fails(&fails_at(0), signature, "less often in turns");
+    with("plain again").assert_run_fails(&fails_at(0), signature, "less often in a serial run");
     with("plain none").assert_run_passes(&fails_at(0));
     with("plain voids").assert_run_passes(&fails_at(0));
 }

@@ -302,7 +302,7 @@ fn an_id_in_a_path_is_no_token_although_a_header_repeats_it() {
 #[ignore = "slow"]
 fn two_users_get_different_serial_numbers() {
     let events = [USE, Event::Request { client: 1, name: "use", at: 30 }];
-    let finding = ["[limit: POST /number/{1.id}, namely notes.body]", "two rows have 0"];
+    let finding = ["[limit: POST /number/{1.id}, namely notes.body]", "two rows have \"No. 0\""];
     assert_only_first_fails(&["unlocked", "none"], &["'POST /number/{1.id}'"], &events, finding);
 }
 
@@ -413,7 +413,10 @@ fn a_cache_may_keep_a_right_only_briefly() {
         &["early", "expiring", "none"],
         &["'GET /private/{1.id}'", "{ request = 'POST /change/{1.id}', json.body = 'locked' }"],
         &[USE, beside(r#"{"looks":2}"#)],
-        ["[access: POST /change/{1.id}, namely GET /private/{1.id}]", "in turns it gets 403"],
+        [
+            "[access: POST /change/{1.id}, namely GET /private/{1.id}]",
+            "in a serial run it gets 403",
+        ],
     );
 }
 
@@ -424,7 +427,7 @@ const LINE: &str = "'POST /line/{1.id}'";
 fn a_further_line_is_charged_or_refused() {
     let steps = [CREATE, LINE, "'POST /close/{1.id}'"];
     let events = prepared_race(r#"{"crosses":[{"first":1,"second":2,"is_repeated":true},2]}"#);
-    let finding = ["[lost: POST /close/{1.id}, namely notes.credit]", "no row has 10"];
+    let finding = ["[lost: POST /close/{1.id}, namely notes.credit]", "a serial run leaves 10"];
     assert_only_first_fails(&["unlocked", "none"], &steps[1..], &events, finding);
     let (ships, finding) = (
         "{ request = 'POST /close/{1.id}', json.ships = true }",
@@ -501,9 +504,14 @@ fn a_refused_repetition_keeps_the_rows_of_the_first_request() {
 fn a_running_balance_skips_no_row() {
     let steps =
         [10, -4].map(|it| format!("{{ request = 'POST /book/{{1.id}}', json.amount = {it} }}"));
-    let events = [USE, Event::Request { client: 1, name: "use", at: 150 }];
-    let finding = ["namely entries.balance]", "adds its amount"];
-    assert_only_first_fails(&["unlocked", "none"], &[&steps[0], &steps[1]], &events, finding);
+    let steps = [CREATE, &steps[0], &steps[1]];
+    service("unlocked", HOLDS, &steps).assert_swept(&[
+        "[lost: ",
+        "namely entries.balance]",
+        "adds its amount",
+    ]);
+    let report = service("none", HOLDS, &steps).swept();
+    assert!(report.passed, "{report}");
 }
 
 #[test]
@@ -511,8 +519,10 @@ fn a_running_balance_skips_no_row() {
 fn two_workers_do_not_send_one_mail_unless_a_fault_has_hit() {
     let (steps, second) =
         ([CREATE, "'POST /announce/{1.id}'"], Event::Request { client: 1, name: "use", at: 30 });
-    let finding =
-        ["outside calls take effect once [mail, namely for POST /announce/{1.id}]", "in turns"];
+    let finding = [
+        "outside calls take effect once [mail, namely for POST /announce/{1.id}]",
+        "in a serial run",
+    ];
     assert_only_first_fails(&["unlocked", "none"], &steps[1..], &[USE, second], finding);
     let fault = Event::Pause { node: "web-0", at: 5_000 };
     service("unlocked", "'pause'", &steps).assert_run_passes(&[USE, second, fault]);
@@ -525,6 +535,6 @@ fn two_items_of_one_user_get_different_positions() {
         &["unlocked", "times", "ids", "none"],
         &["{ request = 'POST /place/{1.id}', json.name = 'Item {fresh}' }"],
         &prepared_race(r#"{"forks":{"from":1,"step":1,"earlier":0}}"#),
-        ["[lost: POST /place/{1.id}, namely entries.amount]", "no row has 1"],
+        ["[lost: POST /place/{1.id}, namely entries.amount]", "a serial run leaves 1"],
     );
 }

@@ -13,6 +13,8 @@ const NOTE: &str = "{ request = 'POST /note/0', json.text = 'Text {fresh}' }";
 const REVIEW: &str = "{ request = 'POST /review/0', json.text = 'Review {fresh}' }";
 const LOST_TEXT: &str = "[lost: POST /note/0, namely notes.text]";
 const LOST_ITEM: &str = "[rows: items, namely too few";
+const RECORDED: &str = "recorded a failure";
+const NOISE: &str = "like any attempt";
 /// All three attempts of a step fail, so its user leaves.
 const GIVES_UP: [Event; 4] = [BUY, error(0), error(1), error(2)];
 
@@ -53,11 +55,22 @@ fn assert_narrow(
     scope.gaps(GapKind::Excused)
 }
 
+/// Asserts that the checker's retry heals these data after their user has left, and that the run fails with the flaw.
+#[track_caller]
+fn assert_healed(project: &Project, names: [&str; 2], signature: &str) {
+    let scope = project.scope_of_run(&GIVES_UP);
+    assert_eq!(
+        scope.of(ScopePart::Excused),
+        names.map(|it| (it, "a retry or a later job has repaired them"))
+    );
+    project.assert_run_fails(&[&GIVES_UP[..], &[flaw(0)]].concat(), signature, "");
+}
+
 #[test]
 #[ignore = "slow"]
 fn a_recorded_failure_excuses_only_the_work_of_its_job() {
     let (project, name) = (service("jobs", &[ORDER, NOTE]), r#"orders with state = "cancelled""#);
-    let excuse = (&[BUY, error(0)][..], [name, "recorded a failure"]);
+    let excuse = (&[BUY, error(0)][..], [name, RECORDED]);
     // The checker has verified that no parcel is on its way, so there is no gap.
     assert_eq!(assert_narrow(&project, excuse, (flaw(0), LOST_TEXT)), [""; 0]);
     assert_eq!(project.scope_of_run(&[BUY]).of(ScopePart::Excused), []);
@@ -68,7 +81,7 @@ fn a_recorded_failure_excuses_only_the_work_of_its_job() {
 fn a_pending_row_is_a_gap_and_excuses_only_its_request() {
     let (project, name) =
         (service("plain", &["'POST /transfer/0'", NOTE]), r#"orders with state = "pending""#);
-    let gaps = assert_narrow(&project, (&[BUY, error(0)], [name, "halfway"]), (flaw(0), LOST_TEXT));
+    let gaps = assert_narrow(&project, (&[BUY, error(0)], [name, RECORDED]), (flaw(0), LOST_TEXT));
     assert_eq!(gaps, [format!("wrong data may hide behind the rows of {name}")]);
     let report = project.edited(NOTE, "").swept();
     assert!(report.passed && report.scope().reservations() == gaps, "{report}");
@@ -79,7 +92,7 @@ fn a_pending_row_is_a_gap_and_excuses_only_its_request() {
 fn a_pending_row_excuses_only_its_own_missing_file() {
     assert_narrow(
         &service("plain", &["'POST /upload/0'"]),
-        (&[BUY, error(0)], [r#"orders with state = "pending""#, "halfway"]),
+        (&[BUY, error(0)], [r#"orders with state = "pending""#, RECORDED]),
         (flaw(0), "[file: POST /upload/0, namely orders.file]"),
     );
 }
@@ -89,7 +102,7 @@ fn a_pending_row_excuses_only_its_own_missing_file() {
 fn a_log_of_attempts_excuses_only_the_row_of_the_failed_attempt() {
     let gaps = assert_narrow(
         &service("attempts", &[ORDER]),
-        (&[BUY, error(0)], [r#"log with entry = "error""#, "logs an attempt"]),
+        (&[BUY, error(0)], [r#"log with entry = "error""#, RECORDED]),
         (flaw(0), "[rows: log, namely too many"),
     );
     assert!(gaps.is_empty(), "{gaps:?}");
@@ -100,7 +113,7 @@ fn a_log_of_attempts_excuses_only_the_row_of_the_failed_attempt() {
 fn a_counter_of_attempts_excuses_only_itself() {
     assert_narrow(
         &service("limiter", &[ITEM, "'GET /show/0'"]),
-        (&GIVES_UP[..3], ["limits.hits", "may count"]),
+        (&GIVES_UP[..3], ["limits.hits", NOISE]),
         (flaw(0), LOST_ITEM),
     );
 }
@@ -109,45 +122,34 @@ fn a_counter_of_attempts_excuses_only_itself() {
 #[ignore = "slow"]
 fn a_session_excuses_only_its_row() {
     let project = service("plain", &["'POST /login/0'"]);
-    assert_narrow(&project, (&GIVES_UP[..3], ["log", "leave a token"]), (flaw(0), LOST_ITEM));
+    assert_narrow(&project, (&GIVES_UP[..3], ["log", NOISE]), (flaw(0), LOST_ITEM));
 }
 
 #[test]
 #[ignore = "slow"]
 fn a_repeated_mail_excuses_no_row() {
     let project = service("plain", &["'POST /announce/0'"]);
-    assert_narrow(&project, (&GIVES_UP[..3], ["mail", "safe to repeat"]), (flaw(0), LOST_ITEM));
+    assert_narrow(&project, (&GIVES_UP[..3], ["mail", NOISE]), (flaw(0), LOST_ITEM));
 }
 
 #[test]
 #[ignore = "slow"]
-fn a_row_that_is_made_on_demand_is_excused_once() {
-    assert_narrow(
-        &service("plain", &["'POST /comment/{fresh}'"]),
-        (&GIVES_UP, ["log", "would reuse"]),
-        (flaw(0), "namely log without items]"),
-    );
+fn a_retry_heals_a_row_that_it_reuses_but_no_second_one() {
+    let project = service("plain", &["'POST /comment/{fresh}'"]);
+    assert_healed(&project, ["items", "log"], "[rows: log, namely too many");
 }
 
 #[test]
 #[ignore = "slow"]
-fn an_open_call_excuses_no_further_row() {
-    assert_narrow(
-        &service("plain", &[ORDER, "'POST /charge/{1.id}'"]),
-        (&GIVES_UP, ["POST pay.test/charges", "would complete"]),
-        (flaw(0), "[rows: orders, namely too many"),
-    );
-}
-
-#[test]
-#[ignore = "slow"]
-fn a_noted_intent_excuses_no_further_row() {
-    let project = service("plain", &[ORDER, "'POST /intend/{1.id}'"]);
-    let scope = project.scope_of_run(&GIVES_UP);
-    let names = Vec::from_iter(scope.of(ScopePart::Excused).iter().map(|it| it.0));
-    assert_eq!(names, ["POST pay.test/charges", "orders"]);
-    let events = [&GIVES_UP[..], &[flaw(0)]].concat();
-    project.assert_run_fails(&events, "[rows: orders, namely too many", "");
+fn a_retry_heals_an_open_call_but_no_further_row() {
+    for step in ["'POST /charge/{1.id}'", "'POST /intend/{1.id}'"] {
+        let project = service("plain", &[ORDER, step]);
+        assert_healed(
+            &project,
+            ["POST pay.test/charges", "orders"],
+            "[rows: orders, namely too many",
+        );
+    }
 }
 
 #[test]
@@ -155,7 +157,7 @@ fn a_noted_intent_excuses_no_further_row() {
 fn a_cancellation_excuses_one_charge() {
     let gaps = assert_narrow(
         &service("plain", &[ORDER, "'POST /pay/{1.id}'"]),
-        (&GIVES_UP[..3], ["POST pay.test/charges", "cancelled"]),
+        (&GIVES_UP[..3], ["POST pay.test/charges", RECORDED]),
         (flaw(1), "outside calls take effect once"),
     );
     assert_eq!(gaps, ["a repeated POST pay.test/charges may not have been cancelled"]);
@@ -166,7 +168,11 @@ fn a_cancellation_excuses_one_charge() {
 fn a_further_call_excuses_no_charge_without_a_failure() {
     let events = [BUY, Event::Request { client: 1, name: "buy", at: 100 }];
     let project = service("plain", &["'POST /hurry/0'"]);
-    project.assert_run_fails(&events, "outside calls take effect once", "less often in turns");
+    project.assert_run_fails(
+        &events,
+        "outside calls take effect once",
+        "less often in a serial run",
+    );
 }
 
 #[test]
@@ -176,7 +182,7 @@ fn a_failed_row_excuses_one_lost_text_and_not_two() {
     let events = [BUY, error(0), Event::Request { client: 1, name: "buy", at: 3_000 }];
     let gaps = assert_narrow(
         &service("jobs", &[REVIEW]),
-        (&events, [name, "recorded a failure"]),
+        (&events, [name, RECORDED]),
         (flaw(1), "[lost: POST /review/0, namely orders.receipt]"),
     );
     assert_eq!(gaps, [format!("wrong data may hide behind the rows of {name}")]);
@@ -239,7 +245,7 @@ fn a_note_about_a_busy_worker_excuses_no_lost_job() {
 fn the_scope_names_the_columns_that_are_not_compared() {
     let scope = service("plain", &["'POST /invoice/0'"]).scope_of_run(&[BUY]);
     let names = Vec::from_iter(scope.of(ScopePart::LeftOut).iter().map(|it| it.0));
-    assert_eq!(names, ["a repeated POST /invoice/0", "orders.cents", "stock.buyers"]);
+    assert_eq!(names, ["a repeated POST /invoice/0", "stock.buyers"]);
 }
 
 #[test]
@@ -257,5 +263,5 @@ fn a_flow_with_more_writes_than_the_study_tries_has_a_gap() {
         service("plain", &vec![ORDER; writes]).scope_of_run(&[BUY]).gaps(GapKind::Unstudied)
     };
     assert_eq!(gaps(3), [""; 0]);
-    assert!(gaps(4).contains(&"only 3 of 4 bursts are tried in `buy`".to_owned()), "{:?}", gaps(4));
+    assert!(gaps(5).contains(&"only 4 of 5 bursts are tried in `buy`".to_owned()), "{:?}", gaps(5));
 }

@@ -36,7 +36,7 @@ mod installed;
 mod keys;
 mod known;
 mod last;
-mod leeway;
+
 mod libraries;
 mod limits;
 mod lines;

@@ -116,6 +116,12 @@ impl Exchange {
         Some(result)
     }
 
+    /// Closes its connection without waiting for the answer.
+    pub fn hang_up(&mut self, kernel: &mut Kernel) -> Failure {
+        self.connection.take().into_iter().for_each(|connection| connection.close(kernel));
+        Failure::Broken("the user has left".to_owned())
+    }
+
     fn transfer(&mut self, kernel: &mut Kernel) -> Result<Option<Response>, Failure> {
         let not_sent = |error| Failure::NotSent(reason(error).kind().to_string());
         let connection = match &mut self.connection {

@@ -3,6 +3,7 @@
 
 mod activity;
 mod archive;
+mod branches;
 mod commands;
 mod error;
 mod inputs;
@@ -28,6 +29,7 @@ use stormglass_simulator::Settings;
 use stormglass_simulator::internal::strategy::Profile;
 
 pub use self::activity::observe_activities;
+pub use self::branches::{Branch, Outlet};
 use self::commands::Commands;
 pub use self::error::Unprepared;
 pub(crate) use self::inputs::Inputs;

@@ -86,6 +86,8 @@ pub(super) struct Rehearsal {
     pub(super) serving: BTreeSet<NodeId>,
     /// The further latency of the requests of some nodes.
     pub(super) delays: BTreeMap<NodeId, Duration>,
+    /// Only its [copies](Rehearsal::branch) can run.
+    pub(super) is_frozen: bool,
 }
 
 impl Rehearsal {
@@ -117,6 +119,7 @@ impl Rehearsal {
             held: None,
             serving: BTreeSet::new(),
             delays: BTreeMap::new(),
+            is_frozen: false,
         }
     }
 
@@ -126,6 +129,10 @@ impl Rehearsal {
 
     pub(super) fn actor(&mut self, node: NodeId) -> &mut Actor {
         self.nodes.get_mut(&node).expect("the node takes part")
+    }
+
+    pub(super) fn running(&mut self) -> impl Iterator<Item = &mut Running> {
+        self.nodes.values_mut().filter_map(|actor| actor.running.as_mut())
     }
 
     fn add(&mut self, after: Duration, node: NodeId, input: Input<Actor>) -> (Time, u64) {
@@ -300,6 +307,16 @@ impl Rehearsal {
             );
         } else if let Some(message) = message.refusal() {
             self.add(2 * self.latency, from, Input::Message { from: to, message });
+        }
+    }
+}
+
+impl Drop for Rehearsal {
+    fn drop(&mut self) {
+        // Frozen programs take no further orders.
+        if self.is_frozen {
+            std::mem::forget(std::mem::take(&mut self.nodes));
+            stormglass_host::end_all();
         }
     }
 }

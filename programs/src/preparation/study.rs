@@ -11,6 +11,7 @@ use stormglass_kernel::files::Files;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_simulator::internal::execution::Variation;
 
+use super::branches::Branch;
 use super::rehearsal::Rehearsal;
 use super::{Unprepared, Versions, state_of};
 use crate::NoRequest;
@@ -74,6 +75,16 @@ impl Laboratory<'_> {
             laboratory.wait(begins)?;
         }
         Ok(study.run(&mut laboratory)?)
+    }
+
+    /// Copies the nodes in their present state. It returns twice: first in the copy, and after its end here.
+    /// The nodes of the original are a snapshot from then on, and must never run again.
+    ///
+    /// # Errors
+    ///
+    /// If the computer cannot copy the nodes, or if the copy dies.
+    pub fn branch(&mut self) -> Result<Branch, String> {
+        self.rehearsal.branch()
     }
 
     /// The kernel of the study's node.

@@ -223,6 +223,8 @@ pub struct Residue {
     pub is_of_two_nodes: bool,
     /// The changed amounts in words.
     pub amounts: Vec<String>,
+    /// The rows that only the nearest reference run has, after `-`, and those that only this run has, after `+`.
+    pub differences: Vec<String>,
     /// The new and the updated rows of these tables.
     pub rows: Vec<StoredRow>,
     /// For each wrong table, the name of a finding that has it as its first one.

@@ -2,7 +2,6 @@
 
 mod errors;
 mod faults;
-pub(crate) mod footprint;
 mod levels;
 mod races;
 pub(crate) mod timers;

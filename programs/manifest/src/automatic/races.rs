@@ -12,7 +12,8 @@ use stormglass_simulator::Cluster;
 
 use crate::Manifest;
 use crate::checkers::Node;
-use crate::flows::{Attempt, Ledger, Refusal};
+use crate::flows::ledger_of;
+use stormglass_oracle::ledger::{Attempt, Ledger, Refusal};
 
 /// No usual timeout of a lock or a pool is shorter.
 const SHORTEST_TIMEOUT: Duration = Duration::from_secs(1);
@@ -119,7 +120,7 @@ impl Races {
         });
         refusals.into_iter().find_map(|Refusal { attempt, status, is_unusual_if_repeated }| {
             let Attempt { step, replay, .. } = attempt;
-            let ledger = Ledger::of_clients(cluster, manifest.client_nodes().map(NodeId));
+            let ledger = ledger_of(cluster, manifest.client_nodes().map(NodeId));
             let other = match ledger.doubled.get(&replay) {
                 // The later steps of that user may rightly fail, as after a second login.
                 Some(doubled) if *doubled != step || !is_unusual_if_repeated => return None,

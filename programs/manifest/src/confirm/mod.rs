@@ -21,8 +21,9 @@ use self::proxy::Proxy;
 use self::trial::Bench;
 use crate::Manifest;
 use crate::findings::Explained;
+use crate::flows::Flows;
 use crate::flows::study::Studied;
-use crate::flows::{Flows, StepId};
+use stormglass_oracle::steps::StepId;
 
 /// A running test system. No other address gets any traffic.
 pub struct RealSystem {
@@ -80,7 +81,7 @@ fn step_of(flows: &Flows, studied: &Studied, recipe: &Recipe) -> Option<StepId> 
     let exists =
         |it: StepId| flows.all().nth(it.flow).is_some_and(|flow| it.step < flow.steps().len());
     (studied.readings.len() == flows.listed.len()
-        && studied.footprints.steps().all(exists)
+        && studied.knowledge.footprints.steps().all(exists)
         && flows.operation(step) == recipe.steps[step.step])
         .then_some(step)
 }

@@ -10,7 +10,7 @@ use stormglass_http::{Response, ResponseReader};
 use stormglass_process::internal::{Failure, HttpRequest, Url};
 use stormglass_stores::{Address, Cell, Contents, Counted, Read, Reader};
 
-use crate::automatic::footprint::snapshot::Snapshot;
+use stormglass_oracle::data::snapshot::Snapshot;
 
 pub(super) const POLL: Duration = Duration::from_millis(200);
 /// The time for a connection, and for each answer of a database.
@@ -110,7 +110,8 @@ pub(super) fn read_data(
         }
     };
     let mut snapshot = Snapshot::default();
-    snapshot.add_server(
+    crate::flows::stores::add_server(
+        &mut snapshot,
         address,
         read().map_err(|error| {
             format!("--database: {address}: {error}; check the address and the login")

@@ -16,12 +16,14 @@ use super::Confirmation;
 use super::proxy::Proxy;
 use super::sockets::{POLL, read_data, send};
 use crate::Manifest;
-use crate::automatic::footprint::model::Footprints;
-use crate::automatic::footprint::snapshot::Snapshot;
 use crate::findings::{Explained, answer_in_words};
+use crate::flows::Flows;
 use crate::flows::client::Client;
 use crate::flows::study::Studied;
-use crate::flows::{Flows, Ledger, StepId};
+use stormglass_oracle::data::snapshot::Snapshot;
+use stormglass_oracle::footprints::model::Footprints;
+use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::steps::StepId;
 
 /// A rival may wait for a lock of the held request. So it gets only this share of the time for an answer.
 const SHARE_OF_RIVAL: u32 = 4;
@@ -132,7 +134,8 @@ impl Bench<'_> {
     /// The footprints of the wrong tables, from earlier data on.
     fn footprints(&self, base: Option<Snapshot>) -> Result<Option<Footprints>, String> {
         let Some(base) = base else { return Ok(None) };
-        let (seen, mut footprints) = (self.visible_tables()?, self.studied.footprints.clone());
+        let (seen, mut footprints) =
+            (self.visible_tables()?, self.studied.knowledge.footprints.clone());
         footprints.measures.retain(|it| seen.iter().any(|name| **name == it.quantity.owner()));
         footprints.begin_with(&base);
         Ok(Some(footprints))

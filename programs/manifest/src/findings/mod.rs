@@ -77,7 +77,7 @@ impl Manifest {
         let (flow, found) = flows.all().enumerate().find(|it| it.1.name() == name)?;
         Some(
             (0..found.steps().len())
-                .map(|step| flows.operation(crate::flows::StepId { flow, step }))
+                .map(|step| flows.operation(stormglass_oracle::steps::StepId { flow, step }))
                 .collect(),
         )
     }

@@ -7,10 +7,10 @@ use stormglass_simulator::Cluster;
 use stormglass_stores::Cell;
 
 use super::witness::Witness;
-use crate::automatic::footprint::checker::Notes;
-use crate::automatic::footprint::snapshot::Row;
 use crate::checkers::Node;
 use crate::error::excerpt;
+use crate::flows::checker::Notes;
+use stormglass_oracle::data::snapshot::Row;
 
 /// A shorter text may be in a statement by chance.
 const SHORTEST: usize = 4;
@@ -30,7 +30,12 @@ impl Witness<'_> {
             }
         });
         let mut residue = residue?;
-        residue.amounts.iter_mut().chain([&mut residue.harm]).for_each(|it| *it = masked(it));
+        residue
+            .amounts
+            .iter_mut()
+            .chain(&mut residue.differences)
+            .chain([&mut residue.harm])
+            .for_each(|it| *it = masked(it));
         written.retain(|it| it.is_new && residue.tables.contains(&it.table));
         for (&act, bytes) in
             self.contents.iter().filter(|it| self.account.is_saved(&self.account.acts[*it.0]))

@@ -10,14 +10,24 @@ use stormglass_simulator::{Failure, NO_PANIC, Signature};
 
 use super::steps::{with_each_step, without_steps};
 use crate::automatic::broad;
-use crate::automatic::footprint::{HONEST, IN_TURNS, ONCE, WHOLE};
 use crate::automatic::watch::{ANSWERED, CAUSED, LOST_ANSWER, NO_LEAK};
 use crate::checkers::{Checkers, PROGRESS};
 use crate::{Manifest, outside};
+use stormglass_oracle::finding::{HONEST, ONCE, SERIALIZABLE, WHOLE};
 
 /// The properties that Stormglass checks by itself. All others are the user's own, or concern the test.
-pub(crate) const EXPLAINED: [&str; 10] =
-    [ONCE, WHOLE, HONEST, IN_TURNS, CAUSED, ANSWERED, NO_LEAK, PROGRESS, CHANGES, outside::ONCE];
+pub(crate) const EXPLAINED: [&str; 10] = [
+    ONCE,
+    WHOLE,
+    HONEST,
+    SERIALIZABLE,
+    CAUSED,
+    ANSWERED,
+    NO_LEAK,
+    PROGRESS,
+    CHANGES,
+    outside::ONCE,
+];
 
 /// Joins the signatures of one finding in a line of `accept`. Baselines contain it, so it is final.
 pub(super) const AND: &str = " and ";
@@ -79,7 +89,7 @@ impl Manifest {
                 .map(Harm::Race)
                 .or(status("lag: ").map(Harm::Lag))
                 .unwrap_or(Harm::Other(Damage::Error)),
-            IN_TURNS if let Some(flaw) = Flaw::of(cause) => Harm::Flaw(flaw),
+            SERIALIZABLE if let Some(flaw) = Flaw::of(cause) => Harm::Flaw(flaw),
             ANSWERED => timeout().map_or(Harm::Hang, |(node, server)| {
                 Harm::MissingTimeout(node.into(), server.into())
             }),

@@ -8,11 +8,13 @@ use stormglass_machine::Time;
 use stormglass_process::internal::Peers;
 
 use crate::Manifest;
-use crate::automatic::footprint::checker::Notes;
-use crate::flows::{Flows, Ledger, StepId};
+use crate::flows::checker::Notes;
+use crate::flows::{Flows, ledger_of};
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::Request;
+use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::steps::StepId;
 
 /// Precedes the steps in a name. Logs and baselines contain these words, so they are final.
 const FOR: &str = ", namely for ";
@@ -49,7 +51,7 @@ pub(super) fn with_each_step(signature: &str) -> impl Iterator<Item = String> {
 
 impl Manifest {
     fn ledger(&self, peers: &dyn Peers) -> Ledger {
-        Ledger::of_clients(peers, self.nodes_of(Role::Client))
+        ledger_of(peers, self.nodes_of(Role::Client))
     }
 
     /// The end of the name of an outside call that was first made at a time. It is empty without flows.

@@ -16,9 +16,9 @@ use super::sources::Sources;
 use crate::Manifest;
 use crate::checkers::Node;
 use crate::error::excerpt;
-use crate::flows::detour::Trip;
-use crate::flows::{Flows, Ledger};
+use crate::flows::Flows;
 use crate::manifest::Role;
+use stormglass_oracle::ledger::Ledger;
 
 /// Most characters of a statement or an answer.
 const LONGEST_TEXT: usize = 400;
@@ -276,18 +276,17 @@ impl<'m> Witness<'m> {
         let Segment::Data { connection, nth: 0, .. } = step.message.as_ref()?.1.segment else {
             return None;
         };
-        let (mut latest, mut forked) = (None, None);
+        let mut latest = None;
         cluster.read_notes(node, &mut |it| {
-            let ledger = it.downcast_ref::<Ledger>();
-            latest = ledger.and_then(|it| it.latest);
-            forked = ledger
-                .and_then(|it| it.trip.as_ref())
-                .filter(|it| it.has_one_user())
-                .map(Trip::numbers);
+            let Some(Ledger { latest: Some((id, number)), scripted, .. }) = it.downcast_ref()
+            else {
+                return;
+            };
+            // The replay of a further item has a number of its own.
+            latest =
+                Some((*id, *number, scripted.as_ref().map_or(*number, |it| it.user_of(*number))));
         });
-        let ((id, number), position) = (latest?, self.account.requests.len());
-        // The replay of a second item has a number of its own.
-        let user = forked.filter(|it| it[1] == number).map_or(number, |it| it[0]);
+        let ((id, number, user), position) = (latest?, self.account.requests.len());
         self.requests.insert(step.request?, position);
         self.lines.entry(connection).or_default().request = Some(position);
         let is_open = |it: &Request| (it.user, it.step) == (user, id.step) && it.answer.is_none();

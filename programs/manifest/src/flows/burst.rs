@@ -1,26 +1,21 @@
 //! Sends one request many times at once. That shows handlers which hold one connection of a pool, and wait for another.
 
-use std::time::Duration;
-
 use stormglass_kernel::Kernel;
 use stormglass_machine::Time;
+use stormglass_oracle::thresholds::{BURST, QUIET};
 use stormglass_process::internal::{Exchange, Failure, HttpRequest};
-
-/// Number of the requests. The default pools of the usual drivers have up to 15 connections.
-pub(crate) const SIZE: u32 = 16;
-/// The time within which the first of them must get an answer.
-pub(crate) const SILENCE: Duration = Duration::from_secs(5);
 
 pub(super) struct Burst {
     open: Vec<Exchange>,
     pub(super) deadline: Time,
-    is_jammed: bool,
+    /// No request has got an answer so far.
+    pub(super) is_jammed: bool,
 }
 
 impl Burst {
     pub(super) fn new(request: &HttpRequest, now: Time) -> Burst {
-        let deadline = now + SILENCE;
-        let open = (0..SIZE).map(|_| Exchange::new(request.clone(), deadline)).collect();
+        let deadline = now + QUIET;
+        let open = (0..BURST).map(|_| Exchange::new(request.clone(), deadline)).collect();
         Burst { open, deadline, is_jammed: true }
     }
 

@@ -9,10 +9,13 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Exchange, Peers};
 use stormglass_simulator::internal::execution::{Occasion, Variation};
 
+use super::Flows;
 use super::study::Studied;
-use super::{Attempt, Flows, Ledger, StepId};
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
+use stormglass_oracle::ledger::{Attempt, Ledger};
+use stormglass_oracle::status::is_refusal;
+use stormglass_oracle::steps::StepId;
 
 /// The key that turns the request of a replay into its double click. It is also the note of the [`variation`].
 pub(crate) const KEY: &str = "double_click";
@@ -117,6 +120,8 @@ impl DoubleClick {
         Some(match ended {
             Ok(response) => {
                 let status = response.status;
+                ledger.tally(step, self.number).refused +=
+                    u32::from(status >= 400 && is_refusal(status));
                 let attempt = Attempt { step, replay: self.number, replay_began: sent, sent };
                 ledger.refusals.extend(studied.refusal(attempt, status));
                 Answer::Answered(Text(format!("{label}: HTTP {status}")))

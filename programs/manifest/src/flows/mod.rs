@@ -1,32 +1,36 @@
 //! Flows as the requests of clients: each request replays one user's way through the application.
 
 pub(crate) mod burst;
+pub(crate) mod checker;
 pub(crate) mod client;
-pub(crate) mod detour;
+mod detours;
 pub(crate) mod double;
-mod ledger;
+pub(crate) mod notes;
+pub(crate) mod stores;
 pub(crate) mod study;
 mod variations;
 pub(crate) mod view;
 
 use std::collections::BTreeSet;
+use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use stormglass_decoders::secrets::in_base64;
-use stormglass_flows::{Dropped, Flow, Obstacle, Reading, Replay, Step};
+use stormglass_flows::{Dropped, Flow, Obstacle, Reading, Replay};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, Time};
-use stormglass_process::internal::HttpRequest;
-use stormglass_simulator::internal::{NAMELY, ScopePart};
+use stormglass_process::internal::{HttpRequest, Peers};
+use stormglass_simulator::internal::ScopePart;
 use stormglass_simulator::{Counters, GapKind};
 
-pub(crate) use self::ledger::{Attempt, Ledger, Mishap, Refusal, StepId, Stranded};
 use crate::Manifest;
 use crate::http::Endpoint;
 use crate::manifest::Role;
+use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::steps::Steps;
 
-/// The group of the node that [compares the data](crate::automatic::footprint::checker).
+/// The group of the node that [compares the data](crate::flows::checker).
 pub(crate) const CHECKER: &str = "stormglass-data";
 
 /// The keys `flows` and `flow` of `[clients]`.
@@ -35,7 +39,7 @@ pub(crate) struct Flows {
     /// The `url` and the `headers` of `[clients]`.
     pub(crate) site: Endpoint,
     /// Each flow in its first reading.
-    pub(crate) listed: Vec<Arc<Flow>>,
+    pub(crate) listed: Steps,
     /// Each flow in its latest reading, which takes long to make.
     pub(crate) latest: Arc<Mutex<Vec<Arc<Flow>>>>,
     /// The files of the first flows, each with its checksum.
@@ -44,6 +48,14 @@ pub(crate) struct Flows {
     pub(crate) uploads: Vec<(PathBuf, u32)>,
     /// Their passwords and tokens.
     pub(crate) secrets: Vec<String>,
+}
+
+impl Deref for Flows {
+    type Target = Steps;
+
+    fn deref(&self) -> &Steps {
+        &self.listed
+    }
 }
 
 impl Flows {
@@ -57,43 +69,6 @@ impl Flows {
             *latest = latest.read_as(reading).into();
         }
         latest.clone()
-    }
-
-    pub(crate) fn step(&self, StepId { flow, step }: StepId) -> &Step {
-        &self.listed[flow].steps()[step]
-    }
-
-    /// The method and the route of a step.
-    pub(crate) fn label(&self, id: StepId) -> &str {
-        self.step(id).label()
-    }
-
-    pub(crate) fn number(&self, id: StepId) -> usize {
-        self.listed[id.flow].number(id.step)
-    }
-
-    pub(crate) fn describe(&self, id: StepId) -> String {
-        format!(
-            "step {} of `{}` ({})",
-            self.number(id),
-            self.listed[id.flow].name(),
-            self.operation(id)
-        )
-    }
-
-    /// Its label, with the name of its operation if many share its route.
-    pub(crate) fn operation(&self, id: StepId) -> String {
-        Vec::from_iter([self.label(id)].into_iter().chain(self.step(id).operation())).join(" ")
-    }
-
-    /// The name of a finding at a step, with the particulars and the operation that it has.
-    pub(crate) fn finding(&self, name: String, particulars: &str, step: StepId) -> String {
-        match (particulars, self.step(step).operation()) {
-            ("", None) => name,
-            ("", Some(operation)) => format!("{name}{NAMELY}in {operation}"),
-            (_, None) => format!("{name}{NAMELY}{particulars}"),
-            (_, Some(operation)) => format!("{name}{NAMELY}{particulars} in {operation}"),
-        }
     }
 
     /// Adds the recorded requests that are no steps to the scope of a run.
@@ -142,6 +117,22 @@ impl Flows {
 /// The seconds since 1970.
 fn unix_time(kernel: &mut Kernel) -> u64 {
     kernel.wall().since(Time::ZERO).as_secs()
+}
+
+/// The days since 1970.
+fn day(kernel: &mut Kernel) -> u64 {
+    unix_time(kernel) / (24 * 60 * 60)
+}
+
+/// The sum of the ledgers of some clients.
+pub(crate) fn ledger_of(peers: &dyn Peers, clients: impl IntoIterator<Item = NodeId>) -> Ledger {
+    let mut sum = Ledger::default();
+    for node in clients {
+        peers.read_notes(node, &mut |notes| {
+            notes.downcast_ref().into_iter().for_each(|it| sum.add(it))
+        });
+    }
+    sum
 }
 
 impl Manifest {

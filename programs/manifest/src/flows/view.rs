@@ -6,9 +6,10 @@ use serde::Serialize;
 use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Converted, Flow, Origin, Step};
 
+use super::Flows;
 use super::study::Studied;
-use super::{Flows, StepId};
 use crate::{Error, Manifest};
+use stormglass_oracle::steps::StepId;
 
 /// One flow.
 #[derive(Serialize)]
@@ -43,7 +44,7 @@ pub struct StepView {
     pub doubt: Option<String>,
     /// The beginning of its answer, if it is doubted or if it writes no compared data.
     pub answer: Option<String>,
-    /// It fails if two replays take turns.
+    /// It fails if the requests of two replays alternate.
     pub is_disturbed: bool,
 }
 
@@ -70,6 +71,7 @@ fn view(
             .map(|it| Origin { value: masked(&it.value), from: masked(&it.from) })
             .collect(),
         changes: studied
+            .knowledge
             .footprints
             .changes_of(StepId { flow, step })
             .map(|it| masked(&it))
@@ -101,7 +103,7 @@ impl Manifest {
         let Some(flows) = &self.flows else { return Default::default() };
         let programs = self.programs();
         let studied = programs.studied().map(Studied::read).unwrap_or_default();
-        let all = studied.read_flows(flows).into_iter().enumerate();
+        let all = studied.read_flows(flows).0.into_iter().enumerate();
         (
             all.map(|(nth, it)| view(self, flows, &studied, nth, &it)).collect(),
             self.prepared(programs).err(),

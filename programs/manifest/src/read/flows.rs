@@ -4,6 +4,7 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 
 use stormglass_decoders::secrets::add_secret;
+use stormglass_oracle::steps::Steps;
 use stormglass_stores::Address;
 
 use super::recording::{self, Recording};
@@ -89,7 +90,8 @@ pub(super) fn read(reader: http::Reader, folder: &Path) -> Result<Option<Arc<Flo
         listed.push(Arc::new(flow));
     }
     let latest = Mutex::new(listed.clone()).into();
-    let flows = Flows { site, latest, listed, files, uploads: uploads.files, secrets };
+    let flows =
+        Flows { site, latest, listed: Steps(listed), files, uploads: uploads.files, secrets };
     flows.secrets_in_base64().for_each(|secret| add_secret(&secret));
     Ok(Some(flows.into()))
 }

@@ -191,6 +191,10 @@ impl<'a> Analysis<'a> {
             add("skipped", texts(&it.skipped));
         }
         add("left", self.left());
+        add(
+            "differs",
+            few(self.run.residue.iter().flat_map(|it| it.differences.clone()).collect()),
+        );
         let shown = match course {
             Course::Interruption(_) => {
                 add("user sees", Vec::from_iter(self.answers()));

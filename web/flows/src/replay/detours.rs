@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde_json::Value;
+use stormglass_http::Response;
 
 use super::Replay;
 use crate::fresh::{Draw, fresh};
@@ -11,7 +12,8 @@ use crate::locator::Locator;
 use crate::mend::LONG;
 use crate::source::Channel;
 use crate::template::{Piece, Place, Slot};
-use crate::{Once, csrf, url};
+use crate::words::is_id_key;
+use crate::{Once, csrf, json, url};
 
 /// A shorter value is an id, and no token.
 const SHORTEST_TOKEN: usize = 16;
@@ -41,6 +43,35 @@ impl Replay {
     pub fn another(&self, from: usize, number: u64) -> Option<Replay> {
         let (draw, stem) = (Draw { number, ..self.draw }, Some((from, self.draw)));
         Some(Replay { draw, stem, ..self.at(from)? })
+    }
+
+    /// The source of the last value that the target of the current step has from an answer.
+    fn source_of_item(&self) -> Option<usize> {
+        let pieces = self.flow.steps().get(self.step)?.target.slots().flat_map(|it| &it.pieces);
+        pieces
+            .filter_map(|it| if let Piece::Taken(source) = it { Some(*source) } else { None })
+            .last()
+    }
+
+    /// True if the target of the current step has a value from an answer, such as an id.
+    pub fn names_item(&self) -> bool {
+        self.source_of_item().is_some()
+    }
+
+    /// The same request for another row of a list in an answer of JSON. The last id in its target names its own row there.
+    pub fn for_sibling_in(&self, list: &Response) -> Option<Replay> {
+        let (source, leaves) =
+            (self.source_of_item()?, json::leaves(&String::from_utf8_lossy(&list.body))?);
+        let own = self.taken.get(&source)?;
+        let mut places = leaves
+            .iter()
+            .filter(|it| it.element.is_some() && it.value == own.value && is_id_key(it.key()));
+        let sibling = places.find_map(|place| {
+            leaves.iter().find(|it| it.path == place.path && it.value != own.value)
+        })?;
+        let mut replay = self.clone();
+        replay.taken.get_mut(&source)?.value.clone_from(&sibling.value);
+        Some(replay)
     }
 
     /// Its counterpart of a typed value.

@@ -2,8 +2,7 @@
 //!
 //! A flow that succeeds at once gets [`Answer::Done`], and one that has needed a retry gets [`Answer::Answered`].
 
-mod detours;
-mod rivals;
+mod scripts;
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -11,7 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_decoders::secrets::Mask;
-use stormglass_flows::{Difference, Flow, Form, Marks, Progress, Replay};
+use stormglass_flows::{Difference, Form, Marks, Progress, Replay};
 use stormglass_history::History;
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
@@ -19,22 +18,25 @@ use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Peers};
 use stormglass_stores::Address;
 
-use self::detours::{Errands, Turn};
-use super::detour::Detour;
+use self::scripts::{Casting, Player, remark};
+use super::detours::Detour;
 use super::double::DoubleClick;
+use super::notes::Note;
 use super::study::Studied;
-use super::{Attempt, Flows, Ledger, Mishap, StepId, Stranded, unix_time};
+use super::{Flows, unix_time};
 use crate::Manifest;
 use crate::http::Meaning;
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 use crate::workload::type_of;
+use stormglass_oracle::ledger::{Attempt, BadAnswer, Ledger, Stranded};
+use stormglass_oracle::status::{INTERNAL_ERROR, is_refusal};
+use stormglass_oracle::steps::StepId;
+use stormglass_oracle::steps::Steps;
+use stormglass_oracle::thresholds::{ATTEMPTS, PAUSE};
 
-/// Most attempts of a step that meets errors.
-const ATTEMPTS: u32 = 3;
-/// Time between an error and the next attempt.
-const RETRY_AFTER: Duration = Duration::from_secs(1);
+const LEAVES: &str = "the user leaves";
 
 pub(crate) struct Client {
     flows: Arc<Flows>,
@@ -43,7 +45,7 @@ pub(crate) struct Client {
     patience: Duration,
     studied: Studied,
     /// Each flow in the reading that works.
-    read: Vec<Arc<Flow>>,
+    read: Steps,
     /// The outside world, if a flow reads mail.
     outside: Option<NodeId>,
     mail: Vec<Arc<str>>,
@@ -54,7 +56,7 @@ pub(crate) struct Client {
     /// The nodes of the other clients.
     others: Vec<NodeId>,
     double_clicks: Vec<DoubleClick>,
-    errands: Errands,
+    player: Player,
     logins: Vec<Address>,
     /// Number of the calls in the history, and the fresh values of their replays.
     fresh: (usize, BTreeSet<String>),
@@ -83,20 +85,38 @@ struct Open {
     has_news: bool,
     /// Its position among the clients, which decides its instance of the application.
     client: usize,
-    /// For a replay of a [fork](Detour::Forks), the number of the items that its user has begun before.
-    item: Option<u8>,
+    /// It stops before the step at this position.
+    until: usize,
+    /// Most attempts of a step that meets errors.
+    attempts: u32,
+    role: Option<Casting>,
+}
+
+impl Open {
+    /// Its current step, unless it has reached its end.
+    fn step(&self) -> Option<StepId> {
+        let step = self.replay.step().filter(|step| *step < self.until)?;
+        Some(StepId { flow: self.flow, step })
+    }
+
+    fn has_arrived(&self) -> bool {
+        self.step().is_none()
+    }
+
+    /// The time at which it continues without an answer.
+    fn next_time(&self) -> Time {
+        if let State::WaitsUntil(time) = self.state { time } else { self.deadline }
+    }
 }
 
 enum State {
     WaitsUntil(Time),
-    /// It waits for the further requests of its detour.
-    Held,
     /// It has begun this exchange at that time of the run.
     Asks(Box<Exchange>, Time),
 }
 
-/// The sequel of an attempt.
-enum Sequel {
+/// The reaction of a user to an attempt.
+enum Reaction {
     NextStep,
     Poll(Duration),
     /// Another attempt may succeed.
@@ -123,7 +143,7 @@ impl Client {
             time: Time::ZERO,
             others,
             double_clicks,
-            errands: Errands::default(),
+            player: Player::default(),
             logins: manifest.logins(),
             fresh: Default::default(),
         }
@@ -132,17 +152,15 @@ impl Client {
     /// Continues a replay. Returns its end, which has no answer if the time is up.
     fn play(&mut self, open: &mut Open, kernel: &mut Kernel) -> Option<Option<Answer>> {
         let now = kernel.now();
-        while let Some(step) = open.replay.step().map(|step| StepId { flow: open.flow, step }) {
+        while let Some(step) = open.step() {
+            let hangs_up = self.player.hangs_up && open.role.is_some_and(Casting::is_first_side);
             let (ended, sent) = match &mut open.state {
+                State::WaitsUntil(_) if open.errors >= open.attempts => {
+                    return Some(Some(remark(LEAVES)));
+                }
                 State::WaitsUntil(time) if now < *time => return None,
-                State::WaitsUntil(_) | State::Held => {
-                    match self.turn(open, kernel, now) {
-                        Turn::Usual => {}
-                        Turn::Moved => continue,
-                        Turn::Stop(end) => return end,
-                    }
-                    match open.replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1)
-                    {
+                State::WaitsUntil(_) => {
+                    match self.prepare(&mut open.replay, kernel) {
                         Progress::Next => {}
                         Progress::Again(pause) => {
                             open.state = State::WaitsUntil(now + pause);
@@ -158,6 +176,7 @@ impl Client {
                         State::Asks(Exchange::new(request, open.deadline).into(), self.time);
                     continue;
                 }
+                State::Asks(exchange, began) if hangs_up => (Err(exchange.hang_up(kernel)), *began),
                 State::Asks(exchange, began) => (exchange.advance(kernel, now)?, *began),
             };
             let pause = match self.end_attempt(open, step, ended, sent) {
@@ -169,26 +188,30 @@ impl Client {
             }
             open.state = State::WaitsUntil(now + pause);
         }
-        match self.turn(open, kernel, now) {
-            Turn::Usual => {}
-            Turn::Moved => return self.play(open, kernel),
-            Turn::Stop(end) => return end,
+        if open.replay.step().is_some() || self.has_changed_order(open) {
+            return Some(Some(remark(LEAVES)));
         }
         self.ledger.whole.extend((!open.has_news).then_some((open.flow, open.number)));
-        self.errands.earlier =
+        self.player.earlier =
             (!open.has_news && open.first_error.is_none()).then(|| open.replay.clone());
         let late = |Text(error)| Answer::Answered(Text(format!("ok, after a retry of {error}")));
         Some(Some(open.first_error.take().map_or(Answer::Done, late)))
     }
 
-    /// Keeps the first replay that has ended at a step with an error, so that its user can come back.
+    fn prepare(&self, replay: &mut Replay, kernel: &mut Kernel) -> Progress {
+        replay.prepare(&mut || unix_time(kernel), &self.mail, &self.fresh.1)
+    }
+
+    /// Keeps a replay that has ended at a failed step, so that its user can come back.
     fn note_end(&mut self, open: &Open) {
-        let is_stranded = open.errors > 0 && !self.has_changed_order(open);
-        if let Some(step) = open.replay.step().filter(|_| is_stranded) {
-            self.ledger.stranded.get_or_insert_with(|| Stranded {
-                step: StepId { flow: open.flow, step },
+        if let Some(step) =
+            open.step().filter(|_| open.errors + open.sent > 0 && !self.has_changed_order(open))
+        {
+            self.ledger.stranded.push(Stranded {
+                step,
                 replay: open.replay.clone(),
                 status: open.status,
+                has_met_error: open.errors > 0,
             });
         }
     }
@@ -201,8 +224,15 @@ impl Client {
         clock: &mut dyn FnMut() -> u64,
         send: &mut dyn FnMut(Duration, StepId, HttpRequest) -> Result<Response, Failure>,
     ) -> (bool, Ledger) {
-        let (mut open, mut pause) =
-            (self.begin(RequestId(number), (flow, number), Time::ZERO), Ok(Duration::ZERO));
+        let (mut open, mut pause) = (
+            self.begin(
+                RequestId(number),
+                flow,
+                Replay::new(self.read[flow].clone(), number),
+                Time::ZERO,
+            ),
+            Ok(Duration::ZERO),
+        );
         while let (Some(step), &Ok(mut time)) =
             (open.replay.step().map(|step| StepId { flow, step }), &pause)
         {
@@ -227,8 +257,8 @@ impl Client {
             .zip(fields["number"].as_u64())
     }
 
-    fn begin(&self, id: RequestId, (flow, number): (usize, u64), now: Time) -> Open {
-        let replay = Replay::new(self.read[flow].clone(), number);
+    fn begin(&self, id: RequestId, flow: usize, replay: Replay, now: Time) -> Open {
+        let number = replay.number();
         let (began, deadline, state) = (self.time, now + self.patience, State::WaitsUntil(now));
         let (sent, errors, first_error, unseen) = Default::default();
         Open {
@@ -246,7 +276,9 @@ impl Client {
             unseen,
             has_news: false,
             client: self.index,
-            item: None,
+            until: usize::MAX,
+            attempts: ATTEMPTS,
+            role: None,
         }
     }
 
@@ -255,7 +287,7 @@ impl Client {
         self.ledger.latest = Some((step, open.number));
         let (replay, replay_began) = (open.number, open.began);
         self.ledger.note_request(Attempt { step, replay, replay_began, sent: self.time });
-        *self.attempts(step, open.sent) += 1;
+        *self.attempts(step, open) += 1;
         open.sent += 1;
         self.flows.request(open.client, &open.replay)
     }
@@ -269,29 +301,29 @@ impl Client {
         sent: Time,
     ) -> Result<Duration, Option<Answer>> {
         self.ledger.waiting.remove(&open.number);
-        self.ledger.end_request(open.number, self.time);
+        self.ledger.end_request(step, open.number, self.time);
         open.status = ended.as_ref().ok().map(|it| it.status);
         let error = match &ended {
             Ok(response) => (response.status >= 400).then(|| format!("HTTP {}", response.status)),
             Err(Failure::NotSent(_)) => None,
             Err(failure) => Some(failure.to_string()),
         };
-        let sequel = match ended {
+        let reaction = match ended {
             Ok(response) => Some(self.read(open, step, &response, sent)),
             Err(Failure::TimedOut) => None,
-            Err(Failure::Broken(reason)) => Some(Sequel::Error(reason)),
+            Err(Failure::Broken(reason)) => Some(Reaction::Error(reason)),
             Err(Failure::NotSent(reason)) => {
                 open.sent -= 1;
-                *self.attempts(step, open.sent) -= 1;
-                Some(Sequel::Error(reason))
+                *self.attempts(step, open) -= 1;
+                Some(Reaction::Error(reason))
             }
         };
         // A recording may expect a refusal.
-        if let Some(text) = error.filter(|_| !matches!(sequel, Some(Sequel::NextStep))) {
+        if let Some(text) = error.filter(|_| !matches!(reaction, Some(Reaction::NextStep))) {
             self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
         }
-        let Some(sequel) = sequel else { return Err(None) };
-        if let Sequel::Error(reason) = &sequel {
+        let Some(reaction) = reaction else { return Err(None) };
+        if let Reaction::Error(reason) = &reaction {
             open.errors += 1;
             if open.sent > 0 {
                 self.ledger
@@ -301,27 +333,27 @@ impl Client {
             }
             open.first_error.get_or_insert_with(|| self.at(step, reason));
         }
-        Ok(match sequel {
-            Sequel::NextStep => {
+        Ok(match reaction {
+            Reaction::NextStep => {
                 (open.sent, open.errors) = (0, 0);
                 Duration::ZERO
             }
-            Sequel::Poll(pause) => pause,
-            Sequel::Error(_) if open.errors < ATTEMPTS => RETRY_AFTER,
-            Sequel::Error(reason) if (step.step, open.sent) == (0, 0) => {
+            Reaction::Poll(pause) => pause,
+            Reaction::Error(_) if open.errors < open.attempts => PAUSE,
+            Reaction::Error(reason) if (step.step, open.sent) == (0, 0) => {
                 return Err(Some(Answer::Failed(self.at(step, &reason))));
             }
-            Sequel::Error(reason) => {
+            Reaction::Error(reason) => {
                 return Err(Some(Answer::Unknown(self.at(step, &reason))));
             }
-            Sequel::End(answer) => return Err(Some(answer)),
+            Reaction::End(answer) => return Err(Some(answer)),
         })
     }
 
-    /// The count to which an attempt belongs, after so many earlier ones.
-    fn attempts(&mut self, step: StepId, earlier: u32) -> &mut u32 {
-        let tally = self.ledger.tally(step);
-        if earlier == 0 { &mut tally.unanswered } else { &mut tally.repeated }
+    /// The count to which the next attempt of a replay belongs.
+    fn attempts(&mut self, step: StepId, open: &Open) -> &mut u32 {
+        let tally = self.ledger.tally(step, open.number);
+        if open.sent == 0 { &mut tally.unanswered } else { &mut tally.repeated }
     }
 
     fn at(&self, step: StepId, problem: &dyn std::fmt::Display) -> Text {
@@ -340,11 +372,11 @@ impl Client {
         let is_shown = *status < 300 && !body.is_empty();
         let earlier = open.unseen.take_if(|_| is_write || is_shown);
         if let Some(write) = earlier.filter(|_| is_news && !is_write && marks.is_page()) {
-            let tally = self.ledger.tally(write);
+            let tally = self.ledger.tally(write, open.number);
             (tally.answered, tally.unanswered) = (tally.answered - 1, tally.unanswered + 1);
         }
         if is_expected && !is_news {
-            let tally = self.ledger.tally(step);
+            let tally = self.ledger.tally(step, open.number);
             (tally.answered, tally.unanswered) = (tally.answered + 1, tally.unanswered - 1);
             if is_write && !is_shown {
                 open.unseen = Some(step);
@@ -352,7 +384,7 @@ impl Client {
         }
     }
 
-    fn read(&mut self, open: &mut Open, step: StepId, response: &Response, sent: Time) -> Sequel {
+    fn read(&mut self, open: &mut Open, step: StepId, response: &Response, sent: Time) -> Reaction {
         let Response { status, headers, body, may_be_cut, .. } = response;
         let is_retry = open.errors > 0 && open.sent > 1;
         let progress = match is_retry {
@@ -362,7 +394,7 @@ impl Client {
         // A retry may rightly get another answer, and a crash may cut one that has no length.
         let is_usual = !self.has_changed_order(open);
         let is_comparable = is_usual
-            && self.ledger.trip.iter().all(|it| it.detours != [Detour::Reversed])
+            && !self.is_reversed()
             && !is_retry
             && !may_be_cut
             && !matches!(progress, Progress::Again(_) | Progress::Differs(Difference::Error(_)));
@@ -370,36 +402,41 @@ impl Client {
             let lack = Form::of(*status, headers, body).lacks(usual);
             self.ledger
                 .unusual
-                .extend(lack.map(|text| (step, Mishap { replay: open.number, text })));
+                .extend(lack.map(|text| (step, BadAnswer { replay: open.number, text })));
         }
         self.count(open, step, response, progress == Progress::Next);
+        if *status >= 400 && is_refusal(*status) && progress != Progress::Next {
+            self.ledger.tally(step, open.number).refused += 1;
+        }
         let meaning = self.flows.site.meaning(*status);
         let is_refused =
             matches!(progress, Progress::Differs(_)) && !matches!(meaning, Meaning::Declined);
         let foreign = self
             .studied
-            .values
-            .foreign(step, &open.replay, response, &self.fresh.1)
+            .knowledge
+            .foreign_value(step, &open.replay, response, &self.fresh.1)
             .filter(|_| is_usual);
         self.ledger
             .foreign
-            .extend(foreign.map(|text| (step, Mishap { replay: open.number, text })));
-        if is_refused && open.first_error.is_none() && (is_usual || self.is_overlap(step, *status))
+            .extend(foreign.map(|text| (step, BadAnswer { replay: open.number, text })));
+        if is_refused
+            && open.first_error.is_none()
+            && (is_usual || *status == INTERNAL_ERROR && self.is_racing(open))
         {
             let attempt = Attempt { step, replay: open.number, replay_began: open.began, sent };
             self.ledger.refusals.extend(self.studied.refusal(attempt, *status));
         }
         let shown = || crate::mask::shown(response, &self.mask);
         match (progress, meaning) {
-            (Progress::Next, _) => Sequel::NextStep,
-            (Progress::Again(pause), _) => Sequel::Poll(pause),
-            (Progress::Differs(Difference::Error(_)), _) => Sequel::Error(shown()),
-            (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => Sequel::Error(shown()),
+            (Progress::Next, _) => Reaction::NextStep,
+            (Progress::Again(pause), _) => Reaction::Poll(pause),
+            (Progress::Differs(Difference::Error(_)), _) => Reaction::Error(shown()),
+            (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => Reaction::Error(shown()),
             (Progress::Differs(_), Meaning::Declined) if !is_retry => {
-                Sequel::End(Answer::Declined(self.at(step, &shown())))
+                Reaction::End(Answer::Declined(self.at(step, &shown())))
             }
             (Progress::Differs(difference), _) => {
-                Sequel::End(Answer::Unknown(self.at(step, &format!("{difference}: {}", shown()))))
+                Reaction::End(Answer::Unknown(self.at(step, &format!("{difference}: {}", shown()))))
             }
         }
     }
@@ -439,17 +476,16 @@ impl Agent<Request, Answer> for Client {
         let Some((flow, number)) = self.replay_of(&fields) else { return false };
         let now = kernel.now();
         self.ledger.begun += 1;
-        match DoubleClick::is_asked_by(&fields) {
-            true => self.double_clicks.push(DoubleClick::new(
-                id,
-                (flow, number),
-                now,
-                now + self.patience,
-            )),
-            false if let Some(detour) = Detour::of(&fields) => {
-                self.take_detour(self.begin(id, (flow, number), now), detour)
-            }
-            false => self.open.push(self.begin(id, (flow, number), now)),
+        let new = self.begin(id, flow, Replay::new(self.read[flow].clone(), number), now);
+        if DoubleClick::is_asked_by(&fields) {
+            self.double_clicks.push(DoubleClick::new(id, (flow, number), now, now + self.patience));
+        } else if let Some(note) = Note::of(&fields) {
+            self.take_note(new, Some(note));
+        } else if let Some(detour) = Detour::of(&fields) {
+            let note = self.note_of(detour, &new);
+            self.take_note(new, note);
+        } else {
+            self.open.push(new);
         }
         true
     }
@@ -459,16 +495,19 @@ impl Agent<Request, Answer> for Client {
         kernel: &mut Kernel,
         answers: &mut Vec<(RequestId, Answer)>,
     ) -> Result<(), String> {
-        self.run_errands(kernel);
+        self.play_parts(kernel);
         let mut all = std::mem::take(&mut self.open);
         all.retain_mut(|open| {
             let Some(answer) = self.play(open, kernel) else { return true };
             self.note_end(open);
-            self.errands.answers.extend(answer.map(|answer| (open.id, answer)));
+            self.end_joined(open);
+            self.player.answers.extend(answer.map(|answer| (open.id, answer)));
             false
         });
         self.open = all;
-        self.end_detours(kernel, answers);
+        if !self.is_restoring() {
+            answers.append(&mut self.player.answers);
+        }
         self.double_clicks.retain_mut(|it| {
             let client = (&*self.flows, self.index, &self.studied);
             let answer = it.advance(client, &mut self.ledger, kernel);
@@ -478,14 +517,10 @@ impl Agent<Request, Answer> for Client {
     }
 
     fn deadline(&self) -> Option<Time> {
-        let deadline = |open: &Open| match open.state {
-            State::WaitsUntil(time) => time,
-            State::Held | State::Asks(..) => open.deadline,
-        };
         self.open
             .iter()
-            .map(deadline)
-            .chain(self.errands.deadline())
+            .map(Open::next_time)
+            .chain(self.player.deadline())
             .chain(self.double_clicks.iter().map(DoubleClick::deadline))
             .min()
     }

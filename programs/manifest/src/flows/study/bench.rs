@@ -9,34 +9,24 @@ use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Difference, Progress, Replay};
 use stormglass_http::Response;
 use stormglass_machine::{NodeId, Time};
-use stormglass_process::internal::{Commits, Exchange, HttpRequest, Laboratory};
+use stormglass_process::internal::{Branch, Commits, Exchange, HttpRequest, Laboratory};
 
-use super::LATE;
 use super::pages::Seen;
 use super::survey::Survey;
 use super::waiting::Waiting;
 use crate::Manifest;
-use crate::automatic::footprint::conduct::{Conduct, Course};
-use crate::automatic::footprint::gaps::Gap;
-use crate::automatic::footprint::snapshot::{Change, Snapshot};
-use crate::automatic::footprint::stores::Session;
-use crate::automatic::footprint::values::{FileNames, file_names};
 use crate::error::excerpt;
 use crate::flows::burst::Burst;
-use crate::flows::detour::Limit;
-use crate::flows::{Flows, StepId, unix_time};
+use crate::flows::stores::{Limit, Session, file_names};
+use crate::flows::{Flows, day, unix_time};
 use crate::manifest::Role;
+use stormglass_oracle::data::files::FileNames;
+use stormglass_oracle::data::snapshot::{Change, Snapshot};
+use stormglass_oracle::footprints::commits::{Behaviour, Course};
+use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::steps::StepId;
+use stormglass_oracle::thresholds::{DELAY, LATE, MOST_COMMITS, MOST_PAUSES, PAUSE, QUIET};
 
-/// Time within which a server must answer.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// The time after a read in which its background work must begin.
-const GLANCE: Duration = Duration::from_millis(500);
-/// The data have settled if they rest for so long. Workers commonly poll each second, or each five.
-pub(super) const QUIET: Duration = Duration::from_secs(6);
-/// Most such pauses after one step.
-const MOST_PAUSES: usize = 5;
-/// Most commits of one step after which the data are read.
-const MOST_COMMITS: usize = 100;
 /// Number of the lines of output that are shown for a refusal, and for an error of the server.
 const LAST_LINES: [usize; 2] = [4, 20];
 
@@ -66,7 +56,7 @@ pub(super) struct Bench<'s, 'l> {
     flows: &'s Flows,
     laboratory: &'s mut Laboratory<'l>,
     pub(super) survey: Survey,
-    pub(super) conduct: Conduct,
+    pub(super) behaviour: Behaviour,
     pub(super) latest: Snapshot,
     /// Data have changed long after a request.
     pub(super) has_seen_late_work: bool,
@@ -108,7 +98,7 @@ impl<'s, 'l> Bench<'s, 'l> {
             has_unsettled_step: false,
             gaps: take(&mut survey.gaps),
             survey,
-            conduct: Conduct::default(),
+            behaviour: Behaviour::default(),
             has_seen_late_work: false,
             awaits_late_work: false,
             watch: None,
@@ -117,7 +107,7 @@ impl<'s, 'l> Bench<'s, 'l> {
     }
 
     pub(super) fn ask(&mut self, request: HttpRequest) -> Result<Result<Response, Stuck>, String> {
-        let mut exchange = Exchange::new(request, self.now() + TIMEOUT);
+        let mut exchange = Exchange::new(request, self.now() + LATE);
         loop {
             let now = self.now();
             if let Some(ended) = exchange.advance(self.laboratory.kernel(), now) {
@@ -139,9 +129,38 @@ impl<'s, 'l> Bench<'s, 'l> {
         loop {
             match burst.advance(self.laboratory.kernel()) {
                 Some(is_jammed) => return Ok(is_jammed),
+                None if !burst.is_jammed => return Ok(false),
                 None => self.wait(burst.deadline)?,
             }
         }
+    }
+
+    /// Sends a request, and closes its connection while the first statement of its server is under way.
+    pub(super) fn hang_up(&mut self, request: HttpRequest) -> Result<(), String> {
+        self.slow_down_all(DELAY);
+        let mut exchange = Exchange::new(request, self.now() + LATE);
+        let leaves = self.now() + DELAY / 2;
+        while let now = self.now()
+            && now < leaves
+            && exchange.advance(self.laboratory.kernel(), now).is_none()
+        {
+            self.wait(leaves)?;
+        }
+        exchange.hang_up(self.laboratory.kernel());
+        Ok(())
+    }
+
+    /// Lets each request of each server take longer from now on.
+    pub(super) fn slow_down_all(&mut self, delay: Duration) {
+        self.laboratory.delay_requests(&self.manifest.nodes_of(Role::Server), delay);
+    }
+
+    pub(super) fn branch(&mut self) -> Result<Branch, String> {
+        self.laboratory.branch()
+    }
+
+    pub(super) fn day(&mut self) -> u64 {
+        day(self.laboratory.kernel())
     }
 
     /// The servers that answer requests, and the workers, which only send them.
@@ -174,7 +193,7 @@ impl<'s, 'l> Bench<'s, 'l> {
 
     /// Sets the column of a limit. Returns false if its database refuses that.
     pub(super) fn set(&mut self, limit: &Limit, number: i128) -> Result<bool, String> {
-        let (address, deadline) = (&self.servers()[limit.server], self.now() + TIMEOUT);
+        let (address, deadline) = (&self.servers()[limit.server], self.now() + LATE);
         let Some(mut session) =
             Session::setting(address, &limit.column, number, self.laboratory.kernel())
         else {
@@ -234,6 +253,16 @@ impl<'s, 'l> Bench<'s, 'l> {
 
     /// Makes the current step of a replay, and returns its answer.
     pub(super) fn step(&mut self, replay: &mut Replay) -> Result<Result<Response, Stuck>, String> {
+        self.attempt(replay, false)
+    }
+
+    /// The same for a step that may have succeeded before.
+    pub(super) fn attempt(
+        &mut self,
+        replay: &mut Replay,
+        is_retry: bool,
+    ) -> Result<Result<Response, Stuck>, String> {
+        let answer = if is_retry { Replay::answer_to_retry } else { Replay::answer };
         loop {
             if let Some(difference) = self.prepare(replay)? {
                 return Ok(Err(Stuck::of(difference, None)));
@@ -244,7 +273,7 @@ impl<'s, 'l> Bench<'s, 'l> {
             };
             let (flow, step) =
                 (self.flows.all().position(|it| it.name() == replay.flow().name()), replay.step());
-            match replay.answer(response.status, &response.headers, &response.body) {
+            match answer(replay, response.status, &response.headers, &response.body) {
                 Progress::Next => {
                     flow.zip(step).inspect(|&(flow, step)| {
                         self.seen.add(StepId { flow, step }, replay, &response)
@@ -326,20 +355,20 @@ impl<'s, 'l> Bench<'s, 'l> {
         let unseen = with_commits.since(&watch.latest, &self.survey.base).tables;
         if watch.has_missed_commit
             || self.survey.has_thawed
-            || !unseen.is_subset(&self.conduct.restless_tables)
+            || !unseen.is_subset(&self.behaviour.restless_tables)
         {
-            self.conduct.has_gaps = true;
+            self.behaviour.has_gaps = true;
             self.gaps.insert(Gap::UnseenCommits(self.flows.describe(step)));
         }
         watch.add(self.latest.clone(), &self.survey.base);
-        watch.commits.iter().for_each(|it| self.conduct.seen.add(it, false));
+        watch.commits.iter().for_each(|it| self.behaviour.seen.add(it, false));
         let course = Course {
             later: watch.commits.split_off(count),
             prompt: watch.commits,
             typed: replay.fresh_values(),
         };
         let change = self.latest.since(&before, &self.survey.base);
-        let partial = change.partial.difference(&self.conduct.restless_tables);
+        let partial = change.partial.difference(&self.behaviour.restless_tables);
         self.gaps.extend(partial.cloned().map(Gap::ManyRows));
         Ok(answer.map(|it| (it, course, change)))
     }
@@ -350,18 +379,24 @@ impl<'s, 'l> Bench<'s, 'l> {
         self.measure()
     }
 
+    /// Returns the changes of requests that no job follows.
+    pub(super) fn glance(&mut self) -> Result<Change, String> {
+        self.sleep(PAUSE)?;
+        self.measure()
+    }
+
     /// Waits until the data rest, and returns their changes since the last reading.
     pub(super) fn settle(&mut self, expects_change: bool) -> Result<Change, String> {
         let (before, mut waited) = (self.latest.clone(), Duration::ZERO);
         for nth in 0..MOST_PAUSES {
             let pause = match (self.awaits_late_work, nth, expects_change) {
                 (true, ..) => LATE,
-                (false, 0, false) => GLANCE,
+                (false, 0, false) => PAUSE,
                 _ => QUIET,
             };
             self.sleep(pause)?;
             let change = self.measure()?;
-            if !self.conduct.is_significant(&change) {
+            if !self.behaviour.is_significant(&change) {
                 break;
             }
             self.has_seen_late_work |= waited >= QUIET;
@@ -375,7 +410,7 @@ impl<'s, 'l> Bench<'s, 'l> {
     pub(super) fn measure(&mut self) -> Result<Change, String> {
         let before = std::mem::replace(&mut self.latest, self.survey.snapshot(self.laboratory)?);
         let change = self.latest.since(&before, &self.survey.base);
-        self.conduct.seen.add(&change, false);
+        self.behaviour.seen.add(&change, false);
         Ok(change)
     }
 }

@@ -7,14 +7,12 @@ use stormglass_http::{Headers, Response, header, url};
 use stormglass_process::internal::HttpRequest;
 use stormglass_stores::Cell;
 
-use super::bench::QUIET;
-use super::student::Student;
+use super::experiment::Experiment;
 use super::waiting::Waiting as _;
-use crate::automatic::footprint::snapshot::Row;
-use crate::flows::StepId;
-
-/// A shorter text is no token.
-const SHORTEST_TOKEN: usize = 16;
+use stormglass_oracle::data::census::Quantity;
+use stormglass_oracle::data::snapshot::Row;
+use stormglass_oracle::steps::StepId;
+use stormglass_oracle::thresholds::{QUIET, SHORTEST_TOKEN};
 
 /// One step of a replay, with the rows that it has added.
 pub(super) struct Visit {
@@ -47,7 +45,7 @@ fn credentials(headers: &Headers, counts: impl Fn(&str) -> bool) -> String {
     text
 }
 
-impl Student<'_, '_> {
+impl Experiment<'_, '_> {
     /// The tables in which a step stores a new token that the client then shows in a cookie or a header.
     pub(super) fn tables_of_tokens(&self) -> BTreeSet<String> {
         let of_request = |it: &Visit| {
@@ -109,10 +107,10 @@ impl Student<'_, '_> {
         of_reads.map(|it| it.table.clone()).collect()
     }
 
-    /// Repeats each step that changes data, also with an empty body. The changes of a repeated read or of a refused
-    /// request only count attempts.
-    pub(super) fn with_refusals(&mut self, flow: usize) -> Result<(), String> {
-        let mut replay = self.replay(flow);
+    /// Repeats each step that changes data, also with an empty body. Returns the changes of the repeated reads and of
+    /// the refused requests, which only count attempts.
+    pub(super) fn with_refusals(&mut self, flow: usize) -> Result<Vec<Quantity>, String> {
+        let (mut replay, mut attempts) = (self.replay(flow), Vec::new());
         for step in self.steps(flow) {
             let request = self.bench.request(&mut replay)?;
             if self.bench.step(&mut replay)?.is_err() {
@@ -128,7 +126,7 @@ impl Student<'_, '_> {
                 ..request.clone()
             };
             let is_refused = self.is_read(step)
-                || matches!(self.in_turns.status_of_repetition(step), Some(400..500));
+                || matches!(self.studied.knowledge.status_of_repetition(step), Some(400..500));
             for request in
                 [(!request.body.is_empty()).then_some(emptied), is_refused.then_some(request)]
                     .into_iter()
@@ -148,10 +146,10 @@ impl Student<'_, '_> {
                         .quantities()
                         .filter(|it| is_read || !it.is_sum() || change.amounts.amount(it) > 0)
                         .filter(|it| !self.trials.is_undone_by_repetition(step, it));
-                    self.bench.conduct.attempts.extend(counts);
+                    attempts.extend(counts);
                 }
             }
         }
-        Ok(())
+        Ok(attempts)
     }
 }

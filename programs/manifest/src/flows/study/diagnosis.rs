@@ -4,15 +4,14 @@ use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Doubt, Evidence, Flow, Origin, Replay, Request, Suspicion, without_tokens};
 use stormglass_http::{Response, header};
 
-use super::Studied;
 use super::bench::Stuck;
 use super::bookkeeping::Visit;
-use super::student::Student;
+use super::experiment::Experiment;
 use crate::error::excerpt;
-use crate::flows::StepId;
+use stormglass_oracle::steps::StepId;
 
 /// Most characters of a line in an account and in a listing, and most origins of values.
-const WIDTH: usize = 240;
+pub(super) const WIDTH: usize = 240;
 const SHORT_WIDTH: usize = 120;
 const MOST_ORIGINS: usize = 8;
 
@@ -79,26 +78,28 @@ fn advice(number: usize, suspicion: Suspicion) -> String {
     }
 }
 
-impl Student<'_, '_> {
+impl Experiment<'_, '_> {
     /// Keeps the doubts about the last replay of a flow, with their answers.
     pub(super) fn note_doubts(&mut self, flow: usize, doubts: &[Doubt], evidence: &Evidence) {
         let Some((replay, answers)) = evidence.replays.last() else { return };
         for doubt @ &Doubt { step, .. } in doubts {
             let line = one_line(&answer_line(&answers[step], replay.flow()), SHORT_WIDTH);
-            self.doubts.push((StepId { flow, step }, masked(&doubt.to_string())));
-            self.answers.push((StepId { flow, step }, line));
+            self.studied.doubts.push((StepId { flow, step }, masked(&doubt.to_string())));
+            self.studied.answers.push((StepId { flow, step }, line));
         }
     }
 
     /// Keeps the answers of the writes that change no compared data.
-    pub(super) fn note_idle_writes(&mut self, studied: &Studied) {
+    pub(super) fn note_idle_writes(&mut self) {
         let is_idle = |it: &&Visit| {
-            !self.flows.step(it.step).is_query() && !studied.footprints.has_lasting_effect(it.step)
+            !self.flows.step(it.step).is_query()
+                && !self.studied.knowledge.footprints.has_lasting_effect(it.step)
         };
         let line = |Visit { step, answer, .. }: &Visit| {
             (*step, one_line(&answer_line(answer, &self.read[step.flow]), SHORT_WIDTH))
         };
-        self.answers.extend(self.visits.iter().filter(is_idle).map(line));
+        let lines = Vec::from_iter(self.visits.iter().filter(is_idle).map(line));
+        self.studied.answers.extend(lines);
     }
 
     /// The account of a failure after two replays have passed.

@@ -9,13 +9,13 @@ use stormglass_simulator::{Counters, GapKind};
 
 use super::bench::Bench;
 use crate::Manifest;
-use crate::automatic::footprint::census::Quantity;
-use crate::automatic::footprint::gaps::Gap;
-use crate::automatic::footprint::learning::Trials;
-use crate::automatic::footprint::model::{Footprints, Measure, Rule};
-use crate::automatic::footprint::values::Values;
-use crate::flows::{Flows, StepId};
+use crate::flows::Flows;
 use crate::gaps::warn;
+use stormglass_oracle::data::census::{Column, Quantity};
+use stormglass_oracle::footprints::learning::Trials;
+use stormglass_oracle::footprints::model::{Footprints, Measure, Rule};
+use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::steps::StepId;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
 pub(crate) struct Extent {
@@ -79,7 +79,7 @@ impl fmt::Display for Reason {
             Reason::Restless => "they change without any request",
             Reason::Irregular => "no count or sum of them changes equally in all replays",
             Reason::Opaque => "they hold no number, no state and no JSON list",
-            Reason::NewNumbers => "a number in a new row may be an id or a time",
+            Reason::NewNumbers => "equal reference runs leave other numbers in them",
             Reason::Repetitions => "a repeated step changes the later footprints",
             Reason::LongLists => "a list may keep only its latest items",
             Reason::HighLimit => "a dozen requests do not reach it",
@@ -110,7 +110,7 @@ impl Extent {
     }
 
     pub(super) fn of(bench: &Bench<'_, '_>, trials: &Trials, footprints: &Footprints) -> Extent {
-        let (survey, conduct) = (&bench.survey, &bench.conduct);
+        let (survey, behaviour) = (&bench.survey, &bench.behaviour);
         let (mut compared, mut left_out) = (BTreeSet::new(), survey.unread.clone());
         let (changed, measured) =
             (trials.quantities(), || footprints.measures.iter().map(|it| &it.quantity));
@@ -145,7 +145,7 @@ impl Extent {
                 Quantity::Rows(_) => format!("the rows of {owner}"),
                 _ => place.clone(),
             };
-            let is_restless = conduct.restless.iter().any(|it| it.place() == place);
+            let is_restless = behaviour.restless.iter().any(|it| it.place() == place);
             let is_countable = changed.iter().any(|it| it.place() == place);
             left_out.entry(name).or_insert(match () {
                 () if is_restless => Reason::Restless,
@@ -197,12 +197,9 @@ impl Extent {
         self.left_out.insert("late background work".to_owned(), Reason::LateWork);
     }
 
-    /// Notes that the texts or the sequences of some columns are checked, although no count of them is.
-    pub(super) fn add_values(&mut self, values: &Values) {
-        let texts = values.kept.iter().flatten().map(|(_, column)| column);
-        let balances = values.balances.iter().map(|it| &it.column);
-        let all = texts.chain(&values.serials).chain(balances);
-        let names = BTreeSet::from_iter(all.map(|it| Quantity::Filled(it.clone()).place()));
+    /// Notes that the texts or the values of some columns are compared, although no count of them is.
+    pub(super) fn add_columns(&mut self, columns: impl Iterator<Item = Column>) {
+        let names = BTreeSet::from_iter(columns.map(|it| it.to_string()));
         self.left_out.retain(|name, reason| {
             !names.contains(name)
                 || !matches!(reason, Reason::Irregular | Reason::Opaque | Reason::NewNumbers)

@@ -6,8 +6,8 @@ use stormglass_process::internal::Laboratory;
 use stormglass_stores::{Address, Contents, Identity, Read};
 
 use super::survey::Survey;
-use crate::automatic::footprint::gaps::Gap;
-use crate::automatic::footprint::stores::{Server, Session};
+use crate::flows::stores::{Server, Session, add_server};
+use stormglass_oracle::gaps::Gap;
 
 /// A successful reading of a database.
 pub(super) struct Found {
@@ -73,7 +73,7 @@ impl Survey {
                 sessions.push(session);
             }
         }
-        sessions.into_iter().for_each(|session| session.close(laboratory.kernel()));
+        sessions.into_iter().for_each(|mut session| session.close(laboratory.kernel()));
         Ok(())
     }
 
@@ -96,7 +96,7 @@ impl Survey {
             kept.push(found);
         }
         for Found { login, address, contents, identity, .. } in kept {
-            self.base.add_server(&address, contents);
+            add_server(&mut self.base, &address, contents);
             self.stores.servers.push(Server::new(login, address.database, identity));
         }
         self.stores.count_once(&mut self.base, &self.logins);

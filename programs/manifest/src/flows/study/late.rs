@@ -5,19 +5,17 @@
 
 use stormglass_flows::Replay;
 
-use super::bench::QUIET;
-use super::student::{MOST_INTERRUPTIONS, Student};
+use super::experiment::Experiment;
 use super::waiting::Waiting as _;
-use crate::automatic::footprint::census::Census;
-use crate::automatic::footprint::gaps::Trial;
-use crate::automatic::footprint::learning::Trials;
-use crate::automatic::footprint::snapshot::Change;
-use crate::flows::{Ledger, StepId};
+use stormglass_oracle::data::census::Census;
+use stormglass_oracle::data::snapshot::Change;
+use stormglass_oracle::footprints::learning::Trials;
+use stormglass_oracle::gaps::Trial;
+use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::steps::StepId;
+use stormglass_oracle::thresholds::{MOST_WRITES, QUIET};
 
-/// Most steps with changes in all flows. Each takes over six minutes of virtual time.
-const MOST_CHANGES: usize = 24;
-
-impl Student<'_, '_> {
+impl Experiment<'_, '_> {
     fn changes_of(&self, flow: usize) -> Vec<StepId> {
         self.changes.iter().copied().filter(|it| it.flow == flow).collect()
     }
@@ -41,15 +39,15 @@ impl Student<'_, '_> {
         let mut paused = Vec::new();
         for flow in 0..self.flows.listed.len() {
             let steps = self.changes_of(flow).into_iter().rev().skip(1).collect();
-            for step in self.at_most(MOST_INTERRUPTIONS, (Trial::EarlyEnds, flow), steps) {
+            for step in self.at_most(MOST_WRITES, (Trial::EarlyEnds, flow), steps) {
                 paused.extend(self.after(flow, step.step + 1)?.map(|it| (flow, it)));
             }
         }
         self.bench.sleep(QUIET)?;
         self.bench.measure()?;
         let change = self.bench.idle()?;
-        let has_late_work = self.bench.conduct.is_significant(&change);
-        if !has_late_work && !self.in_turns.has_failure() {
+        let has_late_work = self.bench.behaviour.is_significant(&change);
+        if !has_late_work && !self.serial.has_failure() {
             self.resume(paused)?;
         }
         Ok(has_late_work)
@@ -72,7 +70,8 @@ impl Student<'_, '_> {
 
     /// Makes the trials again, and waits for the late work of each. Returns nothing if that is not possible.
     pub(super) fn late_trials(&mut self) -> Result<Option<Trials>, String> {
-        if self.changes.len() > MOST_CHANGES {
+        // Each step takes over six minutes of virtual time, so this covers three long flows.
+        if self.changes.len() > 3 * MOST_WRITES {
             return Ok(None);
         }
         let (mut trials, all) =
@@ -100,7 +99,7 @@ impl Student<'_, '_> {
             let Ok((_, course, change)) = self.bench.watched_step(step, &mut replay, true)? else {
                 return Ok(false);
             };
-            self.bench.conduct.add(step, &course);
+            self.bench.behaviour.add(step, &course);
             let amounts = change.amounts.since(&earlier);
             earlier = change.amounts.clone();
             trials.add_step(step, Change { amounts, ..change });

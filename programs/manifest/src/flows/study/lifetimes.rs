@@ -1,6 +1,5 @@
 //! Lets the tokens, locks and holds of a replay expire, and finds the step that renews them.
 
-use std::ops::RangeInclusive;
 use std::time::{Duration, UNIX_EPOCH};
 
 use base64::Engine as _;
@@ -8,21 +7,16 @@ use base64::prelude::BASE64_URL_SAFE_NO_PAD;
 use stormglass_simulator::internal::strategy::LONGEST_EXTENSION;
 use stormglass_stores::Cell;
 
-use super::Studied;
 use super::bookkeeping::Visit;
-use super::student::Student;
+use super::experiment::Experiment;
 use super::waiting::Waiting as _;
-use crate::automatic::footprint::census::ONE;
-use crate::automatic::footprint::gaps::Trial;
-use crate::flows::StepId;
-use crate::flows::detour::Edge;
+use stormglass_oracle::data::census::ONE;
+use stormglass_oracle::gaps::Trial;
+use stormglass_oracle::script::Script;
+use stormglass_oracle::thresholds::{LONGEST_WAIT, QUIET};
 
-/// The lifetimes that are waited for, in seconds. An idle system costs real time, too.
-const LIFETIMES: RangeInclusive<u64> = 20..=20 * 60;
-/// The seconds by which a pause is longer.
+/// The seconds by which a pause is longer than a lifetime. Released logs have such pauses.
 const MARGIN: u64 = 35;
-/// No thread can be held between the usual end of the fault phase and that of its longest extension.
-const SHORTEST_PAUSE: u64 = LONGEST_EXTENSION.as_secs();
 
 /// The seconds since 1970 of a time in a cell or a text, in the usual forms.
 fn time_in(text: &str) -> Option<u64> {
@@ -68,37 +62,32 @@ impl Visit {
             .chain(cookies.flat_map(|it| it.1.split(['=', ';'])).filter_map(time_in));
         ends.map(|it| it.saturating_sub(self.time))
             .chain(json["expires_in"].as_u64())
-            .filter(|it| LIFETIMES.contains(it))
+            // A shorter time may be that of the step itself.
+            .filter(|it| (3 * QUIET.as_secs()..=LONGEST_WAIT.as_secs()).contains(it))
             .max()
     }
 }
 
-impl Student<'_, '_> {
-    /// Pauses a replay of each flow after the first step that sets an expiry. The next step counts if it then succeeds twice.
-    pub(super) fn outlast_tokens(&mut self, studied: &mut Studied) -> Result<(), String> {
-        let (mut paused, mut seconds) = (Vec::new(), 0);
-        for flow in
-            (0..self.read.len()).filter(|_| !self.in_turns.has_failure()).collect::<Vec<_>>()
-        {
-            let own = Vec::from_iter(self.visits.iter().filter(|it| it.step.flow == flow));
-            let all =
-                own.windows(2).filter_map(|it| Some((it[0].lifetime()?, it[1].step))).collect();
-            let Some((lifetime, next)) = self.at_most(1, (Trial::Lifetimes, flow), all).pop()
-            else {
-                continue;
-            };
-            seconds = seconds.max(lifetime.max(SHORTEST_PAUSE) + MARGIN);
-            paused.extend(self.after(flow, next.step)?.map(|it| (next, it)));
-        }
-        self.bench.sleep(Duration::from_secs(seconds))?;
-        for (StepId { flow, step }, mut replay) in paused {
+impl Experiment<'_, '_> {
+    /// A step races with its copy after the first expiry of its flow, if it then succeeds twice in a serial run.
+    pub(super) fn script_expiry(&mut self, flow: usize) {
+        let own = Vec::from_iter(self.visits.iter().filter(|it| it.step.flow == flow));
+        let all =
+            own.windows(2).filter_map(|it| Some((it[0].lifetime()?, it[1].step.step))).collect();
+        let Some((lifetime, step)) = self.at_most(1, (Trial::Lifetimes, flow), all).pop() else {
+            return;
+        };
+        // No thread can be held between the usual end of the fault phase and that of its longest extension.
+        let pause = lifetime.max(LONGEST_EXTENSION.as_secs()) + MARGIN;
+        let renews = self.branch(Trial::Lifetimes, |it| {
+            let Some(mut replay) = it.after(flow, step)? else { return Ok(false) };
+            it.bench.sleep(Duration::from_secs(pause))?;
             // A twin has the old cookies, which a rotation rightly refuses.
-            if self.bench.step(&mut replay.clone())?.is_ok()
-                && self.bench.finish(&mut replay)?.is_none()
-            {
-                studied.detours[flow].edges.push((step, Edge::Expired(seconds as u32)));
-            }
+            Ok(it.bench.step(&mut replay.clone())?.is_ok()
+                && it.bench.finish(&mut replay)?.is_none())
+        });
+        if renews == Some(true) {
+            self.add_script(flow, Script { pause: pause as u32, ..Script::double(step, 0) });
         }
-        Ok(())
     }
 }

@@ -5,82 +5,74 @@
 //! | twice, without pauses | the [reading] of a recording that replays, with fresh values where they must be unique |
 //! | step by step | the commits and the footprint of each step, with the background work that follows it |
 //! | each step twice | the footprint of a client's retry |
-//! | two replays in turns | the data that users share, whose footprints do not add up |
-//! | whole replays after each write of another one | whether users disturb each other even if their requests take turns |
+//! | two replays whose requests alternate | the data that users share, whose footprints do not add up |
+//! | whole replays after each write of another one | whether users disturb each other even without an overlap |
 //! | none | the data that change by themselves |
 //! | replays that stop after a write | [work that follows minutes later](late) |
 //! | slow requests, and slow workers | the rows that [only one of two right paths](paces) writes |
 //! | refused requests | the data that [count attempts](bookkeeping) |
-//! | [reads after each write](pages), [other orders](orders), [limits](edges), [two items](pairs), [crossings], [repetitions] | the right outcomes of [detours](super::detour) |
+//!
+//! These trials follow each other. Their last state then becomes a snapshot, and each [reference run](references) begins from
+//! a copy of it. So does each trial that looks for [scripts](scripts), [further items](items), [limits](limits) or [repetitions].
 
 mod bench;
 mod bookkeeping;
-mod crossings;
 mod diagnosis;
-mod edges;
+mod experiment;
 mod extent;
 mod identities;
+mod items;
 mod late;
 mod lifetimes;
-mod orders;
+mod limits;
 mod paces;
 mod pages;
-mod pairs;
 mod reading;
+mod references;
 mod repetitions;
-mod student;
+mod samples;
+mod scripts;
 mod survey;
 mod waiting;
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
-use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_decoders::secrets::masked;
-use stormglass_flows::{Flow, Form, Marks, Reading};
+use stormglass_flows::{Form, Marks, Reading};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::{Key, Laboratory, Study};
 use stormglass_simulator::internal::execution::Variation;
 
 use self::bench::{Bench, Stuck};
+use self::experiment::Experiment;
 pub(crate) use self::extent::Extent;
-use self::student::Student;
-use super::detour::Detours;
-use super::{Attempt, Flows, Refusal, StepId};
+use super::Flows;
 use crate::Manifest;
-use crate::automatic::footprint::model::Footprints;
-use crate::automatic::footprint::stores::Stores;
-use crate::automatic::footprint::values::Values;
+use crate::flows::stores::{Limit, Stores};
+use stormglass_oracle::knowledge::Knowledge;
+use stormglass_oracle::ledger::{Attempt, Refusal};
+use stormglass_oracle::status::{INTERNAL_ERROR, NOT_FOUND, UNAUTHORIZED};
+use stormglass_oracle::steps::StepId;
+use stormglass_oracle::steps::Steps;
 
-/// The time within which late work begins or goes on. It covers a job that runs once a minute.
-pub(crate) const LATE: Duration = Duration::from_secs(65);
-
-/// The status of an unhandled error. Higher ones may report an overload.
-pub(crate) const INTERNAL_ERROR: u16 = 500;
 /// The statuses for a login or an item that is gone. Others, such as 409, may report a conflict on purpose.
-const GONE: [u16; 2] = [401, 404];
+const GONE: [u16; 2] = [UNAUTHORIZED, NOT_FOUND];
 
-/// The answers that steps get while the requests of users take turns.
+/// The answers that steps get while the requests of users alternate.
 #[derive(Default, Serialize, Deserialize)]
-struct InTurns {
+struct SerialAnswers {
     /// The steps that have got an error of the server.
     fragile: BTreeSet<StepId>,
-    /// The status of the answer to each step's repetition.
-    repetitions: Vec<(StepId, u16)>,
     /// The steps that have succeeded although whole replays have followed each earlier write.
     undisturbed: BTreeSet<StepId>,
     /// The first step that has failed. Users then share data or a login.
     failure: Option<StepId>,
 }
 
-impl InTurns {
+impl SerialAnswers {
     fn has_failure(&self) -> bool {
         self.failure.is_some()
-    }
-
-    fn status_of_repetition(&self, step: StepId) -> Option<u16> {
-        self.repetitions.iter().find(|it| it.0 == step).map(|it| it.1)
     }
 
     fn note_failure(&mut self, step: StepId, stuck: &Stuck) {
@@ -103,18 +95,13 @@ pub(crate) struct Studied {
     /// The status and the form of each step's success, if all trials have agreed on them.
     forms: Vec<(StepId, u16, Form)>,
     /// The marks of all successes of each step, unless each replay has new ones.
-    #[serde(default)]
     marks: Vec<(StepId, Marks)>,
     /// `None` if no answers are compared.
-    #[serde(default)]
-    in_turns: Option<InTurns>,
+    serial: Option<SerialAnswers>,
     pub(crate) stores: Stores,
-    pub(crate) footprints: Footprints,
-    pub(crate) has_late_work: bool,
+    pub(crate) limits: Vec<Limit>,
     pub(crate) extent: Extent,
-    pub(crate) values: Values,
-    /// One for each flow, if data are compared.
-    pub(crate) detours: Vec<Detours>,
+    pub(crate) knowledge: Knowledge,
 }
 
 impl Studied {
@@ -122,14 +109,14 @@ impl Studied {
         serde_json::from_str(text).expect("this program has written it")
     }
 
-    pub(crate) fn read_flows(&self, flows: &Flows) -> Vec<Arc<Flow>> {
+    pub(crate) fn read_flows(&self, flows: &Flows) -> Steps {
         let read = |nth| flows.read_as(nth, &self.readings.get(nth).cloned().unwrap_or_default());
-        (0..flows.listed.len()).map(read).collect()
+        Steps((0..flows.len()).map(read).collect())
     }
 
-    /// The first step that has failed because replays have taken turns.
+    /// The first step that has failed because the requests of replays have alternated.
     pub(super) fn disturbed(&self) -> Option<StepId> {
-        self.in_turns.as_ref()?.failure
+        self.serial.as_ref()?.failure
     }
 
     /// A warning for the first doubted step of each flow.
@@ -147,20 +134,15 @@ impl Studied {
         self.marks.iter().any(|(its, usual)| *its == step && marks.exceed(usual))
     }
 
-    /// The refusal of a replay's step, if the step never gets this status while requests take turns.
+    /// The refusal of a replay's step, if the step never gets this status in a serial run.
     pub(super) fn refusal(&self, attempt: Attempt, status: u16) -> Option<Refusal> {
         let step = attempt.step;
-        let InTurns { fragile, undisturbed, failure, .. } = self.in_turns.as_ref()?;
+        let SerialAnswers { fragile, undisturbed, failure, .. } = self.serial.as_ref()?;
         let is_error = status == INTERNAL_ERROR && !fragile.contains(&step);
         let is_loss = GONE.contains(&status) && failure.is_none() && undisturbed.contains(&step);
         let is_unusual_if_repeated =
-            is_error && matches!(self.status_of_repetition(step), Some(..INTERNAL_ERROR));
+            is_error && matches!(self.knowledge.status_of_repetition(step), Some(..INTERNAL_ERROR));
         (is_error || is_loss).then_some(Refusal { attempt, status, is_unusual_if_repeated })
-    }
-
-    /// The status that a step gets if it is repeated after its success.
-    pub(crate) fn status_of_repetition(&self, step: StepId) -> Option<u16> {
-        self.in_turns.as_ref()?.status_of_repetition(step)
     }
 
     /// The form of a step's answer without faults, if that has this status.
@@ -179,14 +161,17 @@ impl Study for Manifest {
     }
 
     fn variations(&self, studied: &str) -> Vec<Variation> {
-        self.flows.iter().flat_map(|it| Studied::read(studied).variations(it)).collect()
+        let of = |flows: &Flows| {
+            super::variations::of(&Studied::read(studied).knowledge.references, flows)
+        };
+        self.flows.as_deref().map(of).unwrap_or_default()
     }
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
         let flows = self.flows.as_deref().expect("only flows need a study");
-        let student = Student::new(flows, Bench::new(self, flows, laboratory)?);
+        let experiment = Experiment::new(flows, Bench::new(self, flows, laboratory)?);
         let studied =
-            student.run(self.compares_data(), self.phases.patience).map_err(|it| masked(&it))?;
+            experiment.run(self.compares_data(), self.phases.patience).map_err(|it| masked(&it))?;
         Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
     }
 }

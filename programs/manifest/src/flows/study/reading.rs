@@ -12,10 +12,11 @@ use stormglass_http::Response;
 use stormglass_process::internal::HttpRequest;
 
 use super::bench::Stuck;
-use super::student::Student;
+use super::experiment::Experiment;
 use super::waiting::Waiting as _;
-use crate::automatic::footprint::snapshot::Change;
-use crate::flows::{Ledger, StepId};
+use stormglass_oracle::data::snapshot::Change;
+use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::steps::StepId;
 
 /// Most attempts at one step, and in all.
 const MOST_AT_STEP: usize = 24;
@@ -99,7 +100,7 @@ impl Attempt {
     }
 }
 
-impl Student<'_, '_> {
+impl Experiment<'_, '_> {
     /// Adds the best reading of a flow. Returns the account of its failure, if it has one.
     pub(super) fn choose_reading(
         &mut self,

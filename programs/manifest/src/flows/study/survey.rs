@@ -13,19 +13,14 @@ use super::extent::Reason;
 use super::identities::{Found, is_read_elsewhere};
 use super::waiting::Waiting as _;
 use crate::Manifest;
-use crate::automatic::footprint::gaps::Gap;
-use crate::automatic::footprint::snapshot::Snapshot;
-use crate::automatic::footprint::stores::{Session, Stores, Unread, sqlite, sqlite_paths};
+use crate::flows::stores::{Session, Stores, Unread, add_server, sqlite, sqlite_paths};
 use crate::manifest::Role;
+use stormglass_oracle::data::snapshot::Snapshot;
+use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::thresholds::{LARGE_TABLE, LATE, PAUSE, QUIET};
 
-/// Time within which a server must answer.
-const TIMEOUT: Duration = Duration::from_secs(60);
-/// Most tries to read a server that is busy, and the pause between them.
-const TRIES: (usize, Duration) = (10, Duration::from_millis(500));
 /// The other nodes wait for at most so many latencies of a reading, which takes about ten round trips.
 const HELD_LATENCIES: u32 = 60;
-/// A table of more rows is only counted, unless a flow changes it.
-const LARGE: usize = 2_000;
 /// Most rows of a database that are read. The rest of the reader's limit is room for the rows that runs add.
 const MOST_ROWS: usize = MAX_ROWS / 5 * 4;
 
@@ -96,8 +91,8 @@ impl Survey {
             snapshot.add(name, contents, true);
         }
         for address in self.stores.addresses(&self.logins) {
-            match self.read(laboratory, &address, TRIES.0)? {
-                Ok(Read::Contents(contents)) => snapshot.add_server(&address, contents),
+            match self.read(laboratory, &address, QUIET)? {
+                Ok(Read::Contents(contents)) => add_server(&mut snapshot, &address, contents),
                 Ok(_) => unreachable!("the address names a database"),
                 Err(error) => return Err(unreadable(&address.to_string(), &error)),
             }
@@ -113,10 +108,11 @@ impl Survey {
         snapshot: &mut Snapshot,
     ) -> Result<bool, String> {
         for address in self.stores.addresses(&self.logins) {
-            let Ok(Read::Contents(contents)) = self.read(laboratory, &address, 1)? else {
+            let Ok(Read::Contents(contents)) = self.read(laboratory, &address, Duration::ZERO)?
+            else {
                 return Ok(false);
             };
-            snapshot.add_server(&address, contents);
+            add_server(snapshot, &address, contents);
         }
         self.stores.count_once(snapshot, &self.logins);
         Ok(true)
@@ -138,7 +134,10 @@ impl Survey {
             for (size, name) in
                 BTreeSet::from_iter(store.tables().map(|(name, it)| (it.rows.len(), name)))
             {
-                match room.checked_sub(size).filter(|_| size <= LARGE || changed.contains(name)) {
+                match room
+                    .checked_sub(size)
+                    .filter(|_| size <= LARGE_TABLE || changed.contains(name))
+                {
                     Some(left) => room = left,
                     None => drop(self.stores.counted.insert(name.to_owned())),
                 }
@@ -262,7 +261,7 @@ impl Survey {
                 let reading = match self.read(
                     laboratory,
                     &Address { database: database.clone(), ..login.clone() },
-                    TRIES.0,
+                    QUIET,
                 )? {
                     Ok(Read::Contents(all)) if database.is_empty() && has_named => {
                         Err(Vec::from_iter(all.databases))
@@ -315,15 +314,17 @@ impl Survey {
         &mut self,
         laboratory: &mut Laboratory<'_>,
         address: &Address,
-        mut tries: usize,
+        mut patience: Duration,
     ) -> Result<Result<Read, Unread>, String> {
         loop {
             match self.read_once(laboratory, address)? {
                 Err(Unread::Server(Error::LargeTable(name)))
                     if self.stores.counted.insert(name.clone()) => {}
-                Err(Unread::Server(Error::NotReady(_) | Error::Locked(_))) if tries > 1 => {
-                    laboratory.sleep(TRIES.1)?;
-                    tries -= 1;
+                Err(Unread::Server(Error::NotReady(_) | Error::Locked(_)))
+                    if !patience.is_zero() =>
+                {
+                    laboratory.sleep(PAUSE)?;
+                    patience = patience.saturating_sub(PAUSE);
                 }
                 result => return Ok(result),
             }
@@ -350,7 +351,7 @@ impl Survey {
         laboratory: &mut Laboratory<'_>,
         session: &mut Session,
     ) -> Result<Result<Read, Unread>, String> {
-        let (deadline, thaws) = (laboratory.now() + TIMEOUT, laboratory.now() + self.longest_hold);
+        let (deadline, thaws) = (laboratory.now() + LATE, laboratory.now() + self.longest_hold);
         laboratory.hold_packets();
         let result = loop {
             match session.advance(laboratory.kernel()).transpose() {
@@ -369,7 +370,7 @@ impl Survey {
 }
 
 pub(super) fn has_large_table(snapshot: &Snapshot) -> bool {
-    snapshot.stores.values().flat_map(|it| it.tables()).any(|(_, it)| it.rows.len() > LARGE)
+    snapshot.stores.values().flat_map(|it| it.tables()).any(|(_, it)| it.rows.len() > LARGE_TABLE)
 }
 
 fn unreadable(name: &str, problem: &dyn std::fmt::Display) -> String {

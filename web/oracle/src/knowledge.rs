@@ -1,0 +1,57 @@
+//! The results of a study on which verdicts rest.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+use stormglass_flows::{Replay, Sign, shows};
+use stormglass_http::Response;
+
+use crate::data::census::Column;
+use crate::data::files::Stored;
+use crate::footprints::model::Footprints;
+use crate::references::References;
+use crate::steps::StepId;
+use crate::thresholds::SHORTEST_NAME;
+
+#[derive(Default, Serialize, Deserialize)]
+pub struct Knowledge {
+    pub footprints: Footprints,
+    pub references: References,
+    /// Data change long after a request.
+    pub has_late_work: bool,
+    /// The status that each step gets if it is repeated after its success.
+    pub repetitions: Vec<(StepId, u16)>,
+    /// The columns whose texts end in the name of a file or an object, each with the least that they name.
+    pub files: Vec<(Column, Stored)>,
+    /// The steps that never show a value of another replay, each with the own texts that it always shows.
+    pub private: Vec<(StepId, BTreeSet<Sign>)>,
+    /// The steps that show such values.
+    pub shared: BTreeSet<StepId>,
+}
+
+impl Knowledge {
+    pub fn status_of_repetition(&self, step: StepId) -> Option<u16> {
+        self.repetitions.iter().find(|(its, _)| *its == step).map(|(_, status)| *status)
+    }
+
+    /// The value of another user in the answer to a private step.
+    pub fn foreign_value(
+        &self,
+        step: StepId,
+        replay: &Replay,
+        answer: &Response,
+        fresh: &BTreeSet<String>,
+    ) -> Option<String> {
+        let (_, own) = self.private.iter().find(|(its, _)| *its == step && answer.status < 300)?;
+        // Where users see each other, the value must stand in place of the user's own.
+        foreign_in(answer, replay, fresh)
+            .filter(|_| self.shared.is_empty() || !own.is_subset(&replay.signs(answer)))
+    }
+}
+
+/// One of the `fresh` values of all replays that an answer shows, and that its own replay lacks.
+pub fn foreign_in(answer: &Response, replay: &Replay, fresh: &BTreeSet<String>) -> Option<String> {
+    let (text, own) = (String::from_utf8_lossy(&answer.body), replay.fresh_values());
+    let is_telling = |it: &&String| it.len() >= SHORTEST_NAME && it.contains(char::is_alphabetic);
+    fresh.iter().filter(is_telling).find(|it| !own.contains(it) && shows(&text, it)).cloned()
+}
