@@ -71,7 +71,7 @@ pub mod internal {
         CacheEntry, Console, Exec, Key, Sources, computer, observe_activities,
     };
 
-    pub use crate::confirm::{Confirmation, RealSystem};
+    pub use crate::confirm::{ConfirmError, Confirmation, RealSystem};
     pub use crate::draft::{Draft, draft, try_out};
     pub use crate::findings::Explained;
     pub use crate::flows::view::{FlowView, StepView};
@@ -85,6 +85,7 @@ pub mod internal {
 #[doc(hidden)]
 pub mod tested {
     pub use crate::assertions::Assertions;
+    pub use crate::findings::{Cause, RequestError};
     pub use crate::protocol::Session;
     pub use crate::workload::fill_in;
 }

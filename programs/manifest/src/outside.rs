@@ -20,6 +20,7 @@ use stormglass_simulator::{
 
 use crate::change::Change;
 use crate::checkers::{Checkers, Node};
+use crate::findings::Cause;
 use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
 use crate::protocol::body;
 use crate::scenario::Simulated;
@@ -242,7 +243,8 @@ pub(crate) fn repetition(
     let detail = format!(
         "`{pattern}` has taken effect twice: {cause}. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
     );
-    Violation::new(detail).because(format!("{pattern}{step}")).shown_by(open_request.map(CallId))
+    let name = Cause::RepeatedCall(pattern.clone());
+    Violation::new(detail).because(format!("{name}{step}")).shown_by(open_request.map(CallId))
 }
 
 /// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.

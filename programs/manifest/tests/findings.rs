@@ -1,6 +1,7 @@
 //! The lines of a baseline in a manifest, and the source lines of compiled JavaScript.
 
-use stormglass_findings::{Finding, Harm};
+use stormglass_findings::{Damage, Finding, Flaw, Harm};
+use stormglass_manifest::tested::{Cause, RequestError};
 use stormglass_replay::{RawLog, Simulate as _};
 
 use crate::Project;
@@ -67,4 +68,40 @@ fn a_repeated_call_has_its_text_and_its_line_before_compilation() {
     let finding = manifest.explain(&*world, &world.read(&log).unwrap()).unwrap().finding;
     let text = stormglass_findings::output::text(&finding, &[], 120);
     assert!(text.contains("--> pay.ts:3\n 3 | charge(5);") && text.contains("amount=5"), "{text}");
+}
+
+#[test]
+fn each_cause_keeps_its_stored_text_and_is_read_back() {
+    let request = || "GET /a: b gets 1".to_owned();
+    let (node, server) = ("web".to_owned(), "db".to_owned());
+    for (cause, stored, damage) in [
+        (Cause::Race(request(), 500), "race: GET /a: b gets 1 gets 500", Damage::Error),
+        (Cause::Lag(request(), 404), "lag: GET /a: b gets 1 gets 404", Damage::Error),
+        (
+            Cause::Error(request(), RequestError::Status(502)),
+            "error: GET /a: b gets 1 gets 502",
+            Damage::Error,
+        ),
+        (
+            Cause::Error(request(), RequestError::Closed),
+            "error: GET /a: b gets 1 is closed without an answer",
+            Damage::Error,
+        ),
+        (Cause::Hang(request()), "hang: GET /a: b gets 1", Damage::Stuck),
+        (
+            Cause::MissingTimeout { request: request(), node, server },
+            "hang: GET /a: b gets 1, while web awaits a lost answer of db",
+            Damage::Error,
+        ),
+        (Cause::Leak("threads of web".into()), "leak: threads of web", Damage::Stuck),
+        (Cause::RepeatedCall("POST pay.example/a".into()), "POST pay.example/a", Damage::WrongData),
+        (Cause::Flaw(Flaw::Jam, request()), "burst: GET /a: b gets 1", Damage::Stuck),
+    ] {
+        assert_eq!(cause.to_string(), stored);
+        for text in [stored.to_owned(), format!("{stored}, namely for POST /b")] {
+            assert_eq!(Cause::read(cause.property(), &text).as_ref(), Some(&cause));
+            assert_eq!(Cause::read("a check of the user", &text), None);
+        }
+        assert_eq!(cause.harm().damage(), damage, "{stored}");
+    }
 }

@@ -9,7 +9,7 @@ use stormglass_campaign::internal::{cancel, path_argument, phase};
 use stormglass_campaign::{Runnable, counted, say};
 use stormglass_findings::{Finding, by_cause};
 use stormglass_manifest::Manifest;
-use stormglass_manifest::internal::{Confirmation, Explained, RealSystem};
+use stormglass_manifest::internal::{ConfirmError, Confirmation, Explained, RealSystem};
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{RawLog, write_whole};
 
@@ -198,9 +198,11 @@ pub(crate) fn confirm(session: &mut Session, arguments: &Confirm) -> Result<Exit
         has_control_last: *first_use,
     };
     let confirmation = manifest.confirm(&explained, &system, &mut |line| say(&shown_line(line)));
-    let (is_shown, verdict, evidence) = match confirmation
-        .map_err(|it| if it.starts_with("--") { Problem::new(it) } else { problem(&it) })?
-    {
+    let confirmation = confirmation.map_err(|error| match error {
+        ConfirmError::Argument(message) => Problem::new(message),
+        ConfirmError::Finding(message) => problem(&message),
+    })?;
+    let (is_shown, verdict, evidence) = match confirmation {
         Confirmation::Shown(evidence) => (true, "confirmed", evidence),
         Confirmation::NotShown(evidence) => (false, "not confirmed", evidence),
     };

@@ -1,7 +1,6 @@
 //! The checker of failed requests. Each is a [race](super::races), an error far from any fault, or no finding.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
@@ -13,27 +12,11 @@ use super::traffic::{Change, Connection, HttpCall};
 use super::{REQUESTS, unit_of};
 use crate::Manifest;
 use crate::checkers::Node;
+use crate::findings::{Cause, RequestError};
 use crate::http::Meaning;
 
 /// The status with which a server may shed load on purpose.
 const UNAVAILABLE: u16 = 503;
-
-/// The failure of a request.
-#[derive(Clone, Copy)]
-enum Error {
-    Status(u16),
-    /// The server has closed or reset a new connection without an answer.
-    Closed,
-}
-
-impl fmt::Display for Error {
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Error::Status(status) => write!(formatter, "gets {status}"),
-            Error::Closed => formatter.write_str("is closed without an answer"),
-        }
-    }
-}
 
 /// The name and the detail of a finding.
 pub(super) type Finding = (String, String);
@@ -96,7 +79,8 @@ impl Errors {
             0 => "No fault has occurred, and this request has succeeded before",
             _ => "This request has already succeeded again after the last fault",
         };
-        let (name, host) = (format!("{subject} {error}"), manifest.host(connection.service));
+        let name = Cause::Error(call.name.to_owned(), error).to_string();
+        let host = manifest.host(connection.service);
         let detail = format!("`{}` to {host} {error}. {circumstance}", call.name);
         let may_be_race = manifest.flows.is_some() && !self.is_idle() && self.crowded.is_some();
         if !may_be_race || manifest.checks.automatic.accepts(&name) {
@@ -130,11 +114,11 @@ impl Errors {
         manifest: &Manifest,
         (connection, call): (&Connection, HttpCall),
         change: Change<'_>,
-    ) -> Option<Error> {
+    ) -> Option<RequestError> {
         let answer = match change {
             Change::Answered(answer) => answer,
             // HTTP lets a server close a used connection at any time.
-            Change::Dropped if !connection.has_answered => return Some(Error::Closed),
+            Change::Dropped if !connection.has_answered => return Some(RequestError::Closed),
             _ => return None,
         };
         let digits = answer.strip_prefix(b"HTTP/1.")?.get(2..5)?;
@@ -148,7 +132,7 @@ impl Errors {
             endpoints.any(|it| matches!(it.meaning(status), Meaning::Ok | Meaning::Declined))
         };
         let is_error = status >= 500 && !(status == UNAVAILABLE && sheds_load() || is_listed());
-        is_error.then_some(Error::Status(status))
+        is_error.then_some(RequestError::Status(status))
     }
 
     /// True if a fault may explain the error of a request.

@@ -12,6 +12,7 @@ use stormglass_simulator::Cluster;
 
 use crate::Manifest;
 use crate::checkers::Node;
+use crate::findings::Cause;
 use crate::flows::ledger_of;
 use stormglass_oracle::ledger::{Attempt, Ledger, Refusal};
 
@@ -110,10 +111,8 @@ impl Races {
                 "{} gets status {status} if {replica} lags behind {primary}",
                 flows.describe(step)
             );
-            return Some((
-                flows.finding(format!("lag: {} gets {status}", flows.label(step)), "", step),
-                detail,
-            ));
+            let cause = Cause::Lag(flows.label(step).to_owned(), *status);
+            return Some((flows.finding(cause.to_string(), "", step), detail));
         }
         refusals.retain(|it| {
             crowded >= Some(it.attempt.replay_began) && !stall.explains(it, cluster.now())
@@ -136,7 +135,8 @@ impl Races {
                 "{} gets status {status} if {other}. It does not if the requests take turns without a delay",
                 flows.describe(step)
             );
-            Some((flows.finding(format!("race: {} gets {status}", flows.label(step)), "", step), detail))
+            let cause = Cause::Race(flows.label(step).to_owned(), status);
+            Some((flows.finding(cause.to_string(), "", step), detail))
         })
     }
 }

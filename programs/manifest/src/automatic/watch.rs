@@ -21,14 +21,12 @@ use super::traffic::{Change, Connection, State, Traffic, Transaction};
 use super::{Mode, REQUESTS, Warnings, unit_of};
 use crate::Manifest;
 use crate::checkers::{Checkers, Healed, Node, PROGRESS};
+use crate::findings::Cause;
 use crate::scenario::Simulated;
 
 pub(crate) const ANSWERED: &str = "requests are answered or closed";
 pub(crate) const CAUSED: &str = "errors have a cause";
 pub(crate) const NO_LEAK: &str = "nothing leaks";
-
-/// The words before the caller and before the server in the name of a missing timeout. Logs contain them, so they are final.
-pub(crate) const LOST_ANSWER: [&str; 2] = [", while ", " awaits a lost answer of "];
 
 /// Time for which the end of a run waits for an answer or a release, unless `checks.within` is longer. It outlasts the
 /// usual timeouts of 60 s and 120 s, and the 127 s of a TCP connect.
@@ -47,17 +45,21 @@ enum Subject {
 }
 
 impl Subject {
-    fn name(self, manifest: &Manifest) -> String {
+    fn cause(self, manifest: &Manifest) -> Cause {
         let group = |node| &manifest.group_of(node).name;
         match self {
-            Subject::Hang(request) => format!("hang: {request}"),
+            Subject::Hang(request) => Cause::Hang(request.to_owned()),
             Subject::Transaction(from, to) => {
-                format!("leak: transaction of {} at {}", group(from), group(to))
+                Cause::Leak(format!("transaction of {} at {}", group(from), group(to)))
             }
             Subject::Growth(node, resource) => {
-                format!("leak: {}", describe(node, resource, |node| group(node).clone()))
+                Cause::Leak(describe(node, resource, |node| group(node).clone()))
             }
         }
+    }
+
+    fn name(self, manifest: &Manifest) -> String {
+        self.cause(manifest).to_string()
     }
 }
 
@@ -266,8 +268,8 @@ impl Watch {
         let wait = humantime::format_duration(manifest.wait());
         let host = |node| manifest.host(node);
         let mut all = Vec::new();
-        let mut add = |property, subject: Subject, circumstance: &str, since, detail| {
-            let name = subject.name(manifest) + circumstance;
+        let mut add = |subject: Subject, cause: Cause, steps: &str, since, detail| {
+            let (property, name) = (cause.property(), format!("{cause}{steps}"));
             if !self.is_usual(manifest, subject) && !self.accepts(manifest, &name) {
                 all.push(Suspicion { property, name, detail, since });
             }
@@ -282,12 +284,14 @@ impl Watch {
                         call.name,
                         host(dialer)
                     );
-                    let lost = self.lost_connection(manifest, service);
+                    let subject = Subject::Hang(call.name);
+                    let timeout = self.missing_timeout(manifest, service, call.name);
                     let automatic = &manifest.checks.automatic;
                     let fails =
-                        !lost.is_empty() && automatic.fails() && automatic.fail_on.is_none();
+                        timeout.is_some() && automatic.fails() && automatic.fail_on.is_none();
                     let detail = if fails { format!("{detail}\n{ONLY_WARNS}") } else { detail };
-                    add(ANSWERED, Subject::Hang(call.name), &lost, call.sent, detail);
+                    let cause = timeout.unwrap_or_else(|| subject.cause(manifest));
+                    add(subject, cause, "", call.sent, detail);
                 }
                 State::InTransaction if self.is_of_server(it) && it.is_disturbed => {
                     let detail = format!(
@@ -300,7 +304,8 @@ impl Watch {
                         .transaction
                         .and_then(|it| self.steps.get(&it))
                         .map_or("", String::as_str);
-                    add(NO_LEAK, Subject::Transaction(dialer, service), step, it.used, detail);
+                    let subject = Subject::Transaction(dialer, service);
+                    add(subject, subject.cause(manifest), step, it.used, detail);
                 }
                 _ => {}
             }
@@ -314,7 +319,8 @@ impl Watch {
                 trend.level,
                 trend.rises.len()
             );
-            add(NO_LEAK, Subject::Growth(node, resource), "", Time::ZERO, detail);
+            let subject = Subject::Growth(node, resource);
+            add(subject, subject.cause(manifest), "", Time::ZERO, detail);
         }
         all
     }
@@ -327,9 +333,9 @@ impl Watch {
         }
     }
 
-    /// The end of the name of a hang, if its server still awaits an answer that a fault has lost, itself or through others.
+    /// The cause of a hang, if its server still awaits an answer that a fault has lost, itself or through others.
     /// A missing timeout is common, and must not hide other hangs.
-    fn lost_connection(&self, manifest: &Manifest, server: NodeId) -> String {
+    fn missing_timeout(&self, manifest: &Manifest, server: NodeId, request: &str) -> Option<Cause> {
         let mut waiting = BTreeSet::from([server]);
         while let Some(next) = self.traffic.iter().find(|it| {
             it.is_awaited() && waiting.contains(&it.dialer) && !waiting.contains(&it.service)
@@ -338,10 +344,10 @@ impl Watch {
         }
         let is_awaited =
             |it: &&Connection| it.is_lost && it.is_awaited() && waiting.contains(&it.dialer);
-        let group = |node| &manifest.group_of(node).name;
-        self.traffic.iter().find(is_awaited).map_or_else(String::new, |it| {
-            [LOST_ANSWER[0], group(it.dialer), LOST_ANSWER[1], group(it.service)].concat()
-        })
+        let lost = self.traffic.iter().find(is_awaited)?;
+        let [node, server] =
+            [lost.dialer, lost.service].map(|it| manifest.group_of(it).name.clone());
+        Some(Cause::MissingTimeout { request: request.to_owned(), node, server })
     }
 
     /// True if the end of the run must wait, since a hang or a leak may yet end.

@@ -48,6 +48,27 @@ pub enum Confirmation {
     NotShown(String),
 }
 
+/// The reason why a finding cannot be tried on a real system.
+#[derive(Debug, PartialEq, Eq)]
+pub enum ConfirmError {
+    /// An option of the command is wrong. The message names that option.
+    Argument(String),
+    /// The finding does not suit the command or the system. The message does not name its log.
+    Finding(String),
+}
+
+impl From<String> for ConfirmError {
+    fn from(message: String) -> Self {
+        ConfirmError::Finding(message)
+    }
+}
+
+impl From<&str> for ConfirmError {
+    fn from(message: &str) -> Self {
+        ConfirmError::Finding(message.to_owned())
+    }
+}
+
 /// The recipe of a finding, if a proxy can make its fault and a client can see its harm.
 fn recipe_of(Explained { finding, .. }: &Explained) -> Result<&Recipe, String> {
     const REMEDY: &str = "the Markdown file beside the log has steps for doing so by hand";
@@ -98,31 +119,33 @@ impl Manifest {
         explained: &Explained,
         system: &RealSystem,
         say: &mut dyn FnMut(&str),
-    ) -> Result<Confirmation, String> {
+    ) -> Result<Confirmation, ConfirmError> {
         const CHANGED: &str = "the flows have changed since this finding; run the campaign again";
+        const URL_OF_DATABASE: &str = "--database: write a URL such as postgres://USER:PASSWORD@localhost:5433/NAME, or one with mysql or redis";
         let (recipe, mut flows) =
             (recipe_of(explained)?, Flows::clone(self.flows.as_ref().ok_or(CHANGED)?));
         let studied: Studied = serde_json::from_str(&explained.studied).map_err(|_| CHANGED)?;
         let step = step_of(&flows, &studied, recipe).ok_or(CHANGED)?;
         if flows.read_as(step.flow, &studied.readings[step.flow]).reads_mail() {
             return Err("the flow needs a link or a code from a mail, which this command cannot read; follow the steps \
-                        in the Markdown file beside the log".to_owned());
+                        in the Markdown file beside the log".into());
         }
-        flows.site.url = Url::parse(&system.url).map_err(|problem| format!("--url: {problem}"))?;
+        flows.site.url = Url::parse(&system.url)
+            .map_err(|problem| ConfirmError::Argument(format!("--url: {problem}")))?;
         flows.site.hosts = vec![flows.site.url.host.clone()];
         let database = Address::parse(&system.database)
-            .ok_or("--database: write a URL such as postgres://USER:PASSWORD@localhost:5433/NAME, or one with mysql or redis")?;
+            .ok_or_else(|| ConfirmError::Argument(URL_OF_DATABASE.to_owned()))?;
         add_secret(&database.password);
         say(&format!(
             "This sends the flow `{}` to {}, which WRITES DATA to {database}.",
             recipe.flow, system.url
         ));
-        let proxy = Proxy::start(system.listen, &database)?;
+        let proxy = Proxy::start(system.listen, &database).map_err(ConfirmError::Argument)?;
         say(&format!(
             "The application must use {} as `{}`, without TLS.",
             system.listen, recipe.server
         ));
-        sockets::await_server(&flows.site.url, system.wait)?;
+        sockets::await_server(&flows.site.url, system.wait).map_err(ConfirmError::Argument)?;
         let bench = Bench {
             manifest: self,
             flows: Arc::new(flows),
@@ -151,6 +174,9 @@ impl Manifest {
             }
             (true, _) => bench.trial(say).and_then(|it| bench.control(say).map(|()| it)),
         };
-        result.map_err(|it| masked(&it))
+        result.map_err(|error| match error {
+            ConfirmError::Argument(it) => ConfirmError::Argument(masked(&it)),
+            ConfirmError::Finding(it) => ConfirmError::Finding(masked(&it)),
+        })
     }
 }

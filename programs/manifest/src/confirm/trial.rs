@@ -12,9 +12,9 @@ use stormglass_http::Response;
 use stormglass_process::internal::{Agent as _, Failure, HttpRequest};
 use stormglass_stores::Address;
 
-use super::Confirmation;
 use super::proxy::Proxy;
 use super::sockets::{POLL, read_data, send};
+use super::{ConfirmError, Confirmation};
 use crate::Manifest;
 use crate::findings::{Explained, answer_in_words};
 use crate::flows::Flows;
@@ -96,12 +96,13 @@ impl Bench<'_> {
         Visit { is_complete, ledger, answers }
     }
 
-    fn read_data(&self) -> Result<Snapshot, String> {
+    fn read_data(&self) -> Result<Snapshot, ConfirmError> {
         read_data(&self.database, &self.studied.stores.counted, &self.explained.tables)
+            .map_err(ConfirmError::Argument)
     }
 
     /// The present data. `None` if the finding is not about data.
-    fn data(&self) -> Result<Option<Snapshot>, String> {
+    fn data(&self) -> Result<Option<Snapshot>, ConfirmError> {
         let matter = matches!(self.explained.finding.harm, Harm::HalfDone | Harm::WrongAmount);
         matter.then(|| self.read_data()).transpose()
     }
@@ -112,7 +113,7 @@ impl Bench<'_> {
     }
 
     /// The wrong tables that the database has. Redis has a kind of key only after its first write, which a job may make.
-    fn visible_tables(&self) -> Result<Vec<&String>, String> {
+    fn visible_tables(&self) -> Result<Vec<&String>, ConfirmError> {
         let start = Instant::now();
         loop {
             let now = self.read_data()?;
@@ -125,14 +126,14 @@ impl Bench<'_> {
                 return Err(format!(
                     "the finding concerns {name}, which is no table of {}; this command sees no other store and no outside call",
                     self.database
-                ));
+                ).into());
             }
             thread::sleep(POLL);
         }
     }
 
     /// The footprints of the wrong tables, from earlier data on.
-    fn footprints(&self, base: Option<Snapshot>) -> Result<Option<Footprints>, String> {
+    fn footprints(&self, base: Option<Snapshot>) -> Result<Option<Footprints>, ConfirmError> {
         let Some(base) = base else { return Ok(None) };
         let (seen, mut footprints) =
             (self.visible_tables()?, self.studied.knowledge.footprints.clone());
@@ -146,7 +147,7 @@ impl Bench<'_> {
         &self,
         footprints: Option<&Footprints>,
         ledger: &Ledger,
-    ) -> Result<Option<Residue>, String> {
+    ) -> Result<Option<Residue>, ConfirmError> {
         let (Some(footprints), start) = (footprints, Instant::now()) else { return Ok(None) };
         loop {
             let residue = footprints.residue(ledger, &self.read_data()?, &self.flows);
@@ -167,7 +168,7 @@ impl Bench<'_> {
         &self,
         footprints: Option<&Footprints>,
         visit: &Visit,
-    ) -> Result<(Option<String>, &'static str), String> {
+    ) -> Result<(Option<String>, &'static str), ConfirmError> {
         let answer = |fits: &dyn Fn(&Result<Response, Failure>) -> bool| {
             visit.answers.iter().find(|it| fits(&it.1)).map(|it| self.describe(it))
         };
@@ -201,20 +202,21 @@ impl Bench<'_> {
     }
 
     /// Checks that the flow works without the fault, and through the proxy.
-    pub(super) fn control(&self, say: &mut dyn FnMut(&str)) -> Result<(), String> {
+    pub(super) fn control(&self, say: &mut dyn FnMut(&str)) -> Result<(), ConfirmError> {
         let (base, visit) = (self.data()?, self.visit(self.step.flow, &|_, _| {}));
         say(&format!("  control      {}", visit.statuses()));
         if let Some(last) = visit.answers.last().filter(|_| !visit.is_complete) {
             return Err(format!(
                 "the control fails: {}; give the application the data that the manifest seeds",
                 self.describe(last)
-            ));
+            )
+            .into());
         }
         self.check_proxy()?;
         match self.evidence(self.footprints(base)?.as_ref(), &visit)?.0 {
             Some(it) => Err(format!(
                 "even in the control, {it}; stop other users of this system, or run the campaign again"
-            )),
+            ).into()),
             None => Ok(()),
         }
     }
@@ -277,7 +279,7 @@ impl Bench<'_> {
     }
 
     /// Makes the fault, and looks for the harm. If a changed application sends the statement less often, its last one gets the fault.
-    pub(super) fn trial(&self, say: &mut dyn FnMut(&str)) -> Result<Confirmation, String> {
+    pub(super) fn trial(&self, say: &mut dyn FnMut(&str)) -> Result<Confirmation, ConfirmError> {
         const RUN_AGAIN: &str = "if you have changed it, run the campaign again";
         let Recipe { keys, statement, is_first_use, .. } = self.recipe;
         if let Some(result) = self.trial_at(keys, say)? {
@@ -291,7 +293,8 @@ impl Bench<'_> {
         let Some(last) = sent.last() else {
             return Err(format!(
                 "the application has not sent `{statement}`; {RUN_AGAIN}{other_use}"
-            ));
+            )
+            .into());
         };
         let needed = keys.iter().filter(|it| Some(*it) == keys.last()).count();
         let change = format!(
@@ -306,7 +309,7 @@ impl Bench<'_> {
                 "{change}. With the fault at the last one, {evidence}{other_use}"
             )))),
             Some(shown) => Ok(shown),
-            None => Err(format!("{change}; {RUN_AGAIN}")),
+            None => Err(format!("{change}; {RUN_AGAIN}").into()),
         }
     }
 
@@ -315,7 +318,7 @@ impl Bench<'_> {
         &self,
         keys: &[u64],
         say: &mut dyn FnMut(&str),
-    ) -> Result<Option<Confirmation>, String> {
+    ) -> Result<Option<Confirmation>, ConfirmError> {
         let (base, (mut user, rival)) = (self.data()?, self.break_visit(keys));
         let is_sprung = self.proxy.state().is_sprung;
         say(&format!(

@@ -2,6 +2,7 @@
 //!
 //! | module | job |
 //! |---|---|
+//! | `cause` | the typed name of a finding, and its text in logs |
 //! | `severity` | the harm of a failure, and the failures that only warn or are accepted |
 //! | `baseline` | adds findings to `accept` in the text of a manifest |
 //! | `steps` | names the step of a repeated call, an open transaction or a stuck flow |
@@ -12,6 +13,7 @@
 //! | `sources`, `source_maps` | turn stacks into lines of files |
 
 mod baseline;
+mod cause;
 mod exceptions;
 mod faults;
 mod rows;
@@ -32,6 +34,7 @@ use stormglass_simulator::internal::execution::Spec;
 use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Deviation, Failure, Signature};
 
+pub use self::cause::{Cause, RequestError};
 pub(crate) use self::severity::EXPLAINED;
 use self::severity::plain_signature;
 pub(crate) use self::steps::{names_steps, without_steps};

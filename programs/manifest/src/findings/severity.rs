@@ -3,14 +3,14 @@
 //! A run continues after a warning, so that mild harm hides no worse one. It ends at a failure of the baseline, as it did
 //! when the baseline was written. So the same campaign then passes.
 
-use stormglass_findings::{Damage, Finding, Flaw, Harm};
+use stormglass_findings::{Damage, Finding, Harm};
 use stormglass_process::internal::CHANGES;
 use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Failure, NO_PANIC, Signature};
 
+use super::Cause;
 use super::steps::{with_each_step, without_steps};
-use crate::automatic::broad;
-use crate::automatic::watch::{ANSWERED, CAUSED, LOST_ANSWER, NO_LEAK};
+use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
 use crate::checkers::{Checkers, PROGRESS};
 use crate::{Manifest, outside};
 use stormglass_oracle::finding::{HONEST, ONCE, SERIALIZABLE, WHOLE};
@@ -66,9 +66,9 @@ pub(super) fn plain_signature(Failure { property, violation, .. }: &Failure) -> 
 /// The signature of a user's own check would stand for all its failures, and that of the test's own problem for no bug.
 pub(super) fn line_for(harm: &Harm, signature: &str) -> Option<String> {
     if let Harm::MissingTimeout(node, server) = harm {
-        return Some(
-            [ANSWERED, " [hang: *", LOST_ANSWER[0], node, LOST_ANSWER[1], server, "]"].concat(),
-        );
+        let (node, server) = (node.clone(), server.clone());
+        let cause = Cause::MissingTimeout { request: "*".to_owned(), node, server };
+        return Some(format!("{} [{cause}]", cause.property()));
     }
     let property = signature.split(" [").next()?;
     (EXPLAINED.contains(&property) || property == NO_PANIC).then(|| signature.to_owned())
@@ -77,23 +77,13 @@ pub(super) fn line_for(harm: &Harm, signature: &str) -> Option<String> {
 impl Manifest {
     /// A replay log keeps only the name of a failure, so its harm follows from that.
     pub(super) fn harm_of(&self, Failure { property, violation, .. }: &Failure) -> Harm {
-        let cause = broad(unlisted(&violation.cause));
-        let status = |kind| cause.strip_prefix(kind)?.rsplit(' ').next()?.parse().ok();
-        let timeout = || cause.rsplit_once(LOST_ANSWER[0])?.1.split_once(LOST_ANSWER[1]);
+        if let Some(cause) = Cause::read(property, &violation.cause) {
+            return cause.harm();
+        }
         match &**property {
             WHOLE => Harm::HalfDone,
             ONCE => Harm::WrongAmount,
-            outside::ONCE => Harm::RepeatedCall(cause.to_owned()),
             HONEST => Harm::FalseSuccess,
-            CAUSED => status("race: ")
-                .map(Harm::Race)
-                .or(status("lag: ").map(Harm::Lag))
-                .unwrap_or(Harm::Other(Damage::Error)),
-            SERIALIZABLE if let Some(flaw) = Flaw::of(cause) => Harm::Flaw(flaw),
-            ANSWERED => timeout().map_or(Harm::Hang, |(node, server)| {
-                Harm::MissingTimeout(node.into(), server.into())
-            }),
-            NO_LEAK => Harm::Leak(cause.trim_start_matches("leak: ").to_owned()),
             PROGRESS | CHANGES => Harm::Stuck,
             _ => Harm::Other(Damage::WrongData),
         }
