@@ -85,7 +85,7 @@ pub mod internal {
 #[doc(hidden)]
 pub mod tested {
     pub use crate::assertions::Assertions;
-    pub use crate::findings::{Cause, RequestError};
+    pub use crate::findings::{Cause, NodeFiles, RequestError, Sources};
     pub use crate::protocol::Session;
     pub use crate::workload::fill_in;
 }

@@ -1,7 +1,9 @@
-//! The lines of a baseline in a manifest, and the source lines of compiled JavaScript.
+//! The lines of a baseline in a manifest, the names of causes, and the source lines of stacks.
 
+use stormglass_decoders::stacks::Caller;
+use stormglass_findings::account::Frame;
 use stormglass_findings::{Damage, Finding, Flaw, Harm};
-use stormglass_manifest::tested::{Cause, RequestError};
+use stormglass_manifest::tested::{Cause, NodeFiles, RequestError, Sources};
 use stormglass_replay::{RawLog, Simulate as _};
 
 use crate::Project;
@@ -103,5 +105,47 @@ fn each_cause_keeps_its_stored_text_and_is_read_back() {
             assert_eq!(Cause::read("a check of the user", &text), None);
         }
         assert_eq!(cause.harm().damage(), damage, "{stored}");
+    }
+}
+
+/// The paths and the contents of the files of a node.
+struct Disk<'d>(&'d [(&'d str, &'d str)]);
+
+impl NodeFiles for Disk<'_> {
+    fn content(&self, path: &str) -> Option<Vec<u8>> {
+        self.0.iter().find(|it| it.0 == path).map(|it| it.1.into())
+    }
+}
+
+fn frames(callers: &[Caller], disk: &Disk<'_>) -> Vec<Frame> {
+    Sources::new(Project::new("").0.path()).frames(callers, disk)
+}
+
+#[test]
+fn the_standard_library_is_told_from_packages_and_installed_applications() {
+    let disk = Disk(&[
+        ("/opt/py/lib/os.py", ""),
+        ("/opt/py/lib/encodings/__init__.py", ""),
+        ("/opt/ruby/3.3.0/English.rb", ""),
+        ("/opt/ruby/3.3.0/fileutils.rb", ""),
+        ("/app/os.py", ""),
+    ]);
+    // Each stack has two frames of the standard library, and then others.
+    for stack in [
+        "inner (/opt/py/lib/contextlib.py:80); run (/opt/py/lib/asyncio/events.py:8); \
+         get (/opt/py/lib/site-packages/django/db.py:3); buy (/app/views.py:2)",
+        "get (/opt/ruby/3.3.0/net/http.rb:9); lock (/opt/ruby/3.3.0/monitor.rb:2); \
+         call (/opt/ruby/gems/3.3.0/gems/rack-3/lib/rack.rb:3); buy (/usr/share/redmine/app.rb:2)",
+        "syscall.write (/go/src/syscall/z.go:9); net/http.serve (/go/src/net/http/server.go:2); main.buy (/app/net/main.go:4)",
+        "syscall.write (syscall/z.go:9); net/http.serve (net/http/server.go:2); shop/store.Buy (shop/store/buy.go:4)",
+        "java.base/java.lang.Thread.run (java/lang/Thread.java:8); sun.nio.Net.write (sun/nio/Net.java:2); \
+         shop.Cart.buy (shop/Cart.java:4)",
+    ] {
+        let callers = Vec::from_iter(stack.split("; ").map(|it| Caller::read(it).unwrap()));
+        let frames = frames(&callers, &disk);
+        assert_eq!(frames.len(), callers.len());
+        for (nth, Frame { file, package, .. }) in frames.iter().enumerate() {
+            assert_eq!(package.as_deref() == Some(Frame::STANDARD_LIBRARY), nth < 2, "{file}");
+        }
     }
 }

@@ -160,6 +160,11 @@ pub struct Frame {
     pub package: Option<String>,
 }
 
+impl Frame {
+    /// The package of all frames in the library of the language itself. No finding shows such a frame.
+    pub const STANDARD_LIBRARY: &str = "<standard library>";
+}
+
 /// A fault, as the application meets it.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Fault {

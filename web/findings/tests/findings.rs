@@ -13,12 +13,13 @@ const fn ms(count: u64) -> Duration {
     Duration::from_millis(count)
 }
 
-/// Reads frames such as `lib/orm.py:save:7`. The files in a folder belong to the package of that name.
+/// Reads frames such as `lib/orm.py:save:7`. The files in a folder belong to the package of that name, and `std` is the
+/// standard library.
 fn stack(frames: &str) -> Vec<Frame> {
     let frame = |text: &str| {
         let [file, function, line] = Vec::from_iter(text.split(':'))[..] else { panic!("{text}") };
-        let (package, text) =
-            (file.split_once('/').map(|it| it.0.to_owned()), Some(format!("  code({line})")));
+        let package = file.split_once('/').map(|it| it.0.replace("std", Frame::STANDARD_LIBRARY));
+        let text = Some(format!("  code({line})"));
         Frame {
             function: function.into(),
             file: file.into(),
@@ -458,4 +459,35 @@ fn a_commit_of_sqlite_that_a_power_failure_undoes_names_its_setting() {
     };
     assert!(help(Protocol::Sqlite).contains("PRAGMA synchronous"));
     assert!(!help(Protocol::Postgres).contains("PRAGMA"));
+}
+
+#[test]
+fn the_standard_library_is_never_marked() {
+    let finding = half_done(
+        "shop/cart.py:add:3 std/pool.py:run:1",
+        "std/copy.py:copy:8 shop/stock.py:take:9 std/pool.py:run:2",
+    );
+    assert_eq!(lines(&finding), [("shop/cart.py", 3), ("shop/stock.py", 9)]);
+}
+
+#[test]
+fn a_commit_of_a_framework_has_the_line_of_its_write_and_the_packages_that_send_it() {
+    let outer = "std/contextlib.py:inner:80 driver/handlers.py:serve:4 server/worker.py:run:2";
+    let hook = "cache/hooks.py:execute:96 driver/orm.py:run:5";
+    for view in ["views.py", "shop/views.py"] {
+        let acts = vec![
+            act(1, 0, "SELECT users", &format!("{hook} {view}:buy:18 {outer}")),
+            act(2, 0, "INSERT orders", &format!("{hook} {view}:buy:20 {outer}")),
+            act(3, 0, "COMMIT orders", &format!("cache/hooks.py:exit:77 {outer}")),
+        ];
+        let mut control =
+            Account { requests: vec![request(1, [0, 9], 201)], acts, ..Account::default() };
+        control.acts.iter_mut().for_each(|it| it.meaning.transaction = Some(0));
+        control.acts[1].meaning.change = Change::Pending;
+        let mut run = Account { faults: vec![fault(3, FaultKind::Reset, 2)], ..control.clone() };
+        run.acts[2].ended = None;
+        let finding = explain(&Harm::WrongAmount, [&run, &control]);
+        assert_eq!(lines(&finding), [(view, 20)]);
+        assert_eq!(facts(&finding, "sent by")[1], "cache/hooks.py:77 in exit: code(77)");
+    }
 }

@@ -11,12 +11,14 @@
 //! | `exceptions` | reads the exceptions that an application prints |
 //! | `rows` | adds the rows that a statement has left |
 //! | `sources`, `source_maps` | turn stacks into lines of files |
+//! | `runtimes` | recognizes the standard library of a language |
 
 mod baseline;
 mod cause;
 mod exceptions;
 mod faults;
 mod rows;
+mod runtimes;
 mod severity;
 mod source_maps;
 mod sources;
@@ -37,6 +39,7 @@ use stormglass_simulator::{Deviation, Failure, Signature};
 pub use self::cause::{Cause, RequestError};
 pub(crate) use self::severity::EXPLAINED;
 use self::severity::plain_signature;
+pub use self::sources::{NodeFiles, Sources};
 pub(crate) use self::steps::{names_steps, without_steps};
 pub(crate) use self::witness::{Witness, answer_in_words};
 use crate::Manifest;

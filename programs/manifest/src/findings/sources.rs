@@ -9,26 +9,36 @@ use stormglass_decoders::stacks::Caller;
 use stormglass_findings::account::Frame;
 use stormglass_kernel::files::Files;
 
+use super::runtimes::is_standard;
 use super::source_maps::{Original, SourceMap};
 use crate::scenario::FOLDER;
 
 /// The folders into which package managers install.
-const INSTALLATIONS: [&str; 5] =
+pub(super) const INSTALLATIONS: [&str; 5] =
     ["node_modules", "site-packages", "dist-packages", "gems", "vendor"];
 /// The folders of a module in which the packages of Java and Kotlin begin.
 const JAVA_ROOTS: [&str; 4] = ["", "src", "src/main/java", "src/main/kotlin"];
 /// A longer line is minified, and tells a reader nothing.
 const LONGEST_LINE: usize = 500;
 
-pub(super) struct Sources<'s> {
+/// The source files of a project and of its nodes.
+pub struct Sources<'s> {
     /// The folder of the manifest.
     project: &'s Path,
     /// The source map of each script that has one.
     maps: BTreeMap<String, Option<SourceMap>>,
 }
 
-fn load(files: &Files, path: &str) -> Option<Vec<u8>> {
-    files.load(path.as_bytes().into()).ok()
+/// The files that a node sees.
+pub trait NodeFiles {
+    /// The content of a file, if the node can read it.
+    fn content(&self, path: &str) -> Option<Vec<u8>>;
+}
+
+impl NodeFiles for Files {
+    fn content(&self, path: &str) -> Option<Vec<u8>> {
+        self.load(path.as_bytes().into()).ok()
+    }
 }
 
 /// The path of a file that another one names.
@@ -46,21 +56,22 @@ fn beside(file: &str, name: &str) -> String {
 }
 
 /// The whole path of a file that is relative to one of the folders above another one.
-fn above(file: &Path, name: &str, files: &Files) -> String {
+fn above(file: &Path, name: &str, files: &dyn NodeFiles) -> String {
     let mut all = file.ancestors().map(|it| beside(&it.to_string_lossy(), name));
-    all.find(|it| load(files, it).is_some()).unwrap_or(name.to_owned())
+    all.find(|it| files.content(it).is_some()).unwrap_or(name.to_owned())
 }
 
 impl<'s> Sources<'s> {
-    pub(super) fn new(project: &'s Path) -> Self {
+    /// Begins with the folder of the manifest.
+    pub fn new(project: &'s Path) -> Self {
         Sources { project, maps: BTreeMap::new() }
     }
 
     /// The frames of a stack, without those that have no file, or no line that a person could read.
-    pub(super) fn frames(&mut self, callers: &[Caller], files: &Files) -> Vec<Frame> {
+    pub fn frames(&mut self, callers: &[Caller], files: &dyn NodeFiles) -> Vec<Frame> {
         let has_file =
             |it: &&Caller| !it.file.starts_with(['<', '[']) && !it.file.starts_with("node:");
-        callers.iter().filter(has_file).filter_map(|it| self.frame(it, files)).collect()
+        callers.iter().filter(has_file).filter_map(|it| self.frame(it, callers, files)).collect()
     }
 
     /// Adds the frames of the first printed error of JavaScript that reaches the project, if a stack does not.
@@ -68,7 +79,7 @@ impl<'s> Sources<'s> {
         &mut self,
         stack: &mut Vec<Frame>,
         printed: &[String],
-        files: &Files,
+        files: &dyn NodeFiles,
     ) {
         let is_own = |it: &Frame| it.package.is_none();
         // A printed path may be relative to the application's folder, which lies above its driver.
@@ -84,16 +95,16 @@ impl<'s> Sources<'s> {
         }
     }
 
-    fn frame(&mut self, caller: &Caller, files: &Files) -> Option<Frame> {
+    fn frame(&mut self, caller: &Caller, stack: &[Caller], files: &dyn NodeFiles) -> Option<Frame> {
         let in_project =
-            Some(format!("{FOLDER}/{}", caller.file)).filter(|it| load(files, it).is_some());
+            Some(format!("{FOLDER}/{}", caller.file)).filter(|it| files.content(it).is_some());
         let file =
             in_project.filter(|_| !caller.file.starts_with('/')).unwrap_or(caller.file.clone());
         let file = if file.starts_with('/') { beside("", &file) } else { file };
         let Original { file, line, text } = self
             .original(caller, &file, files)
             .unwrap_or(Original { file, line: caller.line, text: None });
-        let content = load(files, &file);
+        let content = files.content(&file);
         let own = self.in_project(&file, content.as_deref());
         let content = content.or_else(|| fs::read(self.project.join(own.as_ref()?)).ok());
         let text = text.or_else(|| {
@@ -107,7 +118,10 @@ impl<'s> Sources<'s> {
         if text.as_ref().is_some_and(|it| it.len() > LONGEST_LINE) {
             return None;
         }
-        let package = self.package(own.as_ref().unwrap_or(&file), own.is_some());
+        let package = match is_standard(caller, &file, stack, files) {
+            true => Some(Frame::STANDARD_LIBRARY.to_owned()),
+            false => self.package(own.as_ref().unwrap_or(&file), own.is_some()),
+        };
         Some(Frame {
             function: caller.function.clone(),
             file: own.unwrap_or(file),
@@ -117,11 +131,16 @@ impl<'s> Sources<'s> {
         })
     }
 
-    fn original(&mut self, caller: &Caller, script: &str, files: &Files) -> Option<Original> {
+    fn original(
+        &mut self,
+        caller: &Caller,
+        script: &str,
+        files: &dyn NodeFiles,
+    ) -> Option<Original> {
         let place = (caller.line.checked_sub(1)?, caller.column?.checked_sub(1)?);
         let map = self.maps.entry(script.to_owned()).or_insert_with(|| {
-            let text = String::from_utf8(load(files, script)?).ok()?;
-            SourceMap::of_script(&text, |name| load(files, &beside(script, name)))
+            let text = String::from_utf8(files.content(script)?).ok()?;
+            SourceMap::of_script(&text, |name| files.content(&beside(script, name)))
         });
         let original = map.as_ref()?.look_up(place)?;
         let file = match original.file.split_once("://") {
@@ -133,7 +152,7 @@ impl<'s> Sources<'s> {
                 above(Path::new(script), path, files)
             }
         };
-        (original.text.is_some() || load(files, &file).is_some())
+        (original.text.is_some() || files.content(&file).is_some())
             .then_some(Original { file, ..original })
     }
 

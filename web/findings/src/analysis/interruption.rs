@@ -79,7 +79,8 @@ impl<'a> Interruption<'a> {
         };
         let is_earlier = |it: &&&Act| {
             let has_tables = !it.meaning.reads.is_empty() || !it.meaning.writes.is_empty();
-            has_tables && culprit.is_some_and(|culprit| it.id < culprit.id)
+            let is_related = |culprit: &Act| !culprit.is_commit() || it.server == culprit.server;
+            has_tables && culprit.is_some_and(|culprit| it.id < culprit.id && is_related(culprit))
         };
         [self.work.iter().rfind(is_earlier).map(|it| (*it, "")), culprit.map(|it| (it, remark))]
     }

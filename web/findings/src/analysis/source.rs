@@ -22,6 +22,8 @@ pub(super) struct Source<'a> {
     callees: Vec<&'a Frame>,
     /// The frames above that label, until they leave its package.
     callers: Vec<&'a Frame>,
+    /// If a framework commits for the application: the innermost frame of each package on the stack of that commit.
+    committers: Vec<&'a Frame>,
 }
 
 impl Frame {
@@ -54,6 +56,10 @@ impl Frame {
     fn is_own(&self) -> bool {
         self.package.is_none()
     }
+
+    fn is_standard(&self) -> bool {
+        self.unit() == Frame::STANDARD_LIBRARY
+    }
 }
 
 /// The library that sends a statement for its callers. An installed application may call SQLite itself, but then also has outer frames.
@@ -64,13 +70,14 @@ fn sender(act: &Act) -> Option<&str> {
     (is_driver && !act.is_of_plain_file()).then_some(package)
 }
 
-/// The frames outside of the driver, whose innermost frames a read and a write share.
+/// The frames outside of the standard library and the driver. A read and a write share the driver's innermost frames.
 fn without_driver<'s>(act: &'s Act, references: [Option<&Act>; 2]) -> Vec<&'s Frame> {
     let [read, write] = references.map(|it| it.map_or(&[][..], |it| &it.stack));
     let stack = &act.stack;
     let shared = read.iter().zip(write).take_while(|(one, other)| one.place() == other.place());
     let shared = Vec::from_iter(shared.map(|it| it.0));
     let mut units = BTreeSet::from_iter(shared.iter().map(|it| it.unit()));
+    units.insert(Frame::STANDARD_LIBRARY);
     if references[0].is_none_or(|it| it.server != act.server) {
         units.extend(sender(act));
     }
@@ -110,6 +117,23 @@ fn innermost<'s>(stack: &[&'s Frame]) -> Option<&'s Frame> {
 }
 
 impl<'a> Source<'a> {
+    /// The line of the last statement of a transaction, if a framework commits after the application's handler has returned.
+    fn of_outer_commit(commit: &'a Act, [earlier, later]: &[Vec<&'a Frame>; 2]) -> Option<Self> {
+        let has =
+            |stack: &[&Frame], frame: &Frame| stack.iter().any(|it| it.place() == frame.place());
+        if later.iter().any(|it| it.is_own() || !has(earlier, it)) {
+            return None;
+        }
+        let frame = innermost(earlier).filter(|it| !has(later, it))?.clone();
+        let remark = "the fault hits the commit of this transaction".to_owned();
+        let mut units = BTreeSet::from([Frame::STANDARD_LIBRARY]);
+        Some(Source {
+            labels: vec![Label { frame, remark }],
+            committers: commit.stack.iter().filter(|it| units.insert(it.unit())).collect(),
+            ..Source::default()
+        })
+    }
+
     /// The lines of an earlier statement and of the culprit.
     pub(super) fn of(
         earlier: Option<Cited<'a>>,
@@ -119,6 +143,15 @@ impl<'a> Source<'a> {
         let cited = [earlier, Some(culprit)];
         let mut stacks =
             cited.map(|it| it.map(|it| without_driver(it.0, references)).unwrap_or_default());
+        let is_last_of_transaction = |(act, remark): Cited<'_>| {
+            remark.is_empty() && act.server.is_some() && act.connection == culprit.0.connection
+        };
+        if culprit.0.is_commit()
+            && earlier.is_some_and(is_last_of_transaction)
+            && let Some(source) = Source::of_outer_commit(culprit.0, &stacks)
+        {
+            return source;
+        }
         // A pool may send each statement from the same callback, whose stack does not reach the caller.
         let is_callback = |it: &[&Frame]| !it.iter().any(|it| it.is_own());
         if is_callback(&stacks[0]) && stacks[1].starts_with(&stacks[0]) {
@@ -150,12 +183,14 @@ impl<'a> Source<'a> {
             frames[1].is_some_and(|own| own.package == it.package || own.text.is_none())
         };
         let is_inner = |it: &&Frame| frames[1].is_none_or(|own| !std::ptr::eq(own, *it));
-        let outer = culprit.0.stack.iter().skip_while(is_inner).skip(1);
+        let outer =
+            culprit.0.stack.iter().skip_while(is_inner).skip(1).filter(|it| !it.is_standard());
         Source {
             labels: frames.into_iter().zip(cited).filter_map(label).collect(),
             caller: caller.copied().cloned(),
             callees: stacks[1].iter().copied().take_while(is_inner).filter(is_in_package).collect(),
             callers: outer.take_while(is_in_package).collect(),
+            committers: Vec::new(),
         }
     }
 
@@ -169,6 +204,7 @@ impl<'a> Source<'a> {
     ) -> Vec<(String, String)> {
         let culprit = self.labels.last().map(|it| &it.frame);
         let (heading, frames) = match self.labels.len() {
+            _ if !self.committers.is_empty() => ("sent by", &self.committers[..]),
             _ if is_race && self.callees.len() > 1 => ("sent by", &self.callees[..]),
             2.. if !is_race => ("", &[][..]),
             _ => ("callers", &self.callers[..]),
@@ -178,7 +214,8 @@ impl<'a> Source<'a> {
         if let Some(Exception { text, stack }) = exception {
             let is_in_package =
                 |it: &&Frame| it.is_own() || culprit.is_some_and(|own| own.package == it.package);
-            let frame = stack.iter().find(is_in_package).or(stack.first());
+            let frame =
+                stack.iter().find(is_in_package).or(stack.iter().find(|it| !it.is_standard()));
             all.push(("exception", text.clone()));
             all.extend(frame.map(|it| ("exception", it.with_code())));
         }
