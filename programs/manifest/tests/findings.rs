@@ -149,3 +149,43 @@ fn the_standard_library_is_told_from_packages_and_installed_applications() {
         }
     }
 }
+
+#[test]
+fn a_script_of_a_package_stays_in_that_package_wherever_its_map_points() {
+    let minified = "x".repeat(600);
+    for package in ["node_modules/orm", "node_modules/@acme/orm"] {
+        for source in
+            ["../src/a.ts", "../../src/a.ts", "../../../src/a.ts", "webpack://orm/./src/a.ts"]
+        {
+            for (code, shipped, expected) in [
+                ("compiled()", "README", ("lib/a.js", 1, "compiled()")),
+                ("compiled()", "src/a.ts", ("src/a.ts", 3, "original()")),
+                (&*minified, "README", ("src/a.ts", 3, "original()")),
+            ] {
+                let [script, map_file, shipped] = ["lib/a.js", "lib/a.js.map", shipped]
+                    .map(|it| format!("/project/{package}/{it}"));
+                let map = serde_json::json!({
+                    "version": 3, "names": [], "mappings": "AAEA",
+                    "sources": [source], "sourcesContent": ["\n\noriginal()"],
+                });
+                let (code, map) =
+                    (format!("{code}\n//# sourceMappingURL=a.js.map"), map.to_string());
+                let disk = Disk(&[
+                    (&script, &code),
+                    (&map_file, &map),
+                    (&shipped, "\n\noriginal()"),
+                    ("/project/src/a.ts", "\n\nown()"),
+                ]);
+                let caller = Caller::read(&format!("save ({script}:1:1)")).unwrap();
+                let frame = Frame {
+                    function: "save".into(),
+                    file: format!("{package}/{}", expected.0),
+                    line: expected.1,
+                    text: Some(expected.2.into()),
+                    package: Some(package.into()),
+                };
+                assert_eq!(frames(&[caller], &disk), [frame], "{source}");
+            }
+        }
+    }
+}

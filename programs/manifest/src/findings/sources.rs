@@ -61,6 +61,20 @@ fn above(file: &Path, name: &str, files: &dyn NodeFiles) -> String {
     all.find(|it| files.content(it).is_some()).unwrap_or(name.to_owned())
 }
 
+/// The folder of the package in `node_modules` that contains a script.
+fn package_of(script: &str) -> Option<&str> {
+    let (_, inner) = script.rsplit_once("/node_modules/")?;
+    let (end, _) = inner.match_indices('/').nth(usize::from(inner.starts_with('@')))?;
+    Some(&script[..script.len() - inner.len() + end])
+}
+
+/// Moves a path into the folder of a package. A map is often made in another folder than the one that is published.
+fn inside(package: &str, file: &str) -> String {
+    let shared = package.split('/').zip(file.split('/')).take_while(|(one, other)| one == other);
+    let rest = file.split('/').skip(shared.count()).filter(|it| *it != "..");
+    Vec::from_iter([package].into_iter().chain(rest)).join("/")
+}
+
 impl<'s> Sources<'s> {
     /// Begins with the folder of the manifest.
     pub fn new(project: &'s Path) -> Self {
@@ -152,8 +166,16 @@ impl<'s> Sources<'s> {
                 above(Path::new(script), path, files)
             }
         };
-        (original.text.is_some() || files.content(&file).is_some())
-            .then_some(Original { file, ..original })
+        let package = package_of(script);
+        let file = package.map(|it| inside(it, &file)).unwrap_or(file);
+        // Few packages contain their sources. A reader can open their scripts, unless those are minified.
+        let is_readable = || {
+            let script = files.content(script).unwrap_or_default();
+            let line = script.split(|it| *it == b'\n').nth(place.0 as usize);
+            line.is_some_and(|it| it.len() <= LONGEST_LINE)
+        };
+        let prefers_map = original.text.is_some() && !(package.is_some() && is_readable());
+        (prefers_map || files.content(&file).is_some()).then_some(Original { file, ..original })
     }
 
     /// The path of a file in the project. `content` is that of the node's file, if the node has one.
