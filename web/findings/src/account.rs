@@ -36,6 +36,8 @@ pub struct Request {
     pub user: u64,
     /// It repeats a request that is still open.
     pub is_double_click: bool,
+    /// Its user has closed the connection on purpose, before the answer.
+    pub is_abandoned: bool,
     /// It follows the end of all faults.
     pub is_final: bool,
     /// The time at which it was sent.

@@ -29,7 +29,7 @@ pub enum Harm {
     Leak(String),
     /// A request gets this status while a replica lags behind.
     Lag(u16),
-    /// A value, a page, a limit or an event is not as it is when requests take turns.
+    /// A value, a page, a limit or an event differs from that of serial requests.
     Flaw(Flaw),
     /// A failure needs only that threads take turns at a certain place.
     ThreadRace(Damage),

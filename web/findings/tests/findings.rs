@@ -6,7 +6,7 @@ use stormglass_findings::account::{
     Account, Act, Answer, Exception, Fault, FaultKind, Frame, Request, Residue,
 };
 use stormglass_findings::output::{self, Located};
-use stormglass_findings::{Analysis, Break, Finding, Harm, by_cause};
+use stormglass_findings::{Analysis, Break, Finding, Flaw, Harm, by_cause};
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol};
 
 const fn ms(count: u64) -> Duration {
@@ -451,11 +451,7 @@ fn a_commit_of_sqlite_that_a_power_failure_undoes_names_its_setting() {
         run.requests = vec![request(1, [0, 9], 201)];
         run.faults = vec![fault(3, FaultKind::PowerFailure, 2)];
         (run.acts[2].ended, run.acts[2].meaning.protocol) = (Some(ms(3)), protocol);
-        output::text(
-            &explain(&Harm::Flaw(stormglass_findings::Flaw::Lost), [&run, &control]),
-            &[],
-            200,
-        )
+        output::text(&explain(&Harm::Flaw(Flaw::Lost), [&run, &control]), &[], 200)
     };
     assert!(help(Protocol::Sqlite).contains("PRAGMA synchronous"));
     assert!(!help(Protocol::Postgres).contains("PRAGMA"));
@@ -490,4 +486,40 @@ fn a_commit_of_a_framework_has_the_line_of_its_write_and_the_packages_that_send_
         assert_eq!(lines(&finding), [(view, 20)]);
         assert_eq!(facts(&finding, "sent by")[1], "cache/hooks.py:77 in exit: code(77)");
     }
+}
+
+#[test]
+fn a_burst_has_no_rival_and_no_lanes() {
+    let residue =
+        Residue { harm: "stalls if 16 requests arrive at once".into(), ..Residue::default() };
+    let run = Account { residue: Some(residue), ..double_click() };
+    let finding = explain(&Harm::Flaw(Flaw::Jam), [&run, &Account::default()]);
+    assert_eq!(finding.title, "POST /orders stalls if 16 requests arrive at once");
+    assert!(!output::text(&finding, &[], 100).contains("double click"));
+}
+
+#[test]
+fn a_leak_after_a_hang_up_says_that_the_user_leaves() {
+    let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
+    run.requests = vec![Request { is_abandoned: true, ..request(1, [0, 9], 500) }];
+    run.faults = vec![fault(3, FaultKind::Delay, 2)];
+    let finding = explain(&Harm::Leak("threads of web".into()), [&run, &control]);
+    assert_eq!(finding.title, "POST /orders leaks threads of web if its user leaves");
+    assert_eq!(facts(&finding, "fault"), ["the user leaves during a delay at INSERT items"]);
+}
+
+#[test]
+fn a_wrong_value_after_an_ignored_error_needs_a_failed_request() {
+    let help = |differences: &[&str]| {
+        let [_, control] = interrupted("views.py:buy:20", "views.py:buy:24");
+        let differences = differences.iter().map(|it| (*it).to_owned()).collect();
+        let residue = Some(Residue { differences, ..Residue::default() });
+        let run =
+            Account { faults: vec![fault(1, FaultKind::Reset, 0)], residue, ..control.clone() };
+        explain(&Harm::Flaw(Flaw::Lost), [&run, &control]).cure.unwrap()
+    };
+    assert!(
+        help(&["- orders: cents = 1999", "+ orders: cents = 0"]).starts_with("Fail the request")
+    );
+    assert!(help(&[]).starts_with("Answer only when"));
 }

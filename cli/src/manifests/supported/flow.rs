@@ -16,8 +16,7 @@ use crate::problem::Problem;
 use crate::screen::lines;
 use crate::session::Session;
 
-const DISTURBED: &str =
-    "        fails when two replays take turns: they share data, so fewer checks apply";
+const DISTURBED: &str = "        fails when two replays send their requests serially: they share data, so fewer checks apply";
 const DOUBTED: [&str; 2] = [
     "  A step with a warning, or the write before it, may have been refused, or have reached another item.",
     "  Check the values that it sends as recorded. With --write, the recording becomes a file that you can edit.",

@@ -19,6 +19,7 @@ use crate::error::excerpt;
 use crate::flows::Flows;
 use crate::manifest::Role;
 use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::script::Action;
 
 /// Most characters of a statement or an answer.
 const LONGEST_TEXT: usize = 400;
@@ -182,11 +183,33 @@ impl<'m> Witness<'m> {
             if self.manifest.node(node).0 == Role::Client {
                 self.read_answer(message);
             }
+            if self.manifest.node(*from).0 == Role::Client {
+                self.read_hang_up(cluster, *from, message);
+            }
             if is_cancellation(message) && !self.account.faults.is_empty() {
                 self.account.cancellations.insert((self.group(*from), self.group(node)));
             }
         }
         self.nodes.insert(node, latest);
+    }
+
+    /// Notes that a client closes the connection of an open request, if its script tells it to.
+    fn read_hang_up(
+        &mut self,
+        cluster: &Cluster<Node>,
+        client: NodeId,
+        packet: &Packet,
+    ) -> Option<()> {
+        let (Segment::End { connection, .. } | Segment::Reset(connection)) = &packet.segment else {
+            return None;
+        };
+        let request = &mut self.account.requests[self.lines.get(connection)?.request?];
+        cluster.read_notes(client, &mut |it| {
+            let scripted = it.downcast_ref::<Ledger>().and_then(|it| it.scripted.as_ref());
+            let hangs_up = scripted.is_some_and(|it| it.script.second.contains(&Action::HangUp));
+            request.is_abandoned |= hangs_up && request.answer.is_none();
+        });
+        Some(())
     }
 
     fn read_answer(&mut self, packet: &Packet) -> Option<()> {
@@ -297,6 +320,7 @@ impl<'m> Witness<'m> {
             label: self.flows.operation(id),
             user,
             is_double_click: user == number && self.account.requests.iter().any(is_open),
+            is_abandoned: false,
             is_final: cluster.time_in_recovery().is_some(),
             sent: self.now,
             answer: None,

@@ -75,6 +75,7 @@ impl<'a> Interruption<'a> {
             }
             (Harm::MissingTimeout(..), _) => (analysis.hit(), "this waits for ever"),
             _ if analysis.fault.is_none() => (saved.copied(), "this writes the data"),
+            _ if analysis.has_user_left() => (analysis.hit(), "the user leaves here"),
             _ => (analysis.hit(), "the fault hits this"),
         };
         let is_earlier = |it: &&&Act| {

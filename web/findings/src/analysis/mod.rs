@@ -16,7 +16,7 @@ use self::interruption::Interruption;
 use self::race::Race;
 use self::source::Source;
 use crate::account::{Account, Act, ActId, Exception, Fault, FaultKind, Request};
-use crate::{Finding, Harm};
+use crate::{Finding, Flaw, Harm, Lanes};
 
 /// Names the key by which a missing timeout fails no test.
 pub const ONLY_WARNS: &str =
@@ -131,6 +131,15 @@ impl<'a> Analysis<'a> {
         Some(&self.run.requests[self.request?])
     }
 
+    /// True if the fault is a delay, during which the user of its request leaves.
+    fn is_departure(&self, fault: &Fault) -> bool {
+        fault.is_delay() && fault.request.is_some_and(|it| self.run.requests[it].is_abandoned)
+    }
+
+    fn has_user_left(&self) -> bool {
+        self.fault.is_some_and(|it| self.is_departure(it))
+    }
+
     /// The statement of a background job that the fault has hit.
     fn hit_in_background(&self) -> Option<&'a Act> {
         self.hit().filter(|it| it.request.is_none())
@@ -240,6 +249,8 @@ impl<'a> Analysis<'a> {
         };
         let lanes = match &course {
             Course::Interruption(it) => it.lanes(self),
+            // All requests of a burst wait alike.
+            Course::Race(_) if *self.harm == Harm::Flaw(Flaw::Jam) => Lanes::default(),
             Course::Race(it) => it.lanes(self),
         };
         let mut facts = self.facts(&course);

@@ -181,7 +181,7 @@ impl<'a> Race<'a> {
                 "Handle the conflict: catch this error, write with an upsert, or lock before the read."
             }
             _ if has_exception && matches!(analysis.harm, Harm::Race(_)) => {
-                "Catch this exception, and answer as if the requests had taken turns; or lock before the read."
+                "Catch this exception, and answer as if the requests had run serially; or lock before the read."
             }
             _ if analysis.hit().is_some_and(has_no_locks) => {
                 "Change the value with one atomic command, or write only if it is still the one that was read."

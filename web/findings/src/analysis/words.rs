@@ -14,7 +14,11 @@ const SYNC_SQLITE: &str = "Set `PRAGMA synchronous` to EXTRA, or to FULL with a 
 const REPLACE_FILE: &str = "Write a new file, sync it, and rename it over the old one.";
 
 pub(super) fn answer(request: &Request) -> &str {
-    request.answer.as_ref().map_or("no answer", |it| &it.text)
+    match &request.answer {
+        _ if request.is_abandoned => "nothing, since the user has left",
+        Some(answer) => &answer.text,
+        None => "no answer",
+    }
 }
 
 pub(super) fn has_succeeded(request: &Request) -> bool {
@@ -34,6 +38,7 @@ impl<'a> Analysis<'a> {
     pub(super) fn title(&self, course: &Course<'a>) -> String {
         let request = self.request().map_or("a request", |it| &it.label);
         let beside = match course {
+            _ if *self.harm == Harm::Flaw(Flaw::Jam) => "",
             Course::Race(it) if it.sides[1].request.is_double_click => " after a double click",
             Course::Race(it) if it.sides[0].request.user == it.sides[1].request.user => {
                 let is_same = it.sides[0].request.step == it.sides[1].request.step;
@@ -66,6 +71,9 @@ impl<'a> Analysis<'a> {
                 format!("{node} waits for {server} without a timeout")
             }
             (Harm::Hang, _) => format!("{request} never gets an answer{beside}"),
+            (Harm::Leak(resource), _) if self.has_user_left() => {
+                format!("{request} leaks {resource} if its user leaves")
+            }
             (Harm::Leak(resource), _) => format!("errors leak {resource}"),
             (Harm::Stuck, _) => {
                 format!("{} keeps failing", self.harmed().map_or("the application", |it| &it.label))
@@ -87,10 +95,11 @@ impl<'a> Analysis<'a> {
         }
     }
 
-    pub(super) fn describe(&self, Fault { kind, node, act, .. }: &Fault) -> String {
+    pub(super) fn describe(&self, fault @ Fault { kind, node, act, .. }: &Fault) -> String {
         let act = act.map(|it| &self.run.acts[it]);
         let server = act.map_or("the user", |it| it.server.as_ref().unwrap_or(node));
         let (event, link) = match kind {
+            _ if self.is_departure(fault) => ("the user leaves during a delay".to_owned(), "at"),
             FaultKind::Reset => (format!("the connection to {server} breaks"), "before"),
             FaultKind::LostAnswer => (format!("the connection to {server} breaks"), "just after"),
             FaultKind::Close => (format!("{server} closes the connection"), "just after"),
@@ -214,6 +223,18 @@ impl<'a> Analysis<'a> {
             && self.request().is_some_and(has_succeeded)
     }
 
+    /// True if rows have wrong values after a fault that has given the application an error.
+    fn has_ignored_error(&self) -> bool {
+        let gives_error = |fault: &Fault| match fault.kind {
+            FaultKind::Kill | FaultKind::PowerFailure => {
+                self.hit().is_some_and(|it| it.node != fault.node && !it.has_succeeded())
+            }
+            _ => !fault.is_delay(),
+        };
+        self.fault.is_some_and(gives_error)
+            && self.run.residue.as_ref().is_some_and(|it| !it.differences.is_empty())
+    }
+
     /// True if the node that waits for a lost answer has shown that it has a timeout.
     fn has_timed_out(&self) -> bool {
         let Harm::MissingTimeout(node, server) = self.harm else { return false };
@@ -241,6 +262,10 @@ impl<'a> Analysis<'a> {
             }
             (Harm::RepeatedCall(_), _) => {
                 return "Store an idempotency key before the call, and send it with each attempt.";
+            }
+            (Harm::Leak(_), _) if self.has_user_left() => {
+                return "Release the resource also if the request is cancelled at this statement, or shield the statement \
+                        from cancellation.";
             }
             (Harm::Leak(_), _) => {
                 return "Release the resource on each path of an error, as in a `finally` block.";
@@ -277,6 +302,9 @@ impl<'a> Analysis<'a> {
                 "Recover from this fault: replace broken connections, release locks, and repair files at the start."
             }
             _ if self.has_undone_commit() => SYNC_SQLITE,
+            Harm::Flaw(Flaw::Lost) if self.has_ignored_error() => {
+                "Fail the request after this error, and do not go on with a default value."
+            }
             _ if is_surplus => "Make the work idempotent, for example with a unique key.",
             // The writes of a stored function or procedure are not visible on its connection.
             Harm::HalfDone if work.saved.is_empty() && work.skipped.is_empty() => {
