@@ -167,6 +167,19 @@ const ARROWS: &[(&str, &[&str])] = &[
     ("stormglass-images", &[]),
     ("stormglass-stores", &["stormglass-machine", "stormglass-decoders"]),
     ("stormglass-outside", &["stormglass-http"]),
+    (
+        "stormglass-oracle",
+        &[
+            "stormglass-machine",
+            "stormglass-simulator",
+            "stormglass-decoders",
+            "stormglass-findings",
+            "stormglass-flows",
+            "stormglass-http",
+            "stormglass-outside",
+            "stormglass-stores",
+        ],
+    ),
     ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
     (
@@ -202,6 +215,7 @@ const ARROWS: &[(&str, &[&str])] = &[
             "stormglass-flows",
             "stormglass-http",
             "stormglass-stores",
+            "stormglass-oracle",
             "stormglass-outside",
             "stormglass-process",
         ],

@@ -102,7 +102,9 @@ fn entangled(modules: &Modules) -> Vec<String> {
 
 #[test]
 fn no_files_import_each_other() {
-    for package in ["campaign", "replay", "linux/images", "linux/symbols", "protocols/http"] {
+    for package in
+        ["campaign", "replay", "linux/images", "linux/symbols", "protocols/http", "web/oracle"]
+    {
         let mut modules = Modules::new();
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(package).join("src");
         read(&folder, &Name::new(), &mut modules);

@@ -53,6 +53,7 @@ mod python_lines;
 mod races;
 mod reading;
 mod reduced;
+mod references;
 mod sanitizers;
 mod schedules;
 mod scope;

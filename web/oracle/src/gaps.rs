@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 use stormglass_decoders::secrets::masked;
+use stormglass_simulator::internal::ScopePart;
 use stormglass_simulator::{Counters, GapKind};
 
 /// Each string names a step, a table or a column, unless its variant says otherwise.
@@ -39,6 +40,42 @@ pub enum Gap {
     Unanswered(String),
     /// The user who has left at this step has not come back.
     NoComeback(String),
+    /// The retry of this step has found its session ended.
+    Unhealed(String),
+}
+
+/// A comparison that some runs of most campaigns cannot have. The scope names it, and it is no gap.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Omission {
+    RowsWithoutReference,
+    RowsOfSeveralUsers,
+    Amounts,
+    TotalsOfScript,
+    LastRequests,
+}
+
+impl Omission {
+    pub fn count(self, counters: &mut Counters) {
+        let (name, reason) = match self {
+            Omission::RowsWithoutReference => {
+                ("the single rows of some runs", "no reference run has their requests")
+            }
+            Omission::TotalsOfScript => {
+                ("the totals of some detours", "no reference run has their requests")
+            }
+            Omission::RowsOfSeveralUsers => {
+                ("the single rows of several users", "users disturb each other")
+            }
+            Omission::Amounts => (
+                "the amounts in new rows of some runs",
+                "their date or their seed data differ from the study",
+            ),
+            Omission::LastRequests => {
+                ("the data of some last requests", "earlier work is open, or one of them fails")
+            }
+        };
+        counters.raise(ScopePart::LeftOut.of(name, reason));
+    }
 }
 
 /// A kind of reference runs.
@@ -108,7 +145,7 @@ impl Gap {
             | Gap::LongValues(_)
             | Gap::UnlistedFiles => GapKind::Uncompared,
             Gap::ManyOutcomes | Gap::UnknownDefect => GapKind::Undecided,
-            Gap::Unanswered(_) | Gap::NoComeback(_) => GapKind::Unchecked,
+            Gap::Unanswered(_) | Gap::NoComeback(_) | Gap::Unhealed(_) => GapKind::Unchecked,
         }
     }
 
@@ -164,6 +201,9 @@ impl Gap {
                     .into()
             }
             Gap::Unanswered(step) => format!("{step} has not answered the checker in some runs"),
+            Gap::Unhealed(step) => format!(
+                "{step} stays half done in some runs, in which its user cannot retry without a new login"
+            ),
             Gap::NoComeback(step) => {
                 format!("some runs have not checked whether {step} stays blocked")
             }

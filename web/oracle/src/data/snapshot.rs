@@ -80,6 +80,13 @@ impl Snapshot {
         self.stores.values().find_map(|store| store.contents.tables.get(name))
     }
 
+    /// False if only a store without commits can have a table. Such a store has a table only after its first row.
+    pub(crate) fn has_commits_for(&self, table: &str) -> bool {
+        let mut stores = self.stores.values();
+        stores.clone().all(|store| store.has_commits)
+            || stores.any(|store| store.has_commits && store.contents.tables.contains_key(table))
+    }
+
     pub fn census(&self) -> Census {
         let mut census = Census::default();
         for store in self.stores.values() {

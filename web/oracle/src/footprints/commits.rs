@@ -63,6 +63,12 @@ impl Behaviour {
             prompt_commits,
             dips: dips(prompt),
             has_background,
+            job_columns: later
+                .iter()
+                .flat_map(|it| it.amounts.quantities())
+                .filter_map(Quantity::column)
+                .cloned()
+                .collect(),
             job_tables: later.iter().flat_map(|it| &it.tables).cloned().collect(),
         };
         let commits = Vec::from_iter(prompt.iter().chain(later));

@@ -211,7 +211,7 @@ impl Trials {
     ) -> Footprints {
         let steady = self.quantities().into_iter().filter(|it| !behaviour.restless.contains(it));
         let all = Vec::from_iter(
-            steady.map(|it| self.measure(it, behaviour)).filter(|it| it.fits(&self.tests)),
+            steady.map(|it| self.measure(it, behaviour, base)).filter(|it| it.fits(&self.tests)),
         );
         let doubled = all
             .iter()
@@ -276,7 +276,7 @@ impl Trials {
         footprints
     }
 
-    fn measure(&self, quantity: Quantity, behaviour: &Behaviour) -> Measure {
+    fn measure(&self, quantity: Quantity, behaviour: &Behaviour, base: &Snapshot) -> Measure {
         let effects = self.firsts.iter().map(|(&step, change)| {
             let again = self.repetitions.get(&step).unwrap_or(change).amount(&quantity);
             // A refusal may end a session, but must not destroy the work of the first request.
@@ -287,12 +287,20 @@ impl Trials {
                 behaviour.stages.get(&(step, quantity.clone())).copied().unwrap_or(u32::MAX);
             Effect { step, first: change.amount(&quantity), again, stage }
         });
-        let effects = effects.filter(|it| (it.first, it.again) != (0, 0)).collect();
+        let effects = Vec::from_iter(effects.filter(|it| (it.first, it.again) != (0, 0)));
+        // No transaction covers both a job and a counter in a store without commits, so each delivery of the job may count.
+        let is_of_job = |it: &Effect| {
+            it.first == ONE && behaviour.works.get(&it.step).is_some_and(|it| it.has_background)
+        };
+        let counts_jobs = quantity.is_sum()
+            && !effects.is_empty()
+            && effects.iter().all(is_of_job)
+            && !base.has_commits_for(quantity.owner());
         let is_bookkeeping = behaviour.tokens.contains(quantity.owner())
             || quantity.rows().iter().chain([&quantity]).any(|it| behaviour.attempts.contains(it));
         let is_length = matches!(&quantity, Quantity::Sum(it) if self.lists.contains(it));
         let rule = match &quantity {
-            _ if behaviour.tries.contains(&quantity) => Rule::AtLeast,
+            _ if behaviour.tries.contains(&quantity) || counts_jobs => Rule::AtLeast,
             Quantity::Rows(_) | Quantity::Sum(_) if is_bookkeeping => Rule::Bookkeeping,
             // A list may also record a failed attempt.
             _ if is_length => Rule::Atomic,

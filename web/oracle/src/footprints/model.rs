@@ -86,6 +86,8 @@ pub(crate) struct Work {
     pub(crate) has_background: bool,
     /// The tables that it writes after the answer.
     pub(crate) job_tables: BTreeSet<String>,
+    /// The columns whose totals it changes after the answer.
+    pub(crate) job_columns: BTreeSet<Column>,
 }
 
 impl Work {

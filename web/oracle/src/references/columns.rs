@@ -71,12 +71,12 @@ impl Lessons<'_> {
             None
         } else if self.updated.contains(column) {
             (is_plain && all.len() == 2).then_some(Comparison::SharedFlag)
-        } else if is_foreign_key || all.iter().all(|it| it.is_token() || *it == Value::Empty) {
-            Some(if all == [Value::Empty].into() {
-                Comparison::Literal
-            } else {
-                Comparison::Renamed
-            })
+        } else if is_foreign_key || all.iter().any(Value::is_token) {
+            // Users may rightly share any older row.
+            let is_new = |value: &Value| {
+                *value == Value::Empty || self.is_new_id(column, value, is_foreign_key)
+            };
+            usual.iter().all(is_new).then_some(Comparison::Renamed)
         } else if others.is_subset(&usual) {
             is_plain.then_some(Comparison::Literal)
         } else {
@@ -84,17 +84,35 @@ impl Lessons<'_> {
         }
     }
 
+    /// True if a foreign key names a new row, or if no older row has a token in its column.
+    fn is_new_id(&self, column: &Column, id: &Value, is_foreign_key: bool) -> bool {
+        if is_foreign_key {
+            let mut tables = self.usual.iter().copied().flatten();
+            return tables.any(|(name, rows)| {
+                let key = self.start.table(name).and_then(|it| it.columns.first());
+                key.is_some_and(|key| {
+                    Column::new(name, key) != *column
+                        && rows.iter().any(|it| value_in(it, key) == id)
+                })
+            });
+        }
+        let older = self.start.table(&column.table).into_iter().flat_map(|it| &it.rows);
+        id.is_token() && !older.flatten().any(|cell| *cell == id.to_cell())
+    }
+
     /// The older rows that the literal columns of new rows may refer to. Another start may give them other ids or prices.
     fn anchors(&self, columns: &Columns) -> Vec<(String, Cells)> {
         let mut keys = BTreeSet::new();
         for (table, rows) in self.usual.iter().copied().flatten() {
-            let names = columns.tables.get(table).into_iter().flatten();
-            let is_foreign =
-                |name| self.start.table(table).is_some_and(|it| it.foreign_keys.contains(name));
-            for (name, comparison) in names {
-                if *comparison == Comparison::Literal || is_foreign(name) {
-                    keys.extend(rows.iter().map(|cells| value_in(cells, name).to_cell()));
-                }
+            let literal = columns
+                .tables
+                .get(table)
+                .into_iter()
+                .flatten()
+                .filter(|(_, it)| **it == Comparison::Literal);
+            let foreign = self.start.table(table).into_iter().flat_map(|it| &it.foreign_keys);
+            for name in literal.map(|(name, _)| name).chain(foreign) {
+                keys.extend(rows.iter().filter_map(|cells| cells.get(name)).map(Value::to_cell));
             }
         }
         let older = self.start.tables().filter(|(name, _)| !self.footprints.adds_rows_to(name));

@@ -117,10 +117,11 @@ impl Value {
         }
     }
 
-    /// True unless it may be a time, or a text with an address or a version.
+    /// True unless it may be a time, or a text with an address.
     pub(super) fn is_plain(&self) -> bool {
         match self {
             Value::Number(number) => (number / ONE).abs() < EARLIEST_TIME,
+            Value::Text(_) if self.serial_number().is_some() => true,
             Value::Text(text) | Value::Typed(text, _) => {
                 !text.contains(|it: char| it.is_ascii_digit())
             }

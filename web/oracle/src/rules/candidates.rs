@@ -1,30 +1,40 @@
 //! Chooses the reference runs that have the requests of a run. A failed request may be done or not done.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use stormglass_flows::Replay;
 
 use super::run::Run;
 use crate::ledger::Scripted;
 use crate::references::rows::append;
-use crate::references::values::{NewRows, Place};
+use crate::references::values::NewRows;
 use crate::references::{OfFlow, Reference, Request};
+use crate::script::Script;
+use crate::status::is_refusal;
 use crate::steps::StepId;
 use crate::thresholds::MOST_COMBINATIONS;
+
+/// The reference runs that fit the requests of some replays.
+#[derive(Default)]
+pub(super) struct Candidates<'c> {
+    /// It is empty unless one of them has only the answered requests.
+    pub(super) references: Vec<&'c Reference>,
+    /// Another one has all requests that may have taken effect.
+    is_complete: bool,
+}
+
+impl<'c> Candidates<'c> {
+    /// `None` if an outcome of the requests has no reference run.
+    pub(super) fn all(self) -> Option<Vec<&'c Reference>> {
+        self.is_complete.then_some(self.references)
+    }
+}
 
 /// Replays that share their reference runs: one user, or the users of a script.
 pub(super) struct Party<'p> {
     pub(super) flow: usize,
     pub(super) replays: Vec<Replay>,
-    /// Each outcome of its requests has one of these.
-    pub(super) references: Vec<&'p Reference>,
-}
-
-/// The data of one serial run of all parties.
-#[derive(Clone, Default)]
-pub(super) struct Expected {
-    pub(super) rows: NewRows,
-    pub(super) texts: BTreeSet<Place>,
+    pub(super) candidates: Candidates<'p>,
 }
 
 /// True if a sorted list has each item of another one, with its repetitions.
@@ -40,102 +50,107 @@ impl<'r> Run<'r> {
         for (position, number) in numbers.iter().enumerate() {
             for &step in &known.writes {
                 let tally = self.ledger.of_replay(StepId { flow, step }, *number);
+                let repetition = self.context.knowledge.status_of_repetition(StepId { flow, step });
+                let most = match repetition.is_some_and(|it| it >= 400 && is_refusal(it)) {
+                    true => tally.most_effects().min(tally.answered.max(1)),
+                    false => tally.most_effects(),
+                };
                 certain.extend(vec![(position, step); tally.answered as usize]);
-                possible.extend(vec![(position, step); tally.most_effects() as usize]);
+                possible.extend(vec![(position, step); most as usize]);
             }
         }
         [certain, possible]
     }
 
-    /// Those of some reference runs that fit the requests of some replays. `None` if an outcome has none.
     fn fitting(
         &self,
         (flow, known): (usize, &OfFlow),
         numbers: &[u64],
         all: &'r [Reference],
-    ) -> Option<Vec<&'r Reference>> {
+    ) -> Candidates<'r> {
         let [certain, possible] = self.writes_of(flow, known, numbers);
         let fits = |it: &&Reference| {
             contains_all(&it.successes, &certain) && contains_all(&possible, &it.successes)
         };
-        let fitting = Vec::from_iter(all.iter().filter(fits));
-        // A run in which no write has succeeded has no rows, and needs no reference run.
-        let has = |writes: &[Request]| fitting.iter().any(|it| it.successes == writes);
-        (has(&certain) && has(&possible)).then_some(fitting)
+        let references = Vec::from_iter(all.iter().filter(fits));
+        let has = |writes: &[Request]| references.iter().any(|it| it.successes == writes);
+        if has(&certain) {
+            Candidates { is_complete: has(&possible), references }
+        } else {
+            Candidates::default()
+        }
     }
 
     /// The reference runs of its script, if the race has taken place as planned.
     pub(super) fn references_of_script(&self) -> Option<Vec<&'r Reference>> {
         let (scripted, known) = self.scripted().filter(|(it, _)| !it.is_off_course)?;
         let numbers = Vec::from_iter(scripted.replays().iter().map(Replay::number));
-        self.fitting((scripted.flow, known), &numbers, known.of_script(&scripted.script)?)
+        self.fitting((scripted.flow, known), &numbers, known.of_script(&scripted.script)?).all()
     }
 
     /// The reference runs of a user who has kept the order of a flow.
-    pub(super) fn references_of_user(
-        &self,
-        flow: usize,
-        number: u64,
-    ) -> Option<Vec<&'r Reference>> {
-        let known = self.context.knowledge.references.flows.get(flow)?;
+    pub(super) fn references_of_user(&self, flow: usize, number: u64) -> Candidates<'r> {
         // A double click may have come after the later steps of its user.
         let click = self.ledger.doubled.get(&number).zip(self.ledger.reached.get(&number));
-        if click.is_some_and(|(doubled, reached)| *reached > doubled.step) {
-            return None;
+        let is_late = click.is_some_and(|(doubled, reached)| *reached > doubled.step);
+        match self.context.knowledge.references.flows.get(flow) {
+            Some(known) if !is_late => self.fitting((flow, known), &[number], &known.usual),
+            _ => Candidates::default(),
         }
-        self.fitting((flow, known), &[number], &known.usual)
     }
 
-    fn party_of_script(&self, scripted: &Scripted) -> Option<Party<'r>> {
-        let references = self.references_of_script()?;
+    fn candidates_of_script(&self, scripted: &Scripted, known: &'r OfFlow) -> Candidates<'r> {
+        let end = self.steps[scripted.flow].steps().len();
+        let is_redelivery =
+            |(step, _): &(usize, _)| scripted.script == Script::redelivery(*step, end);
+        // Twice equals once, but a log of deliveries may grow. So only the texts of the plain run count.
+        if known.events.iter().any(is_redelivery) && !scripted.is_off_course {
+            return Candidates {
+                references: known.before(end).into_iter().collect(),
+                is_complete: false,
+            };
+        }
         // A request that loses a race may leave other rows than one that comes too late.
-        let has_refusal = references.iter().any(|it| it.failure.is_some());
-        (!has_refusal).then(|| Party {
-            flow: scripted.flow,
-            replays: scripted.replays(),
-            references,
-        })
+        let all =
+            self.references_of_script().filter(|all| all.iter().all(|it| it.failure.is_none()));
+        Candidates { is_complete: all.is_some(), references: all.unwrap_or_default() }
     }
 
-    /// All parties. A party without reference runs has an empty list.
     pub(super) fn parties(&self) -> Vec<Party<'r>> {
         let mut users = BTreeMap::from_iter(self.ledger.replays());
         let mut all = Vec::new();
         if let Some((scripted, known)) = self.scripted() {
-            let party = self.party_of_script(scripted);
-            if party.is_some() || !known.keeps_order(&scripted.script) {
-                let (flow, replays) = (scripted.flow, scripted.replays());
+            let candidates = self.candidates_of_script(scripted, known);
+            if candidates.is_complete || !known.keeps_order(&scripted.script) {
+                let replays = scripted.replays();
                 replays.iter().for_each(|replay| _ = users.remove(&replay.number()));
-                all.push(party.unwrap_or(Party { flow, replays, references: Vec::new() }));
+                all.push(Party { flow: scripted.flow, replays, candidates });
             }
         }
         for (number, flow) in users {
             let replays = vec![Replay::new(self.context.read[flow].clone(), number)];
-            let references = self.references_of_user(flow, number).unwrap_or_default();
-            all.push(Party { flow, replays, references });
+            all.push(Party { flow, replays, candidates: self.references_of_user(flow, number) });
         }
         all
     }
 }
 
-/// The data of each combination of reference runs. There are none if a party has no reference run, or if there are too many.
-pub(super) fn combinations(parties: &[Party<'_>]) -> Vec<Expected> {
-    let (mut all, mut first) = (vec![Expected::default()], 0);
-    for party in parties {
-        if all.len() * party.references.len() > MOST_COMBINATIONS {
+/// The rows of each combination of reference runs. There are none if an outcome has no reference run, or if there are too many.
+pub(super) fn combinations(parties: &[Party<'_>]) -> Vec<NewRows> {
+    let (mut all, mut first) = (vec![NewRows::new()], 0);
+    for Party { replays, candidates, .. } in parties {
+        if !candidates.is_complete || all.len() * candidates.references.len() > MOST_COMBINATIONS {
             return Vec::new();
         }
         let mut longer = Vec::new();
-        for (earlier, reference) in
-            all.iter().flat_map(|it| party.references.iter().map(move |own| (it, own)))
-        {
-            let mut expected = earlier.clone();
-            append(&mut expected.rows, &reference.rows, first);
-            let shifted = |it: &Place| Place { replay: it.replay + first, ..it.clone() };
-            expected.texts.extend(reference.texts.iter().map(shifted));
-            longer.push(expected);
+        for earlier in &all {
+            for reference in &candidates.references {
+                let mut rows = earlier.clone();
+                append(&mut rows, &reference.rows, first);
+                longer.push(rows);
+            }
         }
-        (all, first) = (longer, first + party.replays.len());
+        (all, first) = (longer, first + replays.len());
     }
     all
 }

@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use stormglass_outside::Effect;
 
 use super::run::Run;
-use crate::excuses::Excuse;
+use crate::excuses::{Excuse, Reason};
 use crate::finding::Finding;
-use crate::gaps::Gap;
+use crate::gaps::{Gap, Omission};
 use crate::script::Script;
 use crate::steps::StepId;
 use crate::totals::difference::Difference;
@@ -25,6 +25,9 @@ pub struct Judgement {
     pub given_up: Option<Finding>,
     pub excuses: Vec<Excuse>,
     pub gaps: BTreeSet<Gap>,
+    pub omissions: BTreeSet<Omission>,
+    /// No work is open or given up, and no difference is accepted. So only further requests change the data.
+    pub is_settled: bool,
     /// The names of the findings that the manifest accepts.
     pub accepted: Vec<String>,
     /// The totals differ as the manifest accepts, so single rows are not compared.
@@ -56,12 +59,18 @@ impl Run<'_> {
         }
         all.extend(self.calls_of_two_nodes());
         all.extend(self.removed_data());
-        // The amount that two different writes leave in a row says more than its total.
+        let mut are_totals_right = self.judge_totals(&mut result);
+        result.is_settled = !result.has_accepted_totals
+            && result.excuses.iter().all(|it| it.reason == Reason::Noise);
+        result.omissions.extend(nearest.omission);
+        // The amount that a crossing of two writes leaves in a row says more than its total.
         let script = self.scripted().map(|(scripted, _)| &scripted.script);
-        let is_crossing =
-            script.is_some_and(|it| it.racing_steps().min() != it.racing_steps().max());
-        let are_totals_right =
-            is_crossing && nearest.lacks_amount() || self.judge_totals(&mut result);
+        if script.is_some_and(|it| {
+            !it.joins_replay() && it.racing_steps().min() != it.racing_steps().max()
+        }) {
+            result.findings.retain(|finding| !nearest.lacks_amount_of(finding));
+            are_totals_right |= result.findings.is_empty() && !result.has_accepted_totals;
+        }
         // A retry may repair the totals of a user who has left, but excuses no broken page and no missing file.
         let has_left = script.is_some_and(Script::gives_up);
         if !has_left {
@@ -107,6 +116,7 @@ impl Run<'_> {
         };
         let equations =
             Vec::from_iter(allowed.iter().map(|it| Equation::new(it, ledger, &self.totals)));
+        result.omissions.extend(equations.is_empty().then_some(Omission::TotalsOfScript));
         let accepts = |it: &Difference<'_>| (self.context.accepts)(&it.name(self.steps));
         let best = |failures| {
             let verdicts = equations.iter().map(|it| it.verdict(failures, accepts));

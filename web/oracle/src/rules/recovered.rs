@@ -9,11 +9,12 @@ use stormglass_http::Response;
 
 use super::recorded::Record;
 use super::run::{Observation, Run};
-use crate::excuses::Excuse;
+use crate::excuses::{Doubt, Excuse, Reason};
 use crate::finding::{Complaint, Finding, WHOLE};
 use crate::footprints::model::Measure;
+use crate::footprints::states::Signs;
 use crate::ledger::Stranded;
-use crate::status::{CONFLICT, INTERNAL_ERROR, LOCKED};
+use crate::status::{CONFLICT, DENIED, INTERNAL_ERROR, LOCKED};
 use crate::steps::StepId;
 use crate::sums::Span;
 use crate::totals::difference::Difference;
@@ -33,6 +34,11 @@ impl Stranded {
         let progress =
             self.replay.clone().answer_to_retry(answer.status, &answer.headers, &answer.body);
         matches!(progress, Progress::Differs(_)).then_some(answer)
+    }
+
+    /// The status of the checker's retry of its step, if that has got an answer but no success.
+    pub fn failure_in(&self, observation: &Observation) -> Option<u16> {
+        Some(self.failed_retry(observation)?.status)
     }
 
     pub fn has_succeeded_in(&self, observation: &Observation) -> bool {
@@ -72,7 +78,14 @@ impl Run<'_> {
         let fact = "these requests were sent after the faults, and have succeeded";
         finding.detail += &format!(". All {fact}");
         finding.residue.iter_mut().for_each(|it| it.amounts.push(fact.to_owned()));
-        Some(finding)
+        let signs = self.footprints.signs(&earlier.snapshot);
+        let failures = |signs: Option<&Signs>| signs.map_or(0, |it| it.failed.count + it.strange);
+        let mut tables = self.totals.signs.iter();
+        let recorded =
+            tables.find(|(table, own)| failures(Some(own)) > failures(signs.get(*table)));
+        Some(finding.unless(
+            recorded.map(|(table, _)| Reason::Recorded.of([table.clone()]).with_doubt(Doubt::Rows)),
+        ))
     }
 
     /// The users whose retries may repair the data of a finding. A harmful call without a key must not be repeated.
@@ -80,6 +93,17 @@ impl Run<'_> {
         let may_retry = |it: &&Stranded| !self.footprints.irrevocable.contains(&it.step);
         let all = self.ledger.stranded.iter().filter(|_| finding.property == WHOLE);
         all.filter(may_retry).cloned().collect()
+    }
+
+    /// True if a retry has found its session ended, and would otherwise have reused a part of the failed work.
+    pub fn needs_login_to_heal(&self, step: StepId, status: u16) -> bool {
+        let is_reused = |it: &Measure| {
+            it.is_atomic() && it.effect(step).first != 0 && it.effect(step).again == 0
+        };
+        let repetition = self.context.knowledge.status_of_repetition(step);
+        (DENIED.contains(&status) || (300..400).contains(&status))
+            && repetition.is_some_and(|it| it < 400)
+            && self.footprints.measures.iter().any(is_reused)
     }
 
     /// The step of the first user who has left, if its latest answer may be a dead end, with the excuse of that answer.

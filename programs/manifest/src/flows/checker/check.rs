@@ -11,18 +11,24 @@ use stormglass_oracle::gaps::Gap;
 use stormglass_oracle::ledger::Stranded;
 use stormglass_oracle::rules::Judgement;
 use stormglass_oracle::steps::StepId;
-use stormglass_oracle::thresholds::{CATCH_UP, LATE, PAUSE, QUIET, STALE};
+use stormglass_oracle::thresholds::{ATTEMPTS, CATCH_UP, LATE, PAUSE, QUIET, STALE};
 
 use super::round::Round;
 use super::{Checker, Task};
 use crate::automatic::broad;
 use crate::requests::{Answer, Text};
+use stormglass_oracle::rules::Observation;
+use stormglass_oracle::status::INTERNAL_ERROR;
 
 pub(super) struct Check {
     pub(super) id: RequestId,
     /// The time from which the pauses between its rounds grow.
     since: Time,
     stage: Stage,
+    /// Number of the rounds with retries.
+    attempts: u32,
+    /// The step of a user whose retry has found its session ended.
+    logged_out: Option<StepId>,
     /// The judgement at the end of the usual time, and its data. It counts unless the data heal.
     suspicion: Option<(Judgement, Snapshot)>,
 }
@@ -38,7 +44,14 @@ enum Stage {
 
 impl Check {
     pub(super) fn new(id: RequestId, now: Time) -> Check {
-        Check { id, since: now, stage: Stage::CatchesUp, suspicion: None }
+        Check {
+            id,
+            since: now,
+            stage: Stage::CatchesUp,
+            attempts: 0,
+            logged_out: None,
+            suspicion: None,
+        }
     }
 
     pub(super) fn retries(&self) -> Option<&[Stranded]> {
@@ -65,12 +78,8 @@ impl Checker {
         now: Time,
     ) -> Option<Answer> {
         if let (Stage::Retries(users), Ok(round)) = (&check.stage, &round) {
-            let outcome = |it: &Stranded| {
-                (it.step, it.replay.number(), it.has_succeeded_in(&round.observation))
-            };
-            self.returns = users.iter().map(outcome).collect();
-            return self
-                .continue_at(Check { since: now, stage: Stage::HasRetried, ..check }, now + PAUSE);
+            let users = users.clone();
+            return self.end_retries(check, users, &round.observation, now);
         }
         let judged = round.map(|round| (self.judge(&round), round.observation));
         let first =
@@ -113,9 +122,50 @@ impl Checker {
                 Stage::AwaitsJobs(now + timer + QUIET),
                 next_round(check.since..now + timer + QUIET, now),
             ),
-            _ => return Some(self.conclude(suspicion.0, &suspicion.1)),
+            _ => return Some(self.confirm(suspicion, check.logged_out)),
         };
         self.continue_at(Check { stage, suspicion: Some(suspicion), ..check }, next)
+    }
+
+    /// Notes the answers to some retries. A user tries again after an error, since a pool may still have a broken connection.
+    fn end_retries(
+        &mut self,
+        mut check: Check,
+        mut users: Vec<Stranded>,
+        observation: &Observation,
+        now: Time,
+    ) -> Option<Answer> {
+        users.retain(|user| {
+            let (has_succeeded, status) =
+                (user.has_succeeded_in(observation), user.failure_in(observation));
+            self.returns.push((user.step, user.replay.number(), has_succeeded));
+            if status.is_some_and(|it| {
+                self.run(observation, |run| run.needs_login_to_heal(user.step, it))
+            }) {
+                check.logged_out = Some(user.step);
+            }
+            !has_succeeded && status.is_none_or(|it| it >= INTERNAL_ERROR)
+        });
+        let attempts = check.attempts + 1;
+        let stage = if users.is_empty() || attempts == ATTEMPTS {
+            Stage::HasRetried
+        } else {
+            Stage::Retries(users)
+        };
+        self.continue_at(Check { since: now, stage, attempts, ..check }, now + PAUSE)
+    }
+
+    /// Ends a check whose data have not healed. They might have, had a user not been `logged_out`.
+    fn confirm(
+        &mut self,
+        (mut judgement, snapshot): (Judgement, Snapshot),
+        logged_out: Option<StepId>,
+    ) -> Answer {
+        if let Some(step) = logged_out {
+            judgement.findings.retain(|finding| finding.property != WHOLE);
+            judgement.gaps.insert(Gap::Unhealed(self.flows.describe(step)));
+        }
+        self.conclude(judgement, &snapshot)
     }
 
     fn continue_at(&mut self, check: Check, time: Time) -> Option<Answer> {

@@ -7,7 +7,7 @@ use stormglass_machine::NodeId;
 use stormglass_oracle::data::snapshot::Snapshot;
 use stormglass_oracle::excuses::Excuse;
 use stormglass_oracle::finding::Finding;
-use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::gaps::{Gap, Omission};
 use stormglass_oracle::rules::Judgement;
 use stormglass_oracle::steps::StepId;
 use stormglass_outside::Effect;
@@ -24,6 +24,7 @@ pub(crate) struct Notes {
     given_up: Option<Finding>,
     pub(super) excuses: Vec<Excuse>,
     pub(super) gaps: BTreeSet<Gap>,
+    pub(super) omissions: BTreeSet<Omission>,
     /// It checks the recovery after its answer, so the run must go on.
     pub(crate) continues: bool,
     /// See [`Judgement::copy`].
@@ -66,6 +67,7 @@ impl Notes {
     /// Adds the gaps of a run to its scope, and the excuses that have let it pass.
     pub(crate) fn count(&self, is_calm: bool, is_brief: bool, counters: &mut Counters) {
         self.gaps.iter().for_each(|gap| gap.count(counters));
+        self.omissions.iter().for_each(|omission| omission.count(counters));
         if self.finding(is_calm, is_brief).is_none() {
             self.excuses.iter().for_each(|excuse| excuse.count(counters));
         }
@@ -79,6 +81,7 @@ impl Notes {
         (self.given_up, self.excuses, self.gaps) =
             (judgement.given_up, judgement.excuses, judgement.gaps);
         (self.copy, self.calm_copy) = (judgement.copy, judgement.calm_copy);
+        self.omissions.extend(judgement.omissions);
         self.accepted.extend(judgement.accepted);
         if self.finding(true, true).is_some() {
             self.snapshots[1] = snapshot.clone();

@@ -6,7 +6,7 @@
 use stormglass_machine::Time;
 use stormglass_oracle::data::snapshot::Snapshot;
 use stormglass_oracle::finding::Finding;
-use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::gaps::{Gap, Omission};
 use stormglass_oracle::ledger::Ledger;
 use stormglass_oracle::rules::{Judgement, Observation};
 use stormglass_oracle::steps::StepId;
@@ -74,11 +74,12 @@ impl Checker {
         }
         let recovery = Recovery {
             earlier: Observation { ledger, snapshot, ..Observation::default() },
-            is_settled: judgement.excuses.is_empty() && !judgement.has_accepted_totals,
+            is_settled: judgement.is_settled && judgement.open.is_empty(),
             dead_end: judgement.dead_end.filter(|_| !self.has_own_checks),
             since: now,
             stage: Stage::Idle,
         };
+        self.notes.omissions.extend((!recovery.is_settled).then_some(Omission::LastRequests));
         if recovery.is_settled || recovery.dead_end.is_some() {
             self.recover_at(recovery, now + PAUSE);
         }
@@ -103,7 +104,7 @@ impl Checker {
             _ if now < recovery.since + if is_hopeless { QUIET } else { LATE } => {
                 self.recover_at(recovery, now + PAUSE);
             }
-            _ => self.give_up_return(&recovery),
+            _ => self.give_up(&recovery),
         }
     }
 
@@ -116,7 +117,10 @@ impl Checker {
         }
     }
 
-    fn give_up_return(&mut self, recovery: &Recovery) {
+    fn give_up(&mut self, recovery: &Recovery) {
+        if matches!(recovery.stage, Stage::Busy | Stage::Compares) {
+            self.notes.omissions.insert(Omission::LastRequests);
+        }
         self.notes
             .gaps
             .extend(recovery.dead_end.map(|step| Gap::NoComeback(self.flows.describe(step))));
@@ -131,13 +135,13 @@ impl Checker {
     ) {
         let Some(Round { observation, .. }) = round.ok().filter(|it| it.unanswered.is_empty())
         else {
-            return self.give_up_return(&recovery);
+            return self.give_up(&recovery);
         };
         let (finding, time) = match recovery.stage {
             Stage::Returns => (self.run(&observation, |run| run.blocked_user()), STALE),
             _ => (
                 self.run(&observation, |run| run.missing_effect(&recovery.earlier)),
-                self.time_for(None),
+                self.time_for(None) + self.latest_timer.unwrap_or_default(),
             ),
         };
         match finding {

@@ -187,7 +187,9 @@ impl Client {
             false
         });
         self.player.tasks = tasks;
-        let is_over = self.player.tasks.is_empty() && self.player.latest != Some(Part::Before);
+        let is_off_course = self.ledger.scripted.iter().any(|it| it.is_off_course);
+        let is_over = self.player.tasks.is_empty()
+            && (is_off_course || self.player.latest != Some(Part::Before));
         if let Some(limit) = self.player.lowered.take_if(|_| is_over) {
             let work = self.setting(&limit, limit.seeded, kernel);
             let (left, deadline) = (VecDeque::new(), kernel.now() + self.patience);
@@ -298,6 +300,7 @@ impl Client {
                     kernel.now(),
                 )))
             }
+            Action::Lower(_) if self.player.lowered.is_some() => return None,
             Action::Lower(column) => {
                 let limit = self.studied.limits.iter().find(|it| it.column == column)?.clone();
                 let work = self.setting(&limit, limit.last_unit, kernel)?;

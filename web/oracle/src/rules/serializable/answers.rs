@@ -135,18 +135,17 @@ impl Run<'_> {
         let (script, replays) = (&scripted.script, scripted.replays());
         let references = match self.references_of_script() {
             None if known.keeps_order(script) => {
-                self.references_of_user(scripted.flow, replays[0].number())
+                self.references_of_user(scripted.flow, replays[0].number()).all()
             }
             own => own,
         };
-        // A failed step may have been sent too often to have a reference run. Its pages must still work.
+        // A step may have been sent too often to have a reference run. Its pages must still work, and show a success.
         let references = references.unwrap_or_else(|| {
-            let around = script.open_step().filter(|_| known.keeps_order(script));
-            around
-                .into_iter()
-                .flat_map(|step| [step, step + 1])
-                .filter_map(|it| known.before(it))
-                .collect()
+            let Some(step) = script.open_step().filter(|_| known.keeps_order(script)) else {
+                return Vec::new();
+            };
+            let undone = known.before(step).filter(|_| !scripted.has_succeeded(&known.writes));
+            undone.into_iter().chain(known.before(step + 1)).collect()
         });
         let mut all = Vec::new();
         for &read in &known.pages {

@@ -8,9 +8,9 @@ use stormglass_stores::Cell;
 
 use crate::data::census::{Column, Quantity};
 use crate::data::files::names_in;
-use crate::excuses::{Excuse, Reason};
+use crate::excuses::{Doubt, Excuse, Reason};
 use crate::finding::{Complaint, Finding};
-use crate::gaps::Gap;
+use crate::gaps::{Gap, Omission};
 use crate::references::columns::Comparison;
 use crate::references::rows::{Differences, Mismatch, Scope};
 use crate::references::values::{Cells, NewRows, Place, Texts, Value};
@@ -20,7 +20,9 @@ use crate::steps::StepId;
 use crate::totals::difference::MOST_NAMED;
 
 /// The rows of a run, beside those of the reference run that differs least.
+#[derive(Default)]
 pub(in crate::rules) struct Nearest {
+    pub(in crate::rules) omission: Option<Omission>,
     found: NewRows,
     expected: NewRows,
     differences: Differences,
@@ -42,12 +44,13 @@ fn row_in_words(cells: &Cells, others: &[Cells]) -> String {
 }
 
 impl Nearest {
-    /// True if a row lacks an amount of the reference run.
-    pub(in crate::rules) fn lacks_amount(&self) -> bool {
-        self.differences
-            .mismatches
-            .iter()
-            .any(|it| matches!(it, Mismatch::Value(_, lacked, _) if lacked.is_amount()))
+    /// True if a row lacks an amount of the reference run, in the only table of a finding.
+    pub(in crate::rules) fn lacks_amount_of(&self, finding: &Finding) -> bool {
+        let is_own = |table: &String| {
+            finding.residue.as_ref().is_some_and(|it| it.tables.iter().eq([table]))
+        };
+        let mut mismatches = self.differences.mismatches.iter();
+        mismatches.any(|it| matches!(it, Mismatch::Value(column, lacked, _) if lacked.is_amount() && is_own(&column.table)))
     }
 }
 
@@ -62,8 +65,12 @@ impl Run<'_> {
     fn lost_texts(&self, parties: &[Party<'_>], texts: &Texts) -> Vec<(StepId, String, Place)> {
         let (mut needed, mut first) = (BTreeSet::new(), 0);
         for party in parties {
-            let common =
-                party.references.iter().map(|it| it.texts.clone()).reduce(|all, it| &all & &it);
+            let common = party
+                .candidates
+                .references
+                .iter()
+                .map(|it| it.texts.clone())
+                .reduce(|all, it| &all & &it);
             needed.extend(
                 common.into_iter().flatten().map(|it| Place { replay: it.replay + first, ..it }),
             );
@@ -83,9 +90,14 @@ impl Run<'_> {
         let (parties, references) = (self.parties(), &self.context.knowledge.references);
         let texts = Texts::of(replays_of(&parties).into_iter().map(|(_, replay)| replay));
         let (all, lost) = (combinations(&parties), self.lost_texts(&parties, &texts));
-        if all.is_empty() || parties.len() > 1 && !references.are_users_independent {
-            let (found, expected, differences) = Default::default();
-            return Nearest { found, expected, differences, lost };
+        let are_disturbed = parties.len() > 1 && !references.are_users_independent;
+        if all.is_empty() || are_disturbed {
+            let omission = if are_disturbed {
+                Omission::RowsOfSeveralUsers
+            } else {
+                Omission::RowsWithoutReference
+            };
+            return Nearest { lost, omission: Some(omission), ..Nearest::default() };
         }
         let found = texts.new_rows(&self.change().written);
         let has_anchors = references.columns.have_anchors_in(&self.end.snapshot);
@@ -93,12 +105,12 @@ impl Run<'_> {
             has_shared: parties.len() == 1,
             has_amounts: has_anchors && self.end.day == references.day,
         };
-        let compared = all
-            .into_iter()
-            .map(|it| (references.columns.compare(&found, &it.rows, scope), it.rows));
+        let compared =
+            all.into_iter().map(|rows| (references.columns.compare(&found, &rows, scope), rows));
         let (differences, expected) =
             compared.min_by_key(|(differences, _)| differences.distance()).unwrap_or_default();
-        Nearest { found, expected, differences, lost }
+        let omission = (!scope.has_amounts).then_some(Omission::Amounts);
+        Nearest { found, expected, differences, lost, omission }
     }
 
     /// The step that has probably written a column: the later one of a race, one that has failed, or one that fills it.
@@ -203,14 +215,24 @@ impl Run<'_> {
         )
     }
 
-    /// The record of a failure that excuses a wrong value. A job keeps its attempts and its times in the rows that it writes.
+    /// The record that excuses a wrong value. A job keeps its attempts in its rows, and may see the work of later steps.
     fn excuse_of(&self, mismatch: &Mismatch) -> Option<Excuse> {
-        let table = mismatch.table();
-        let is_of_job =
-            self.footprints.works.iter().any(|(_, work)| work.job_tables.contains(table));
-        let name = mismatch.column().map_or(table.to_owned(), Column::to_string);
-        let of_job = is_of_job.then(|| Reason::Recorded.of([name]).after_failure(false));
-        self.record_for(table, 1).or(of_job)
+        let is_of_job = |column: &Column| match mismatch.column() {
+            Some(own) => own == column,
+            None => column.table == mismatch.table(),
+        };
+        let column = self
+            .footprints
+            .works
+            .iter()
+            .flat_map(|(_, work)| &work.job_columns)
+            .find(|it| is_of_job(it));
+        // Only a fault explains that two jobs have given their rows one number.
+        let is_shared = matches!(mismatch, Mismatch::Sharing(_, Some(_)));
+        let of_job = column.map(|it| {
+            Reason::Recorded.of([it.to_string()]).with_doubt(Doubt::Rows).after_failure(!is_shared)
+        });
+        self.record_for(mismatch.table(), 1).into_iter().chain(of_job).min()
     }
 
     fn finding_of(&self, mismatch: &Mismatch) -> Option<Finding> {
