@@ -5,7 +5,7 @@
 //! a run.
 //!
 //! A campaign in parts needs no messages. Each part makes the runs that explore, and its share of the others. It then continues
-//! as if there were no other parts. Its [sequels](Proposal::is_sequel) include those that the whole search needs, since a searcher
+//! as if there were no other parts. Its [follow-up runs](Proposal::is_follow_up) include those that the whole search needs, since a searcher
 //! follows up the first of equal results. The merge gives all results to a new scheduler, which ignores the rest.
 
 use std::collections::BTreeMap;
@@ -168,7 +168,7 @@ impl Account {
         let wave = self.searcher.propose();
         (self.wave, self.is_done) = (self.runs.len(), wave.is_empty());
         for proposal in wave {
-            let is_shared = proposal.target.is_some() && !proposal.is_sequel;
+            let is_shared = proposal.target.is_some() && !proposal.is_follow_up;
             let is_of_other = |(nth, of)| is_shared && self.shared % of != nth;
             let state =
                 if rules.part.is_some_and(is_of_other) { State::Skipped } else { State::Waiting };

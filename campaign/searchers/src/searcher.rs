@@ -55,7 +55,7 @@ pub struct Proposal {
     /// The type of the request that it tests.
     pub request: Option<u32>,
     /// It follows from the result of a run with a target, so only the part that has made that run proposes it.
-    pub is_sequel: bool,
+    pub is_follow_up: bool,
     /// The search is complete without it. It checks an assumption of the sweep, or goes beyond it.
     pub is_sample: bool,
 }
@@ -63,7 +63,7 @@ pub struct Proposal {
 impl Proposal {
     /// A run that each part proposes, and that the search needs.
     pub fn new(spec: RunSpec, target: Option<Target>) -> Proposal {
-        Proposal { spec, target, request: None, is_sequel: false, is_sample: false }
+        Proposal { spec, target, request: None, is_follow_up: false, is_sample: false }
     }
 
     /// A run that each part proposes, and without which the search is complete.

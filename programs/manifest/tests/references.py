@@ -16,8 +16,8 @@ MODE = sys.argv[1]
 sqlite3.connect("/tmp/app.db").executescript("""
     create table if not exists members(id integer primary key, team, role);
     create table if not exists invoices(id integer primary key, cents, code, millis);
-    create table if not exists releases(id integer primary key, is_live);
-    insert or ignore into releases values (1, 1);
+    create table if not exists releases(id integer primary key, is_live, edited);
+    insert or ignore into releases values (1, 0, 0);
     create table if not exists mails(id integer primary key, state);
     create table if not exists totals as select 0 as invoices;
 """)
@@ -88,9 +88,9 @@ def counted(*_):
 
 def release(*_):
     with locked():
-        sql("update releases set is_live = 0")
+        sql("update releases set is_live = 0, edited = ?", time.time())
         time.sleep(0.1)
-        sql("insert into releases values (null, 1)")
+        sql("insert into releases values (null, 1, 0)")
     return 201, {}
 
 

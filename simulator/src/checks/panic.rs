@@ -9,7 +9,7 @@ use std::sync::Once;
 use crate::checks::property::{Failure, NO_INTERNAL_PANIC, NO_PANIC, Violation};
 
 /// The crates of Stormglass that work during a run: their folders in the repository, and their packages.
-const OWN_CRATES: [(&str, &str); 15] = [
+const OWN_CRATES: [(&str, &str); 16] = [
     ("simulator/history", "stormglass-history"),
     ("simulator/checkers", "stormglass-checkers"),
     ("simulator", "stormglass-simulator"),
@@ -24,6 +24,7 @@ const OWN_CRATES: [(&str, &str); 15] = [
     ("protocols/http", "stormglass-http"),
     ("protocols/stores", "stormglass-stores"),
     ("web/flows", "stormglass-flows"),
+    ("web/oracle", "stormglass-oracle"),
     ("web/outside", "stormglass-outside"),
 ];
 

@@ -4,7 +4,7 @@ use std::mem::{replace, take};
 
 use super::Run;
 use crate::decisions::Decisions;
-use crate::internal::{Admission, Sequel};
+use crate::internal::{Admission, FollowUp};
 use crate::world::operations::Operation;
 use crate::world::queued::QueuedEvent;
 use crate::{Cluster, Scenario, World};
@@ -24,24 +24,24 @@ impl<S: Scenario> Run<'_, '_, S> {
             let mut waiting = take(&mut self.world.cluster.paced.waiting);
             waiting.retain(|position| self.admit(*position) == Admission::Later);
             self.world.cluster.paced.waiting = waiting;
-            self.ask_sequels();
+            self.ask_follow_ups();
             self.pause_or_resume();
         }
     }
 
     /// Begins the requests that follow from the course of the run.
     #[inline(never)]
-    pub(super) fn ask_sequels(&mut self) {
+    pub(super) fn ask_follow_ups(&mut self) {
         let Some(rules) = self.world.scenario.hooks().pacing() else { return };
         loop {
             let World { ghost, cluster, .. } = &mut *self.world;
-            match rules.sequel(ghost, cluster) {
-                Some(Sequel::Ask(client, node, request)) => {
+            match rules.follow_up(ghost, cluster) {
+                Some(FollowUp::Ask(client, node, request)) => {
                     self.invoke_unplanned(client, node, request)
                 }
-                Some(Sequel::Wait(time)) if cluster.paced.awaited != Some(time) => {
+                Some(FollowUp::Wait(time)) if cluster.paced.awaited != Some(time) => {
                     cluster.paced.awaited = Some(time);
-                    return cluster.queue.push(time, QueuedEvent::Sequel);
+                    return cluster.queue.push(time, QueuedEvent::FollowUp);
                 }
                 _ => return,
             }

@@ -22,11 +22,6 @@ pub struct Tally {
 }
 
 impl Tally {
-    /// Number of the requests that may have taken effect.
-    pub(crate) fn most_effects(self) -> u32 {
-        self.answered + (self.unanswered + self.repeated).saturating_sub(self.refused)
-    }
-
     fn combine(self, other: Tally, with: fn(u32, u32) -> u32) -> Tally {
         Tally {
             answered: with(self.answered, other.answered),

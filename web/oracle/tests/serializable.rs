@@ -1,6 +1,6 @@
 use stormglass_oracle::data::census::{Column, Quantity};
 use stormglass_oracle::excuses::Reason;
-use stormglass_oracle::ledger::{Reply, Scripted};
+use stormglass_oracle::ledger::{Reply, Scripted, Tally};
 use stormglass_oracle::references::Reference;
 use stormglass_oracle::script::Script;
 
@@ -78,6 +78,16 @@ fn a_failed_request_is_done_or_not_done() {
     assert_eq!(study.findings(&shop), ["lost: POST /pay, namely invoices.cents"]);
     shop.rows("invoices").clear();
     assert_eq!(study.findings(&shop), ["half done: POST /pay, namely orders without invoices"]);
+}
+
+#[test]
+fn a_refusal_may_follow_the_work_of_its_request() {
+    let mut shop = Shop::new();
+    shop.answer(ORDER, 1);
+    shop.work(PAY, 1);
+    *shop.ledger.tally(PAY, 1) = Tally { unanswered: 1, refused: 1, ..Tally::default() };
+    let judgement = Study::new().judge(&shop);
+    assert!(judgement.is_final() && judgement.omissions.is_empty());
 }
 
 #[test]

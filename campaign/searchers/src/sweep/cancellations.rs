@@ -47,7 +47,7 @@ impl Searcher for Cancellations {
         let new = (0..ROUNDS).flat_map(|round| (first..self.kinds).map(move |kind| (round, kind)));
         // Only a run with a target has shown a kind that the first run lacks.
         let run = |(round, kind)| Proposal {
-            is_sequel: first > 0,
+            is_follow_up: first > 0,
             ..Proposal::sample(self.spec(round, kind), target.clone())
         };
         new.filter(|it| *it != (0, 0)).map(run).collect()

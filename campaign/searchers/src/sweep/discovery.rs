@@ -76,7 +76,7 @@ impl Discovery {
         let target = self.targets.add(&step.name);
         for (nth, fault) in faults_of(step).filter(|it| breaks(it.way, step)).enumerate() {
             let spec = RunSpec { faults: vec![fault], ..RunSpec::of_seed(seed) };
-            let run = Proposal { is_sequel: true, ..Proposal::new(spec, target.clone()) };
+            let run = Proposal { is_follow_up: true, ..Proposal::new(spec, target.clone()) };
             self.waiting.entry((nth, step.action.passage().is_some())).or_default().push(run);
         }
         self.discovered += 1;

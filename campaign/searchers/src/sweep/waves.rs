@@ -22,7 +22,7 @@ enum Wave {
     /// The faults at its effects, and the probes at all other statements.
     Effects,
     /// The kills, and the whole runs for new reactions.
-    Sequels,
+    FollowUps,
     /// Each fault at each step. After a reduced sweep, these are samples.
     Steps,
     /// A second error or crash at each new step of a recovery, and at the retry of a step that has failed.
@@ -31,7 +31,7 @@ enum Wave {
 
 /// The waves in their order.
 const WAVES: [Wave; 6] =
-    [Wave::Lists, Wave::LaterLists, Wave::Effects, Wave::Sequels, Wave::Steps, Wave::Recoveries];
+    [Wave::Lists, Wave::LaterLists, Wave::Effects, Wave::FollowUps, Wave::Steps, Wave::Recoveries];
 
 /// A run of the sweep.
 #[derive(Clone)]
@@ -106,9 +106,9 @@ impl Sweep {
                 Reduction::later_uses(system, lists).into_iter().map(listing).collect()
             }
             (Wave::Effects, Some(it)) => it.plan(system, lists, targets),
-            (Wave::Sequels, Some(it)) => it.take_sequels(),
+            (Wave::FollowUps, Some(it)) => it.take_follow_ups(),
             (Wave::LaterLists, None) => operators::trials(system).map(listing).collect(),
-            (Wave::Effects | Wave::Sequels, None) => Vec::new(),
+            (Wave::Effects | Wave::FollowUps, None) => Vec::new(),
             (_, Some(_)) if system.depth == Depth::Reduced => Vec::new(),
             (Wave::Steps, it) => general.first_faults(system, lists, it.is_none(), targets),
             (Wave::Recoveries, _) => general.second_faults(system, targets),
@@ -126,7 +126,7 @@ impl Searcher for Sweep {
         }
         let proposal = |Planned { trial, spec, target }: &Planned| Proposal {
             request: trial.request,
-            is_sequel: matches!(self.wave, Some(Wave::Sequels | Wave::Recoveries)),
+            is_follow_up: matches!(self.wave, Some(Wave::FollowUps | Wave::Recoveries)),
             is_sample: self.reduction.is_some() && self.wave >= Some(Wave::Steps),
             ..Proposal::new(spec.clone(), target.clone())
         };

@@ -1,6 +1,6 @@
 //! Finds the steps of flows that fail only because they overlap with another request.
 //!
-//! The [study](crate::flows::study) shows the answers that steps get if their requests take turns. A run that has had no
+//! The [study](crate::flows::study) shows the answers that steps get in a serial run. A run that has had no
 //! fault, or only one *stall* of a message or a thread, must not give worse ones. A stall can also cause a timeout, whose
 //! error is no race. [`Stall::explains`] tells them apart.
 
@@ -132,7 +132,7 @@ impl Races {
                 None => "another user's requests overlap with those of this user",
             };
             let detail = format!(
-                "{} gets status {status} if {other}. It does not if the requests take turns without a delay",
+                "{} gets status {status} if {other}. It does not in a serial run without a delay",
                 flows.describe(step)
             );
             let cause = Cause::Race(flows.label(step).to_owned(), status);

@@ -46,7 +46,7 @@ pub(super) fn of(references: &References, names: &Steps) -> Vec<Variation> {
             let step = StepId { flow, step: script.subject() };
             all.push(Variation {
                 kind: flow as u32,
-                name: format!("a detour at {}", names.describe(step)),
+                name: format!("a script at {}", names.describe(step)),
                 occasion,
                 notes: parts.iter().map(note).collect(),
             });

@@ -1,6 +1,6 @@
 //! One pass through a flow.
 
-mod detours;
+mod scripts;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

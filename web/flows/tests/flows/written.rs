@@ -256,7 +256,7 @@ fn a_constant_parameter_replaces_no_csrf_token() {
 }
 
 #[test]
-fn a_pause_shortens_no_poll_and_delays_no_detour() {
+fn a_pause_shortens_no_poll_and_delays_no_script() {
     let wait = Duration::from_secs(120);
     let steps = vec![WrittenStep { wait, poll: Some(true), ..step("GET /{site.time}", None) }];
     let mut user = User::of(&Flow::written("test", steps).expect("it is valid"));

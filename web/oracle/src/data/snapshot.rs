@@ -147,9 +147,13 @@ impl Change {
         let mut written =
             Vec::from_iter(added.iter().take(MOST_CHANGED_ROWS).map(|it| row(new, it)));
         // The keys of a table are unknown, so the most similar row counts as the new version of a removed one.
+        // The first column is usually the key, and weighs most.
         for before in removed.iter().take(MOST_CHANGED_ROWS).map(|it| row(old, it)) {
             let candidates = written.iter_mut().filter(|it| it.is_new);
-            let Some(after) = candidates.min_by_key(|it| it.differences(&before).count()) else {
+            let key = |row: &Row| row.cells.get(new.columns.first()?).cloned();
+            let distance =
+                |it: &&mut Row| (key(it) != key(&before), it.differences(&before).count());
+            let Some(after) = candidates.min_by_key(distance) else {
                 break;
             };
             after.is_new = false;

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use stormglass_flows::Replay;
 
 use super::run::Run;
-use crate::ledger::Scripted;
+use crate::ledger::{Scripted, Tally};
 use crate::references::rows::append;
 use crate::references::values::NewRows;
 use crate::references::{OfFlow, Reference, Request};
@@ -44,22 +44,26 @@ fn contains_all(all: &[Request], part: &[Request]) -> bool {
 }
 
 impl<'r> Run<'r> {
-    /// The writes of some replays that have succeeded, and those that may have taken effect.
-    fn writes_of(&self, flow: usize, known: &OfFlow, numbers: &[u64]) -> [Vec<Request>; 2] {
-        let (mut certain, mut possible) = (Vec::new(), Vec::new());
+    /// The writes of some replays that have succeeded, those that may have been done, and all that were sent.
+    fn writes_of(&self, flow: usize, known: &OfFlow, numbers: &[u64]) -> [Vec<Request>; 3] {
+        let mut lists = <[Vec<Request>; 3]>::default();
         for (position, number) in numbers.iter().enumerate() {
             for &step in &known.writes {
-                let tally = self.ledger.of_replay(StepId { flow, step }, *number);
+                let Tally { answered, unanswered, repeated, refused } =
+                    self.ledger.of_replay(StepId { flow, step }, *number);
                 let repetition = self.context.knowledge.status_of_repetition(StepId { flow, step });
-                let most = match repetition.is_some_and(|it| it >= 400 && is_refusal(it)) {
-                    true => tally.most_effects().min(tally.answered.max(1)),
-                    false => tally.most_effects(),
-                };
-                certain.extend(vec![(position, step); tally.answered as usize]);
-                possible.extend(vec![(position, step); most as usize]);
+                let mut possible = answered + (unanswered + repeated).saturating_sub(refused);
+                if repetition.is_some_and(|it| it >= 400 && is_refusal(it)) {
+                    possible = possible.min(answered.max(1));
+                }
+                for (list, count) in
+                    lists.iter_mut().zip([answered, possible, answered + unanswered + repeated])
+                {
+                    list.extend(vec![(position, step); count as usize]);
+                }
             }
         }
-        [certain, possible]
+        lists
     }
 
     fn fitting(
@@ -68,9 +72,10 @@ impl<'r> Run<'r> {
         numbers: &[u64],
         all: &'r [Reference],
     ) -> Candidates<'r> {
-        let [certain, possible] = self.writes_of(flow, known, numbers);
+        let [certain, possible, sent] = self.writes_of(flow, known, numbers);
+        // A refusal may follow the work of its request, so it needs no reference run but may have one.
         let fits = |it: &&Reference| {
-            contains_all(&it.successes, &certain) && contains_all(&possible, &it.successes)
+            contains_all(&it.successes, &certain) && contains_all(&sent, &it.successes)
         };
         let references = Vec::from_iter(all.iter().filter(fits));
         let has = |writes: &[Request]| references.iter().any(|it| it.successes == writes);

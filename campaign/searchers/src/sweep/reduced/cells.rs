@@ -20,7 +20,7 @@ impl Use<'_> {
         };
         let runs = entries
             .iter_mut()
-            .flat_map(|it| [Some(&mut it.run), it.sequel.as_mut(), it.repetition.as_mut()]);
+            .flat_map(|it| [Some(&mut it.run), it.follow_up.as_mut(), it.repetition.as_mut()]);
         for run in runs.flatten() {
             let Some(target) = &mut run.target else { continue };
             let (row, hazard) = (self.row(item), self.hazard(item, &run.trial));

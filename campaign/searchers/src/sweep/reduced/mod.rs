@@ -61,14 +61,14 @@ struct Entry {
     /// The place of its error, if it lists the reaction.
     site: Option<Site>,
     /// For a probe, the whole run. For a lost answer, the kill after the same effect.
-    sequel: Option<Planned>,
+    follow_up: Option<Planned>,
     /// For a probe, the run that repeats its error.
     repetition: Option<Planned>,
 }
 
 impl Entry {
     fn of(run: Planned) -> Entry {
-        Entry { run, prediction: None, site: None, sequel: None, repetition: None }
+        Entry { run, prediction: None, site: None, follow_up: None, repetition: None }
     }
 
     fn is_probe(&self) -> bool {
@@ -90,7 +90,7 @@ pub(super) struct Reduction {
     /// The classes of the errors that have had a whole run.
     classes: BTreeSet<u64>,
     /// The runs that may follow, each with the class of its error.
-    sequels: Vec<(Option<u64>, Planned)>,
+    follow_ups: Vec<(Option<u64>, Planned)>,
     /// The paths of errors that get a repetition.
     paths: BTreeSet<u64>,
 }
@@ -200,37 +200,38 @@ impl Reduction {
             entry.site.map(|site| (Reaction::of(&mut observed.steps, &site, &self.idle), site));
         let class = reaction.as_ref().map(|(it, site)| it.class(site));
         // A kill would leave the same data as the lost answer, and so end with the same failure.
-        let sequel = entry.sequel.take().filter(|_| !has_failed);
+        let follow_up = entry.follow_up.take().filter(|_| !has_failed);
         if !entry.is_probe() || has_failed {
             self.classes.extend(class);
         }
-        self.sequels.extend(sequel.map(|it| (class.filter(|_| entry.is_probe()), it)));
+        self.follow_ups.extend(follow_up.map(|it| (class.filter(|_| entry.is_probe()), it)));
         if let Some((reaction, site)) = reaction.filter(|_| !has_failed)
             && let Some(repetition) = entry.repetition.take()
             && self.paths.insert(reaction.path(&site))
         {
-            self.sequels.push((None, repetition));
+            self.follow_ups.push((None, repetition));
         }
     }
 
     /// The second wave.
-    pub(super) fn take_sequels(&mut self) -> Vec<Planned> {
+    pub(super) fn take_follow_ups(&mut self) -> Vec<Planned> {
         self.entries.clear();
-        let all = std::mem::take(&mut self.sequels).into_iter();
+        let all = std::mem::take(&mut self.follow_ups).into_iter();
         let new = all.filter(|(class, _)| class.is_none_or(|it| self.classes.insert(it)));
         new.map(|(_, run)| run).collect()
     }
 
     pub(super) fn coverage(&self) -> Coverage {
-        let kills = self.entries.iter().filter(|it| !it.is_probe() && it.sequel.is_some()).count();
-        let sites = self.entries.iter().filter(|it| it.is_probe() && it.sequel.is_some());
+        let kills =
+            self.entries.iter().filter(|it| !it.is_probe() && it.follow_up.is_some()).count();
+        let sites = self.entries.iter().filter(|it| it.is_probe() && it.follow_up.is_some());
         // Most stretches between two effects have one reaction.
         let stretches =
             BTreeSet::from_iter(sites.filter_map(|it| it.site).map(|it| (it.request, it.effects)));
-        let known = self.sequels.iter().filter(|it| it.0.is_none()).count();
+        let known = self.follow_ups.iter().filter(|it| it.0.is_none()).count();
         let weight_to_come =
             (kills + known) as u64 * (WHOLE + RESTART) + stretches.len() as u64 * WHOLE;
-        let claim = |it: &Claim| Claim { to_come: self.most_sequels(it.request), ..it.clone() };
+        let claim = |it: &Claim| Claim { to_come: self.most_follow_ups(it.request), ..it.clone() };
         Coverage {
             weight_to_come,
             claims: self.claims.iter().map(claim).collect(),
@@ -240,10 +241,10 @@ impl Reduction {
     }
 
     /// Most runs that a type of request may get in the second wave, until that is proposed.
-    fn most_sequels(&self, request: u32) -> u64 {
-        let possible = self.entries.iter().filter_map(|it| it.sequel.as_ref());
+    fn most_follow_ups(&self, request: u32) -> u64 {
+        let possible = self.entries.iter().filter_map(|it| it.follow_up.as_ref());
         let is_new = |class: &Option<u64>| class.is_none_or(|it| !self.classes.contains(&it));
-        let due = self.sequels.iter().filter(|it| is_new(&it.0)).map(|it| &it.1);
+        let due = self.follow_ups.iter().filter(|it| is_new(&it.0)).map(|it| &it.1);
         possible.chain(due).filter(|it| it.trial.request == Some(request)).count() as u64
     }
 }
@@ -252,7 +253,7 @@ impl Reduction {
 fn claim<'s>(effects: Claim, entries: &[Entry], steps: impl Iterator<Item = &'s Step>) -> Claim {
     let messages =
         BTreeSet::from_iter(steps.filter(|it| it.action.passage().is_some()).map(|it| it.id.key));
-    let runs = || entries.iter().flat_map(|it| [&it.run].into_iter().chain(it.sequel.as_ref()));
+    let runs = || entries.iter().flat_map(|it| [&it.run].into_iter().chain(it.follow_up.as_ref()));
     let count = |has: &dyn Fn(&Planned) -> bool| runs().filter(|it| has(it)).count() as u64;
     let errors = |is_reset: bool| {
         count(&|it| {

@@ -142,7 +142,7 @@ impl<'p> Plan<'p> {
         for way in [Way::Error, Way::Victim] {
             if let Some(mut entry) = self.error(item, place, way) {
                 let spec = RunSpec { listing: None, ..entry.run.spec.clone() };
-                entry.sequel = Some(Planned { spec, ..entry.run.clone() });
+                entry.follow_up = Some(Planned { spec, ..entry.run.clone() });
                 entry.run.spec.end = End::Reaction;
                 self.entries.push(entry);
             }
@@ -174,7 +174,9 @@ impl<'p> Plan<'p> {
                 self.add(Entry::of(kill), (earlier + 1 < count).then_some(0));
                 self.entries.extend(lost.map(Entry::of));
             }
-            (lost, sequel) => self.entries.extend(lost.map(|it| Entry { sequel, ..Entry::of(it) })),
+            (lost, follow_up) => {
+                self.entries.extend(lost.map(|it| Entry { follow_up, ..Entry::of(it) }))
+            }
         }
     }
 

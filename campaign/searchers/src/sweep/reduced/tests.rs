@@ -212,7 +212,7 @@ fn each_commit_fails_loses_its_answer_and_meets_a_kill() {
 }
 
 #[test]
-fn a_detour_without_a_second_client_is_a_gap() {
+fn a_script_without_a_second_client_is_a_gap() {
     let gaps = |clients, variations| {
         let mut system = System { depth: Depth::Reduced, ..shop(&["buy"]) };
         (system.workload.clients, system.workload.variations) = (clients, variations);
@@ -222,7 +222,7 @@ fn a_detour_without_a_second_client_is_a_gap() {
     };
     let race = variation(0, Occasion::EqualWrites);
     assert_eq!(gaps(1, vec![variation(0, Occasion::EachStall)]), "");
-    assert!(gaps(1, vec![race]).contains("the detours that need a second client are left out"));
+    assert!(gaps(1, vec![race]).contains("the scripts that need a second client are left out"));
 }
 
 /// The names of the steps that are stalled just before a second client sends the note of a variation.
@@ -282,13 +282,13 @@ fn both_uses_are_stalled_between_a_read_and_its_write() {
 fn only_a_new_reaction_gets_a_whole_run() {
     let runs = reduced(&[]);
     assert_eq!(broken(&runs, Way::Error, true).len(), 7);
-    let sequels = Vec::from_iter(runs.into_iter().filter(|it| it.proposal.is_sequel));
+    let follow_ups = Vec::from_iter(runs.into_iter().filter(|it| it.proposal.is_follow_up));
     // The errors before each commit are like those of that commit.
     assert_eq!(
-        broken(&sequels, Way::Error, false),
+        broken(&follow_ups, Way::Error, false),
         ["receives SELECT banner", "receives SELECT order"]
     );
-    assert_eq!(broken(&sequels, Way::Victim, false), ["receives UPDATE stock"]);
+    assert_eq!(broken(&follow_ups, Way::Victim, false), ["receives UPDATE stock"]);
 }
 
 #[test]

@@ -259,7 +259,7 @@ impl<'u> Use<'u> {
             if job >= Job::Request(shared) {
                 plan.add_job(job, &items, &|it| new.contains(&it.position));
             }
-            // A detour at a shared step may involve the later steps of this flow.
+            // A script at a shared step may involve the later steps of this flow.
             if later.is_none() {
                 plan.add_variations(job, &items);
             }

@@ -74,7 +74,7 @@ pub(super) fn find_gaps(system: &System, has_use: impl Fn(u32) -> bool, gaps: &m
     let is_left_out =
         |it: &Variation| !matches!(it.occasion, Occasion::Alone | Occasion::EachStall);
     if !system.workload.has_second_client() && system.workload.variations.iter().any(is_left_out) {
-        gaps.add("the detours that need a second client are left out", "raise `clients.count`");
+        gaps.add("the scripts that need a second client are left out", "raise `clients.count`");
     }
     for (nth, Variation { name, occasion, .. }) in all(system) {
         if matches!(occasion, Occasion::Prepared(_)) && !has_use(nth) {

@@ -189,6 +189,10 @@ impl Extent {
         }
     }
 
+    pub(super) fn leave_out_irregular(&mut self, quantity: &Quantity) {
+        self.left_out.insert(quantity.subject(), Reason::Irregular);
+    }
+
     pub(super) fn add_gaps(&mut self, gaps: impl Iterator<Item = Gap>) {
         self.gaps.extend(gaps);
     }

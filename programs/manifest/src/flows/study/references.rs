@@ -13,6 +13,7 @@ use stormglass_oracle::script::{Action, Script};
 use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::{DELAY, FEW_USERS, MOST_WRITES};
 
+use super::Studied;
 use super::experiment::Experiment;
 
 const ALONE: Scope = Scope { has_shared: true, has_amounts: true };
@@ -74,6 +75,7 @@ impl Experiment<'_, '_> {
         crowds.iter().flatten().for_each(|crowd| append(&mut others, &crowd.rows, 0));
         self.studied.knowledge.references.are_users_independent =
             crowds.iter().all(Option::is_some);
+        self.leave_out_irregular_totals(crowds.iter().flatten());
         let knowledge = &mut self.studied.knowledge;
         let usual = knowledge.references.flows.iter().flat_map(|it| &it.usual);
         knowledge.references.columns = Columns::learn(&Lessons {
@@ -97,6 +99,19 @@ impl Experiment<'_, '_> {
             (0..FEW_USERS).for_each(|position| append(&mut expected, &single, position));
             self.remove_noise(&crowd.rows, &expected, TOGETHER);
             self.note_noisy_fields(flow, &crowd, &whole);
+        }
+    }
+
+    /// Stops comparing the totals in which a run without a repetition differs from the sum of its footprints.
+    fn leave_out_irregular_totals<'r>(&mut self, crowds: impl Iterator<Item = &'r Reference>) {
+        let Studied { knowledge, extent, .. } = &mut self.studied;
+        let usual = knowledge.references.flows.iter().flat_map(|it| &it.usual);
+        let plain = usual.filter(|it| it.successes.is_sorted_by(|one, next| one < next));
+        let mut surplus = Vec::from_iter(plain.flat_map(|it| it.surplus.clone()));
+        surplus.extend(crowds.flat_map(|it| it.surplus.clone()));
+        for (quantity, _) in surplus {
+            knowledge.footprints.measures.retain(|measure| measure.quantity != quantity);
+            extent.leave_out_irregular(&quantity);
         }
     }
 

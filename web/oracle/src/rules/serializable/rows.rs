@@ -109,7 +109,10 @@ impl Run<'_> {
             all.into_iter().map(|rows| (references.columns.compare(&found, &rows, scope), rows));
         let (differences, expected) =
             compared.min_by_key(|(differences, _)| differences.distance()).unwrap_or_default();
-        let omission = (!scope.has_amounts).then_some(Omission::Amounts);
+        let omission = match differences.uneven.is_empty() {
+            true => (!scope.has_amounts).then_some(Omission::Amounts),
+            false => Some(Omission::RowsWithoutReference),
+        };
         Nearest { found, expected, differences, lost, omission }
     }
 
@@ -266,7 +269,11 @@ impl Run<'_> {
         gaps: &mut BTreeSet<Gap>,
     ) -> Vec<Finding> {
         let mut all = self.lost_values(nearest, gaps);
-        let Differences { mismatches, marked, .. } = &nearest.differences;
+        let Differences { uneven, mismatches, marked } = &nearest.differences;
+        // The totals have excused other numbers of rows, so no reference run shows the right values.
+        if !uneven.is_empty() {
+            return all;
+        }
         for mismatch in mismatches {
             let table = mismatch.table();
             // The totals have judged the states and the sums that they compare.
