@@ -171,7 +171,7 @@ pub mod internal {
     pub use crate::world::acts::Act;
     pub use crate::world::clients::last::{Demand, FollowUp, LastRequests};
     pub use crate::world::clock::USUAL_START_DATE;
-    pub use crate::world::pacing::{Admission, FollowUp, Pacing};
+    pub use crate::world::pacing::{Admission, PacedRequest, Pacing};
 
     pub mod cancel {
         pub use crate::cancel::*;

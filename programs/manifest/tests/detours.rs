@@ -1,5 +1,7 @@
 //! Each check of values, limits and events finds its planted flaw, and spares the correct designs that it could accuse.
 
+use stormglass_campaign::Runnable as _;
+use stormglass_replay::RawLog;
 use stormglass_simulator::GapKind;
 
 use crate::Project;
@@ -42,6 +44,21 @@ const fn beside(detour: &'static str) -> Event {
 
 const fn alone(detour: &'static str) -> Event {
     Event::Detour { client: 0, detour, at: 0 }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_stored_log_with_detours_has_its_violation() {
+    let place = "{ request = 'POST /place/{1.id}', json.name = 'Item {fresh}' }";
+    for (name, mode, steps) in
+        [("looks", "early", &[CREATE, RENAME, SHOW][..]), ("forks", "unlocked", &[CREATE, place])]
+    {
+        let path = format!("{}/tests/detours/{name}.json", env!("CARGO_MANIFEST_DIR"));
+        let log = RawLog::open(path.as_ref()).expect("it opens");
+        let project = service(mode, HOLDS, steps);
+        let scenario = project.open().expect("it is valid").scenario().expect("it starts");
+        assert_ne!(scenario.replay(&log).expect("it is valid").verdict, "absent", "{name}");
+    }
 }
 
 #[test]

@@ -47,7 +47,7 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::Wake { position, attempt } => !self.is_waited_for(position, attempt),
             QueuedEvent::Load { .. }
             | QueuedEvent::FollowUp(_)
-            | QueuedEvent::FollowUp
+            | QueuedEvent::PacedRequest
             | QueuedEvent::Heal
             | QueuedEvent::End => false,
         }

@@ -169,7 +169,7 @@ impl<M: Machine> Cluster<M> {
             QueuedEvent::Wake { position, attempt } => (position, attempt).hash(chain),
             QueuedEvent::Load { nth } => nth.hash(chain),
             QueuedEvent::FollowUp(client) => client.hash(chain),
-            QueuedEvent::FollowUp => {}
+            QueuedEvent::PacedRequest => {}
             QueuedEvent::Moved
             | QueuedEvent::Lengthen
             | QueuedEvent::Idle { .. }
@@ -202,7 +202,7 @@ impl<M: Machine> Cluster<M> {
                 None => self.plan[*position].begins().unwrap_or_default(),
             },
             QueuedEvent::FollowUp(_) => "a last request".to_owned(),
-            QueuedEvent::FollowUp => "a request that follows from the run".to_owned(),
+            QueuedEvent::PacedRequest => "a request that follows from the run".to_owned(),
             QueuedEvent::Moved | QueuedEvent::Lengthen | QueuedEvent::Idle { .. } => {
                 "nothing".to_owned()
             }

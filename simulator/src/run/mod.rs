@@ -244,7 +244,7 @@ impl<'r, 's, S: Scenario> Run<'r, 's, S> {
             QueuedEvent::Answer { slot } => return self.answer_arrives(slot),
             QueuedEvent::Wake { position, attempt } => return self.wake_client(position, attempt),
             QueuedEvent::FollowUp(client) => return self.follow_up(client),
-            QueuedEvent::FollowUp => return self.ask_follow_ups(),
+            QueuedEvent::PacedRequest => return self.ask_paced_requests(),
             QueuedEvent::Idle { node, boot } => match self.ask_idle(node, boot) {
                 Some(input) => (node, input),
                 None => return,

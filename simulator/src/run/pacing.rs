@@ -4,7 +4,7 @@ use std::mem::{replace, take};
 
 use super::Run;
 use crate::decisions::Decisions;
-use crate::internal::{Admission, FollowUp};
+use crate::internal::{Admission, PacedRequest};
 use crate::world::operations::Operation;
 use crate::world::queued::QueuedEvent;
 use crate::{Cluster, Scenario, World};
@@ -24,24 +24,24 @@ impl<S: Scenario> Run<'_, '_, S> {
             let mut waiting = take(&mut self.world.cluster.paced.waiting);
             waiting.retain(|position| self.admit(*position) == Admission::Later);
             self.world.cluster.paced.waiting = waiting;
-            self.ask_follow_ups();
+            self.ask_paced_requests();
             self.pause_or_resume();
         }
     }
 
     /// Begins the requests that follow from the course of the run.
     #[inline(never)]
-    pub(super) fn ask_follow_ups(&mut self) {
+    pub(super) fn ask_paced_requests(&mut self) {
         let Some(rules) = self.world.scenario.hooks().pacing() else { return };
         loop {
             let World { ghost, cluster, .. } = &mut *self.world;
-            match rules.follow_up(ghost, cluster) {
-                Some(FollowUp::Ask(client, node, request)) => {
+            match rules.paced_request(ghost, cluster) {
+                Some(PacedRequest::Ask(client, node, request)) => {
                     self.invoke_unplanned(client, node, request)
                 }
-                Some(FollowUp::Wait(time)) if cluster.paced.awaited != Some(time) => {
+                Some(PacedRequest::Wait(time)) if cluster.paced.awaited != Some(time) => {
                     cluster.paced.awaited = Some(time);
-                    return cluster.queue.push(time, QueuedEvent::FollowUp);
+                    return cluster.queue.push(time, QueuedEvent::PacedRequest);
                 }
                 _ => return,
             }

@@ -25,14 +25,18 @@ pub trait Pacing<M: Machine, G> {
     fn pauses_faults(&self, ghost: &G, now: Time) -> bool;
 
     /// The next request that follows from the course of the run, such as a step of a deploy. No plan lists it.
-    fn follow_up(&self, ghost: &mut G, cluster: &Cluster<M>) -> Option<FollowUp<M::Request>>;
+    fn paced_request(
+        &self,
+        ghost: &mut G,
+        cluster: &Cluster<M>,
+    ) -> Option<PacedRequest<M::Request>>;
 
     /// The version with which a node starts, unless the plan decides that.
     fn version(&self, ghost: &G, node: NodeId) -> Option<u16>;
 }
 
-/// The result of [`Pacing::follow_up`].
-pub enum FollowUp<Q> {
+/// The result of [`Pacing::paced_request`].
+pub enum PacedRequest<Q> {
     /// A client that is [free](Cluster::is_free) sends a request to a node now.
     Ask(u32, NodeId, Q),
     /// The run asks again at this time, even if no node makes a step.
@@ -60,7 +64,7 @@ pub(crate) struct Paced {
     pub(crate) waiting: Vec<usize>,
     /// The faults of links that were due in the pause.
     pub(crate) postponed: Vec<usize>,
-    /// The latest time for which a [`FollowUp::Wait`] has queued an event.
+    /// The latest time for which a [`PacedRequest::Wait`] has queued an event.
     pub(crate) awaited: Option<Time>,
 }
 

@@ -57,8 +57,8 @@ pub(crate) enum QueuedEvent<M: Machine> {
     Moved,
     /// A seed decides the length of its long outage.
     Lengthen,
-    /// A [follow-up request](crate::internal::Pacing::follow_up) may be due.
-    FollowUp,
+    /// A [paced request](crate::internal::Pacing::paced_request) may be due.
+    PacedRequest,
     Heal,
     End,
     /// A client repeats a request that must succeed. Without a client, a delayed last request may begin.
@@ -108,7 +108,7 @@ impl<M: Machine> Clone for QueuedEvent<M> {
             QueuedEvent::Idle { node, boot } => QueuedEvent::Idle { node, boot },
             QueuedEvent::Moved => QueuedEvent::Moved,
             QueuedEvent::Lengthen => QueuedEvent::Lengthen,
-            QueuedEvent::FollowUp => QueuedEvent::FollowUp,
+            QueuedEvent::PacedRequest => QueuedEvent::PacedRequest,
             QueuedEvent::Heal => QueuedEvent::Heal,
             QueuedEvent::End => QueuedEvent::End,
         }

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Job, JobEnd, Wanted};
-use stormglass_simulator::internal::{Admission, FollowUp, Pacing, UNJUDGED};
+use stormglass_simulator::internal::{Admission, PacedRequest, Pacing, UNJUDGED};
 use stormglass_simulator::{Attempt, ClientEvent, Cluster, Counters, Event, Violation};
 
 use super::{Kind, SetUp};
@@ -253,13 +253,13 @@ impl Pacing<Node, Checkers> for Manifest {
         matches!(request, Request::Command(_) | Request::Step(_))
     }
 
-    fn follow_up(
+    fn paced_request(
         &self,
         checkers: &mut Checkers,
         cluster: &Cluster<Node>,
-    ) -> Option<FollowUp<Request>> {
+    ) -> Option<PacedRequest<Request>> {
         let is_operated = checkers.operators.is_at_work();
-        checkers.operators.rollout.follow_up(self, cluster, is_operated)
+        checkers.operators.rollout.paced_request(self, cluster, is_operated)
     }
 
     fn version(&self, checkers: &Checkers, node: NodeId) -> Option<u16> {

@@ -10,7 +10,7 @@ use stormglass_kernel::internal::NamedFault;
 use stormglass_machine::Effect::Respond;
 use stormglass_machine::{Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Disk, Orders, Replacement, Server, Task};
-use stormglass_simulator::internal::FollowUp;
+use stormglass_simulator::internal::PacedRequest;
 use stormglass_simulator::{Attempt, ClientEvent, Cluster, Event, Verdict, Violation};
 
 use super::promise::Promise;
@@ -277,12 +277,12 @@ impl Rollout {
     }
 
     /// The next request of a step or of the traffic. No procedure begins while an operator is at work.
-    pub(crate) fn follow_up(
+    pub(crate) fn paced_request(
         &mut self,
         manifest: &Manifest,
         cluster: &Cluster<Node>,
         is_operated: bool,
-    ) -> Option<FollowUp<Request>> {
+    ) -> Option<PacedRequest<Request>> {
         let now = cluster.now();
         if self.active.is_none() && !is_operated && cluster.time_in_recovery().is_none() {
             self.begin(manifest, now)?;
@@ -294,12 +294,12 @@ impl Rollout {
                 self.finished.insert(active.procedure);
                 self.has_undisturbed_deploy |= !self.is_disturbed;
                 self.end(manifest, cluster);
-                return self.follow_up(manifest, cluster, is_operated);
+                return self.paced_request(manifest, cluster, is_operated);
             }
             Some(Step::Wait(time)) if active.since + time <= now => {
                 active.steps.pop_front();
                 active.since = now;
-                return self.follow_up(manifest, cluster, is_operated);
+                return self.paced_request(manifest, cluster, is_operated);
             }
             Some(Step::Wait(time)) => end = Some(active.since + time),
             Some(step) if active.request.is_none() => {
@@ -310,7 +310,7 @@ impl Rollout {
                     return None;
                 }
                 if cluster.is_up(node) && cluster.is_free(client) {
-                    return Some(FollowUp::Ask(
+                    return Some(PacedRequest::Ask(
                         client,
                         node,
                         Request::Step(Text(step.in_words(manifest))),
@@ -321,8 +321,10 @@ impl Rollout {
         }
         let cue = active.schedule(manifest).map(|(_, it)| it.cue);
         match self.traffic.next(manifest, cluster, active.since, cue) {
-            Some(FollowUp::Wait(time)) => Some(FollowUp::Wait(time.min(end.unwrap_or(time)))),
-            other => other.or(end.map(FollowUp::Wait)),
+            Some(PacedRequest::Wait(time)) => {
+                Some(PacedRequest::Wait(time.min(end.unwrap_or(time))))
+            }
+            other => other.or(end.map(PacedRequest::Wait)),
         }
     }
 

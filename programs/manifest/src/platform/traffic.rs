@@ -8,7 +8,7 @@ use stormglass_history::Outcome;
 use stormglass_machine::{NodeId, Time};
 use stormglass_process::internal::LastWorkload as _;
 use stormglass_simulator::Cluster;
-use stormglass_simulator::internal::FollowUp;
+use stormglass_simulator::internal::PacedRequest;
 
 use crate::Manifest;
 use crate::checkers::Node;
@@ -81,7 +81,7 @@ impl Traffic {
         cluster: &Cluster<Node>,
         step: Time,
         cue: Option<Time>,
-    ) -> Option<FollowUp<Request>> {
+    ) -> Option<PacedRequest<Request>> {
         let slowest = self.slowest;
         let due = |sender: &Sender| {
             let sent = sender.sent.filter(|it| *it >= step);
@@ -95,7 +95,7 @@ impl Traffic {
         let free = (0..).zip(&mut self.senders).filter(|(client, _)| cluster.is_free(*client));
         let (client, sender) = free.min_by_key(|(_, sender)| due(sender))?;
         if due(sender) > cluster.now() {
-            return Some(FollowUp::Wait(due(sender)));
+            return Some(PacedRequest::Wait(due(sender)));
         }
         if sender.left.is_empty() {
             let all = examples(manifest, self.rounds).into_iter().map(|it| it.1).enumerate();
@@ -104,7 +104,7 @@ impl Traffic {
             self.rounds += 1;
         }
         sender.sent = Some(cluster.now());
-        Some(FollowUp::Ask(
+        Some(PacedRequest::Ask(
             client,
             NodeId(manifest.client_nodes().start + client),
             sender.left.pop()?,

@@ -11,10 +11,11 @@ use stormglass_oracle::references::values::NewRows;
 use stormglass_oracle::references::{OfFlow, Reference};
 use stormglass_oracle::script::{Action, Script};
 use stormglass_oracle::steps::StepId;
-use stormglass_oracle::thresholds::{DELAY, FEW_USERS, MOST_WRITES};
+use stormglass_oracle::thresholds::{DELAY, FEW_USERS, MOST_WRITES, PAUSE};
 
 use super::Studied;
 use super::experiment::Experiment;
+use super::waiting::Waiting;
 
 const ALONE: Scope = Scope { has_shared: true, has_amounts: true };
 const TOGETHER: Scope = Scope { has_shared: false, ..ALONE };
@@ -108,7 +109,9 @@ impl Experiment<'_, '_> {
         let usual = knowledge.references.flows.iter().flat_map(|it| &it.usual);
         let plain = usual.filter(|it| it.successes.is_sorted_by(|one, next| one < next));
         let mut surplus = Vec::from_iter(plain.flat_map(|it| it.surplus.clone()));
-        surplus.extend(crowds.flat_map(|it| it.surplus.clone()));
+        // Slow jobs of several users may still overlap, and their repeated call is a bug.
+        let of_crowds = crowds.flat_map(|it| it.surplus.clone());
+        surplus.extend(of_crowds.filter(|(quantity, _)| !quantity.is_call()));
         for (quantity, _) in surplus {
             knowledge.footprints.measures.retain(|measure| measure.quantity != quantity);
             extent.leave_out_irregular(&quantity);
@@ -160,15 +163,23 @@ impl Experiment<'_, '_> {
         Ok(pairs)
     }
 
-    /// Several users who all make each step before the next one.
+    /// Several users who all make each step before the next one. They pause after a write, so that their jobs are serial, too.
     fn crowd(&mut self, flow: usize) -> Result<Option<Reference>, String> {
-        let steps = self
-            .steps(flow)
-            .flat_map(|it| (0..FEW_USERS).map(move |user| Action::step(user, it.step)));
-        let script = Script::default().then(vec![Action::NewUser; FEW_USERS - 1]).then(steps);
         let mut played = self.begin_script(flow);
-        if self.serial.has_failure() || !self.play(&mut played, &script.before)? {
+        if self.serial.has_failure()
+            || !self.play(&mut played, &vec![Action::NewUser; FEW_USERS - 1])?
+        {
             return Ok(None);
+        }
+        for step in 0..self.steps(flow).count() {
+            for user in 0..FEW_USERS {
+                if !self.play(&mut played, &[Action::step(user, step)])? {
+                    return Ok(None);
+                }
+                if self.known(flow).writes.contains(&step) {
+                    self.bench.sleep(PAUSE)?;
+                }
+            }
         }
         Ok(Some(self.at_rest(played, &Script::default())?.reference))
     }
