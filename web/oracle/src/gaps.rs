@@ -61,7 +61,7 @@ impl Omission {
                 ("the single rows of some runs", "no reference run has their requests")
             }
             Omission::TotalsOfScript => {
-                ("the totals of some detours", "no reference run has their requests")
+                ("the totals of some scripts", "no reference run has their requests")
             }
             Omission::RowsOfSeveralUsers => {
                 ("the single rows of several users", "users disturb each other")

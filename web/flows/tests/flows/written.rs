@@ -261,9 +261,9 @@ fn a_pause_shortens_no_poll_and_delays_no_script() {
     let steps = vec![WrittenStep { wait, poll: Some(true), ..step("GET /{site.time}", None) }];
     let mut user = User::of(&Flow::written("test", steps).expect("it is valid"));
     let prepare = |user: &mut User| user.0.prepare(&mut || 99, &[], &[].into());
-    let mut detour = User(user.0.at(0).expect("it needs no values"));
-    assert_eq!(prepare(&mut detour), Progress::Next);
-    detour.sends(&["GET /99 "], "200");
+    let mut again = User(user.0.at(0).expect("it needs no values"));
+    assert_eq!(prepare(&mut again), Progress::Next);
+    again.sends(&["GET /99 "], "200");
     assert_eq!([prepare(&mut user), prepare(&mut user)], [Progress::Again(wait), Progress::Next]);
     assert_eq!(user.gets("404"), Progress::Again(Duration::from_millis(250)));
 }
