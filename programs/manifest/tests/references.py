@@ -22,6 +22,7 @@ sqlite3.connect("/tmp/app.db").executescript("""
     create table if not exists totals as select 0 as invoices;
 """)
 turn, pool, jobs = threading.Lock(), threading.Semaphore(10), queue.Queue()
+baskets = {}
 
 
 def sql(text, *values):
@@ -113,6 +114,22 @@ def careful(_, client):
     elif MODE == "keeps":
         return 499, {}
     turn.release()
+    return 201, {}
+
+
+def pick(item, _):
+    """Adds an item to the basket of a team, which is in memory."""
+    name, _, kind = item.partition("-")
+    with locked():
+        basket = [*baskets.get(name, []), kind]
+        time.sleep(0.1)
+        baskets[name] = basket
+    return 201, {}
+
+
+def order(name, _):
+    for _ in baskets.pop(name, []):
+        sql("insert into invoices (cents) values (5)")
     return 201, {}
 
 

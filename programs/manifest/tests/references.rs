@@ -69,6 +69,18 @@ fn two_users_race_for_a_flag_that_only_one_row_has() {
 
 #[test]
 #[ignore = "slow"]
+fn a_user_goes_on_after_a_race_that_only_a_later_step_shows() {
+    let steps =
+        "'POST /team/0', 'POST /pick/{1.team}-a', 'POST /pick/{1.team}-b', 'POST /order/{1.team}'";
+    let events =
+        [request("use"), Event::Detour { client: 1, detour: r#"{"overtakes":2}"#, at: 50 }];
+    let signature = "[rows: invoices, namely too few after POST /order/";
+    service("unlocked", HOLDS, steps).assert_run_fails(&events, signature, "");
+    service("none", HOLDS, steps).assert_run_passes(&events);
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_page_gets_a_burst() {
     assert_only_flaw_fails(
         "nests",

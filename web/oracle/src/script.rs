@@ -87,6 +87,9 @@ pub struct Script {
     pub first: Vec<Action>,
     #[serde(skip_serializing_if = "is_default")]
     pub second: Vec<Action>,
+    /// The actions once both sides have succeeded.
+    #[serde(skip_serializing_if = "is_default")]
+    pub after: Vec<Action>,
     /// The users of the race repeat a step after an error.
     #[serde(skip_serializing_if = "is_default")]
     pub retries: bool,
@@ -132,6 +135,13 @@ impl Script {
     pub fn beside(step: usize, second: impl IntoIterator<Item = Action>) -> Script {
         let (first, second) = (vec![Action::step(0, step)], second.into_iter().collect());
         Script { first, second, ..Script::up_to(step) }
+    }
+
+    /// A `later` step overtakes an `earlier` one. The user then goes on to the `end`.
+    pub fn overtaking(earlier: usize, later: usize, end: usize) -> Script {
+        let next = later.saturating_add(1);
+        let after = Vec::from_iter((next < end).then_some(Action::steps(0, next, end)));
+        Script { after, ..Script::beside(earlier, [Action::step(0, later)]) }
     }
 
     /// A step races with its copy, after it has succeeded so many times.
@@ -206,7 +216,7 @@ impl Script {
     }
 
     pub fn actions(&self) -> impl Iterator<Item = &Action> {
-        self.before.iter().chain(&self.first).chain(&self.second)
+        self.before.iter().chain(&self.first).chain(&self.second).chain(&self.after)
     }
 
     /// The step with which the first side begins.

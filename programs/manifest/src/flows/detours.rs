@@ -71,10 +71,15 @@ impl Detour {
                 (Part::Second, Script { retries: true, ..Script::beside(step, []) })
             }
             (Detour::Looks(step), _) => (Part::Second, known.looks(step)),
-            (Detour::Overtakes(later), _) => (
-                Part::Second,
-                Script::beside(open.filter(|it| *it < later)?, [Action::step(0, later)]),
-            ),
+            (Detour::Overtakes(later), _) => {
+                let earlier = open.filter(|it| *it < later)?;
+                let longer = Script::overtaking(earlier, later, end);
+                let is_studied = known.of_script(&longer).is_some();
+                (
+                    Part::Second,
+                    if is_studied { longer } else { Script::overtaking(earlier, later, later) },
+                )
+            }
             (Detour::Repeats, None) => (Part::Second, Script::double(open?, 0)),
             (Detour::Second, None) => {
                 (Part::Second, Script::beside_user(open?, Action::NewUser, end))

@@ -14,6 +14,9 @@ pub(super) enum Part {
     Before,
     First,
     Second,
+    /// No note asks for it. It continues the request of the side that ends last.
+    #[serde(skip)]
+    After,
 }
 
 #[derive(Serialize, Deserialize)]

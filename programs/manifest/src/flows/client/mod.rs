@@ -496,15 +496,21 @@ impl Agent<Request, Answer> for Client {
         answers: &mut Vec<(RequestId, Answer)>,
     ) -> Result<(), String> {
         self.play_parts(kernel);
-        let mut all = std::mem::take(&mut self.open);
+        let (mut all, mut goes_on) = (std::mem::take(&mut self.open), false);
         all.retain_mut(|open| {
             let Some(answer) = self.play(open, kernel) else { return true };
             self.note_end(open);
-            self.end_joined(open);
-            self.player.answers.extend(answer.map(|answer| (open.id, answer)));
+            if self.end_joined(open, kernel.now()) {
+                goes_on = true;
+            } else {
+                self.player.answers.extend(answer.map(|answer| (open.id, answer)));
+            }
             false
         });
         self.open = all;
+        if goes_on {
+            self.play_parts(kernel);
+        }
         if !self.is_restoring() {
             answers.append(&mut self.player.answers);
         }

@@ -6,7 +6,7 @@ use stormglass_flows::Replay;
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
-use stormglass_oracle::ledger::{Reply, Scripted};
+use stormglass_oracle::ledger::{Reply, Scripted, furthest};
 use stormglass_oracle::script::{Action, Script, moved_to};
 use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::ATTEMPTS;
@@ -27,7 +27,7 @@ pub(super) struct Casting {
 }
 
 impl Part {
-    /// The actions before the race belong to its first side.
+    /// The actions before and after the race belong to its first side.
     fn side(self) -> usize {
         usize::from(self == Part::Second)
     }
@@ -179,14 +179,22 @@ impl Client {
         let mut tasks = std::mem::take(&mut self.player.tasks);
         // The second side may let the first one hang up.
         tasks.sort_by_key(|task| task.part != Part::Second);
+        let mut rest = None;
         tasks.retain_mut(|task| {
             let Some(outcome) = self.play_part(task, kernel) else { return true };
-            self.end_part(task.part, outcome.is_ok());
+            if let Some(left) = self.end_part(task.part, outcome.is_ok()) {
+                rest = Some(self.task_after_race(task.id, left, kernel.now()));
+                return false;
+            }
             let answer = outcome.map_or_else(|answer| answer, |()| Some(Answer::Done));
             self.player.answers.extend(task.id.zip(answer));
             false
         });
         self.player.tasks = tasks;
+        if let Some(task) = rest {
+            self.player.tasks.push(task);
+            return self.play_parts(kernel);
+        }
         let is_off_course = self.ledger.scripted.iter().any(|it| it.is_off_course);
         let is_over = self.player.tasks.is_empty()
             && (is_off_course || self.player.latest != Some(Part::Before));
@@ -198,12 +206,24 @@ impl Client {
         }
     }
 
-    pub(super) fn end_part(&mut self, part: Part, is_complete: bool) {
-        let Some(scripted) = &mut self.ledger.scripted else { return };
+    /// Returns the actions after the race, if this part has completed it.
+    fn end_part(&mut self, part: Part, is_complete: bool) -> Option<Vec<Action>> {
+        let scripted = self.ledger.scripted.as_mut()?;
         match part {
             Part::Before => scripted.is_off_course |= !is_complete,
-            _ => scripted.are_complete[part.side()] = is_complete,
+            Part::First | Part::Second => scripted.are_complete[part.side()] = is_complete,
+            Part::After => return None,
         }
+        let is_over = scripted.are_complete == [true; 2] && !scripted.is_off_course;
+        if !is_over || scripted.script.after.is_empty() {
+            return None;
+        }
+        scripted.sides[0] = furthest(&scripted.sides);
+        Some(scripted.script.after.clone())
+    }
+
+    fn task_after_race(&self, id: Option<RequestId>, left: Vec<Action>, now: Time) -> Task {
+        Task { id, part: Part::After, left: left.into(), work: None, deadline: now + self.patience }
     }
 
     /// True while an answer must wait, so that the last requests meet no lowered limit.
@@ -325,11 +345,14 @@ impl Client {
         Some(Work::Set(Session::setting(&address, &limit.column, number, kernel)?.into()))
     }
 
-    /// Notes the end of a plain replay that has become the first side.
-    pub(super) fn end_joined(&mut self, open: &Open) {
-        if open.role.is_some() {
-            self.end_part(Part::First, open.has_arrived());
-        }
+    /// Notes the end of a plain replay that has become the first side. Returns true if its request goes on after the race.
+    pub(super) fn end_joined(&mut self, open: &Open, now: Time) -> bool {
+        let Some(left) = open.role.and_then(|_| self.end_part(Part::First, open.has_arrived()))
+        else {
+            return false;
+        };
+        self.player.tasks.push(self.task_after_race(Some(open.id), left, now));
+        true
     }
 
     pub(super) fn note_reply(
@@ -367,7 +390,7 @@ impl Client {
         };
         let references =
             self.studied.knowledge.references.flows[scripted.flow].of_script(&scripted.script);
-        role.part != Part::Before
+        matches!(role.part, Part::First | Part::Second)
             && !scripted.is_off_course
             && references.is_some_and(|it| !it.is_empty())
     }

@@ -160,6 +160,9 @@ impl Experiment<'_, '_> {
             sides[side] = std::mem::take(&mut played.replays);
         }
         played.replays = furthest(&sides);
+        if played.failure.is_none() && !self.play(&mut played, &script.after)? {
+            return Ok(None);
+        }
         self.at_rest(played, script).map(Some)
     }
 

@@ -92,16 +92,27 @@ impl Experiment<'_, '_> {
         }
     }
 
+    /// True if only later steps show the effect of a write, as for an item in a session.
+    fn leaves_no_data(&self, flow: usize, step: usize) -> bool {
+        let texts = |step| self.known(flow).before(step).map(|it| &it.texts);
+        !self.studied.knowledge.footprints.is_counted(StepId { flow, step })
+            && texts(step) == texts(step + 1)
+    }
+
     /// Each write is overtaken by the next one. Returns the writes that the next one does not need.
     pub(super) fn script_neighbours(&mut self, flow: usize) -> BTreeSet<usize> {
         let (end, mut can_wait) = (self.steps(flow).count(), BTreeSet::new());
         for pair in self.last_writes(flow).windows(2) {
             let (earlier, later) = (pair[0], pair[1]);
-            let script = Script::beside(earlier, [Action::step(0, later)]);
+            let is_unseen = [earlier, later].into_iter().any(|it| self.leaves_no_data(flow, it));
+            let longer = (is_unseen && self.known(flow).writes.last() != Some(&later))
+                .then(|| Script::overtaking(earlier, later, end));
+            let mut scripts = longer.into_iter().chain([Script::overtaking(earlier, later, later)]);
             // A step that needs a value or a cookie of the first one cannot overtake it.
-            let Some(references) =
-                self.references_of(flow, &script).filter(|it| it[0].failure.is_none())
-            else {
+            let Some((script, references)) = scripts.find_map(|script| {
+                let references = self.references_of(flow, &script)?;
+                references[0].failure.is_none().then_some((script, references))
+            }) else {
                 continue;
             };
             if references[1].failure.is_none_or(|(step, _)| step != later) {
