@@ -1,4 +1,4 @@
-use stormglass_oracle::data::census::{Column, Quantity};
+use stormglass_oracle::data::census::{Column, ONE, Quantity};
 use stormglass_oracle::excuses::Reason;
 use stormglass_oracle::ledger::{Reply, Scripted, Tally};
 use stormglass_oracle::references::Reference;
@@ -88,6 +88,20 @@ fn a_refusal_may_follow_the_work_of_its_request() {
     *shop.ledger.tally(PAY, 1) = Tally { unanswered: 1, refused: 1, ..Tally::default() };
     let judgement = Study::new().judge(&shop);
     assert!(judgement.is_final() && judgement.omissions.is_empty());
+}
+
+#[test]
+fn the_work_of_a_failed_write_is_not_expected_of_a_run_without_that_write() {
+    let (mut study, mut shop) = (Study::new(), Shop::new().serve([1]));
+    let (script, known) = (Script::double(PAY.step, 0), &mut study.knowledge.references.flows[0]);
+    let surplus = vec![(Quantity::Rows("invoices".to_owned()), ONE)];
+    let refused = Reference { failure: Some((PAY.step, 409)), surplus, ..known.usual[2].clone() };
+    known.scripts.push((script.clone(), vec![refused]));
+    shop.ledger.scripted = Some(Scripted::new(0, script, replay(1)));
+    assert_eq!(study.findings(&shop), NONE);
+
+    *shop.ledger.tally(PAY, 1) = Tally { answered: 1, repeated: 1, refused: 1, ..Tally::default() };
+    assert_eq!(study.findings(&shop).len(), 1);
 }
 
 #[test]

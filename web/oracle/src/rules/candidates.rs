@@ -73,9 +73,19 @@ impl<'r> Run<'r> {
         all: &'r [Reference],
     ) -> Candidates<'r> {
         let [certain, possible, sent] = self.writes_of(flow, known, numbers);
-        // A refusal may follow the work of its request, so it needs no reference run but may have one.
+        // A refusal may follow the work of its request. So a reference run may have that work, and needs its own failed write.
+        let has_failed_write = |reference: &Reference| {
+            let Some((step, _)) = reference.failure.filter(|(it, _)| known.writes.contains(it))
+            else {
+                return true;
+            };
+            let count = |all: &[Request]| all.iter().filter(|(_, its)| *its == step).count();
+            count(&sent) > count(&reference.successes)
+        };
         let fits = |it: &&Reference| {
-            contains_all(&it.successes, &certain) && contains_all(&sent, &it.successes)
+            contains_all(&it.successes, &certain)
+                && contains_all(&sent, &it.successes)
+                && has_failed_write(it)
         };
         let references = Vec::from_iter(all.iter().filter(fits));
         let has = |writes: &[Request]| references.iter().any(|it| it.successes == writes);
