@@ -342,9 +342,9 @@ fn a_text_must_not_be_lost_at_a_write_that_follows_other_writes_and_queries() {
 
 #[test]
 #[ignore = "slow"]
-fn two_rows_must_not_keep_a_flag_that_only_one_has_in_turns() {
+fn two_rows_must_not_keep_a_flag_that_only_one_has_in_a_serial_run() {
     ballots("early", ["join", "chair"])
-        .assert_swept(&["[limit: POST /chair", "chairs.is_current is 2"]);
+        .assert_swept(&["[limit: POST /chair", "sets chairs.is_current in several rows"]);
     let correct = ballots("none", ["join", "chair"]).swept();
     assert!(correct.passed, "{correct}");
 }
@@ -363,5 +363,6 @@ fn a_retry_must_complete_a_commit_that_only_a_page_shows() {
 #[test]
 #[ignore = "slow"]
 fn two_rows_must_not_have_the_same_running_balance() {
-    ballots("early", ["join", "spend"]).assert_swept(&["the same entries.balance"]);
+    ballots("early", ["join", "spend"])
+        .assert_swept(&["breaks the running total in entries.balance"]);
 }

@@ -263,6 +263,18 @@ impl Script {
         self.second.iter().any(|it| matches!(it, Action::Steps { of: 0, .. }))
     }
 
+    /// True if the second side may join a plain replay that is at this step. The job of an answered step may still be open.
+    pub fn can_join_at(&self, step: usize) -> bool {
+        let Some(open) = self.open_step() else { return false };
+        match self.second[..] {
+            [Action::Steps { of: 0, from: later, .. }] if open < later => {
+                (open..later).contains(&step)
+            }
+            _ if self.overtakes() => step == open,
+            _ => step <= open,
+        }
+    }
+
     pub fn has_several_users(&self) -> bool {
         self.actions().any(Action::adds_user)
     }

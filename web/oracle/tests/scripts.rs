@@ -26,3 +26,11 @@ fn only_users_who_make_each_write_once_and_in_its_turn_keep_the_order() {
         ([true; 3], [false; 4])
     );
 }
+
+#[test]
+fn a_later_write_overtakes_the_job_of_an_answered_step() {
+    let steps = |script: Script| Vec::from_iter((0..5).filter(|it| script.can_join_at(*it)));
+    assert_eq!(steps(Script::overtaking(1, 3, 5)), [1, 2]);
+    assert_eq!(steps(Script::double(1, 0)), [1]);
+    assert_eq!(steps(Script::beside(1, [])), [0, 1]);
+}

@@ -160,8 +160,7 @@ impl Client {
     fn join_replay(&mut self, new: &Open, script: &Script) -> Option<()> {
         let open =
             self.open.iter_mut().find(|it| (it.flow, it.number) == (new.flow, new.number))?;
-        let ([Action::Steps { from, to, .. }], step) = (&script.first[..], open.replay.step()?)
-        else {
+        let ([Action::Steps { to, .. }], step) = (&script.first[..], open.replay.step()?) else {
             return None;
         };
         open.role = Some(Casting { part: Part::First, position: 0 });
@@ -169,7 +168,7 @@ impl Client {
         open.attempts = if script.retries { ATTEMPTS } else { 1 };
         let replay = open.replay.clone();
         let scripted = self.begin_script(new.flow, script.clone(), replay.clone());
-        scripted.is_off_course = step > *from || step < *from && script.overtakes();
+        scripted.is_off_course = !script.can_join_at(step);
         (scripted.start, scripted.sides[1]) = (vec![replay.clone()], vec![replay]);
         Some(())
     }

@@ -193,6 +193,11 @@ impl Extent {
         self.left_out.insert(quantity.subject(), Reason::Irregular);
     }
 
+    /// True if steps update a column, and its totals differ between equal replays.
+    pub(super) fn is_irregular(&self, column: &Column) -> bool {
+        matches!(self.left_out.get(&column.to_string()), Some(Reason::Irregular))
+    }
+
     pub(super) fn add_gaps(&mut self, gaps: impl Iterator<Item = Gap>) {
         self.gaps.extend(gaps);
     }

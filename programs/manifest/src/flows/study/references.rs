@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use stormglass_flows::Sign;
 use stormglass_oracle::data::census::Column;
 use stormglass_oracle::gaps::{Gap, Trial};
-use stormglass_oracle::references::columns::{Columns, Lessons};
+use stormglass_oracle::references::columns::{Columns, Comparison, Lessons};
 use stormglass_oracle::references::rows::{Scope, append};
 use stormglass_oracle::references::values::NewRows;
 use stormglass_oracle::references::{OfFlow, Reference};
@@ -86,6 +86,10 @@ impl Experiment<'_, '_> {
             others: &others,
             updated,
         });
+        let (columns, extent) = (&mut knowledge.references.columns, &self.studied.extent);
+        let literal = columns.all().filter(|(_, comparison)| *comparison == Comparison::Literal);
+        let noise = Vec::from_iter(literal.map(|(it, _)| it).filter(|it| extent.is_irregular(it)));
+        columns.retain(|column| !noise.contains(column));
         for (flow, crowd) in crowds.into_iter().enumerate() {
             let Some(whole) = self.known(flow).before(usize::MAX).cloned() else { continue };
             for (slow, usual) in
@@ -112,7 +116,10 @@ impl Experiment<'_, '_> {
         // Slow jobs of several users may still overlap, and their repeated call is a bug.
         let of_crowds = crowds.flat_map(|it| it.surplus.clone());
         surplus.extend(of_crowds.filter(|(quantity, _)| !quantity.is_call()));
-        for (quantity, _) in surplus {
+        // A list of the latest items may be full by now, and has room in a run.
+        let lists = knowledge.footprints.measures.iter().filter(|it| it.is_length);
+        let lists = Vec::from_iter(lists.map(|it| it.quantity.clone()));
+        for (quantity, _) in surplus.into_iter().filter(|(it, _)| !lists.contains(it)) {
             knowledge.footprints.measures.retain(|measure| measure.quantity != quantity);
             extent.leave_out_irregular(&quantity);
         }

@@ -18,12 +18,14 @@ use crate::totals::outcomes::Equation;
 use crate::totals::residue;
 
 /// The footprints for a reference run. A job may run before, between or after the writes of a race, so the totals that it
-/// changes count only if `all` orders leave the usual ones.
+/// changes count only if `all` orders leave the usual ones. So does the length of a list, which may be full in the study.
 fn with_surplus(mut footprints: Footprints, own: &Reference, all: &[&Reference]) -> Footprints {
     let has_surplus = |measure: &Measure| {
         all.iter().flat_map(|it| &it.surplus).any(|(quantity, _)| *quantity == measure.quantity)
     };
-    let is_open = |measure: &&Measure| footprints.is_late(measure) && has_surplus(measure);
+    let is_open = |measure: &&Measure| {
+        (footprints.is_late(measure) || measure.is_length) && has_surplus(measure)
+    };
     let open =
         Vec::from_iter(footprints.measures.iter().filter(is_open).map(|it| it.quantity.clone()));
     footprints.measures.retain(|measure| !open.contains(&measure.quantity));
