@@ -13,7 +13,7 @@
 //! | refused requests | the data that [count attempts](bookkeeping) |
 //!
 //! These trials follow each other. Their last state then becomes a snapshot, and each [reference run](references) begins from
-//! a copy of it. So does each trial that looks for [scripts](scripts), [further items](items), [limits](limits) or [repetitions].
+//! a copy of it. So does each trial that looks for [scripts], [further items](items), [limits] or [repetitions].
 
 mod bench;
 mod bookkeeping;
