@@ -52,7 +52,7 @@ pub enum Rule {
     /// A failed step makes its change together with all others, or not at all.
     Exact,
     /// The same, but a surplus is no finding. A failure may leave a row in any state, and repeated calls have a
-    /// [checker of their own](crate::outside).
+    /// checker of their own.
     Atomic,
     /// A failed step may make its change alone, and a surplus is no finding.
     AtLeast,

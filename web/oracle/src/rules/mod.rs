@@ -1,4 +1,4 @@
-//! The verdict of a run by three rules: [`serializable`], [`idempotent`] and [`recovered`].
+//! The verdict of a run by three rules: `serializable`, `idempotent` and `recovered`.
 
 mod candidates;
 mod idempotent;

@@ -1,6 +1,6 @@
 //! Finds the outside calls that recur although their caller has got the first answer, as after a race or a crash.
 //!
-//! [The outside world](crate::outside) sees only those after a missing answer. The footprints tell the others from the equal
+//! The checker of outside calls sees only those after a missing answer. The footprints tell the others from the equal
 //! calls of two users.
 
 use std::collections::BTreeMap;
