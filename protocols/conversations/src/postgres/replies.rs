@@ -105,6 +105,8 @@ impl State {
     }
 
     fn begin_copy(&mut self) {
+        // The tag of a `COPY` does not tell its direction.
+        self.exchanges.add_write();
         self.exchanges.complete();
         while self.exchanges.next() == Some(&Expected::SyncInCopy) {
             self.exchanges.complete();

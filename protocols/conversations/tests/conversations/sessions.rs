@@ -113,6 +113,18 @@ fn a_refusal_hides_no_committed_write() {
             postgres(&[done, "CROLLBACK\0", "ZI", error, "ZI"]),
             Status::Refused,
         ),
+        (
+            Postgres,
+            "COPY a FROM STDIN > x",
+            postgres(&["G\0\0\0", "CCOPY 1\0", "ZI", error, "ZI"]),
+            Status::Done,
+        ),
+        (
+            Postgres,
+            "COPY a TO STDOUT > x",
+            postgres(&["H\0\0\0", "c", "CCOPY 1\0", "ZI", error, "ZI"]),
+            Status::Refused,
+        ),
         (Postgres, "SELECT 1 > x", postgres(&["CSELECT 1\0", "ZI", error, "ZI"]), Status::Refused),
         (MySql, "DELETE FROM a; x", of_mysql(&[[1, 0x0a]]), Status::Done),
         (MySql, "BEGIN; DELETE FROM a; COMMIT; x", of_mysql(&ended), Status::Done),
