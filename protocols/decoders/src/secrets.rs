@@ -13,7 +13,7 @@ use percent_encoding::{
 /// A shorter text would hide unrelated data.
 pub const SHORTEST: usize = 6;
 /// A shorter part of a path is a name or a version.
-const SHORTEST_TOKEN: usize = 12;
+const SHORTEST_IN_PATH: usize = 12;
 /// The limit for a part of a secret at the edge of a piece of data.
 const SHORTEST_PART: usize = 3;
 
@@ -125,7 +125,7 @@ pub fn tokens_in_path(url: &str) -> impl Iterator<Item = &str> {
         |part: &str| part.bytes().all(|it| it.is_ascii_lowercase() || b"-_.".contains(&it));
     rest.split('/')
         .skip(url.contains("://").into())
-        .filter(move |it| it.len() >= SHORTEST_TOKEN && !is_word(it))
+        .filter(move |it| it.len() >= SHORTEST_IN_PATH && !is_word(it))
 }
 
 fn secrets() -> impl Iterator<Item = &'static [u8]> {

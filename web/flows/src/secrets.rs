@@ -10,12 +10,10 @@ use crate::cookies::{self, Jar};
 use crate::exchange::{Exchange, Exchanges};
 use crate::recording::is_incidental;
 use crate::words::{
-    ends_with_any, is_distinctive, is_email, is_password_key, letters, mentions, words,
+    SHORTEST_TOKEN, ends_with_any, is_distinctive, is_email, is_password_key, letters, mentions,
+    words,
 };
 use crate::{csrf, json, url};
-
-/// A shorter part of a path or value of a cookie is an id or a setting.
-const SHORTEST_TOKEN: usize = 16;
 
 /// The first place of a password or token. It does not hold the value.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -1,5 +1,8 @@
 //! Guesses from the look of names and values. They shape requests, and the runtime tries each guess without faults.
 
+/// A shorter value is an id or a setting, and no token.
+pub(crate) const SHORTEST_TOKEN: usize = 16;
+
 pub(crate) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
 }

@@ -12,11 +12,8 @@ use crate::locator::Locator;
 use crate::mend::LONG;
 use crate::source::Channel;
 use crate::template::{Piece, Place, Slot};
-use crate::words::is_id_key;
+use crate::words::{SHORTEST_TOKEN, is_id_key};
 use crate::{Once, csrf, json, url};
-
-/// A shorter value is an id, and no token.
-const SHORTEST_TOKEN: usize = 16;
 
 fn reverse_lists(value: &mut Value) {
     match value {
