@@ -243,7 +243,7 @@ impl<'m> Witness<'m> {
             Role::Client => steps.iter().for_each(|it| _ = self.add_request(cluster, node, it)),
             Role::Server => {
                 self.add_exception(cluster, node, &steps, &printed);
-                without_journals(steps).for_each(|it| _ = self.add_step(cluster, node, it))
+                steps.into_iter().for_each(|it| _ = self.add_step(cluster, node, it))
             }
             Role::Outside => _ = self.add_call(cluster, node),
             _ => {}
@@ -464,16 +464,4 @@ impl stormglass_simulator::internal::Witness<Node> for Witness<'_> {
         self.account.residue = self.residue(cluster);
         serde_json::to_string(&(&self.account, &self.studied)).expect("plain data can be encoded")
     }
-}
-
-/// Leaves out the operations on files within a commit of SQLite, such as those on the nameless journals of its statements.
-fn without_journals(steps: Vec<NotedStep>) -> impl Iterator<Item = NotedStep> {
-    let mut is_within = false;
-    steps.into_iter().filter(move |NotedStep { meaning, message, .. }| {
-        let is_of_sqlite = meaning.protocol == Protocol::Sqlite;
-        if is_of_sqlite || message.is_some() {
-            is_within = is_of_sqlite && meaning.change != Change::Durable;
-        }
-        is_of_sqlite || !is_within
-    })
 }
