@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use stormglass_simulator::internal::steps::{Protocol, Status};
 
-use crate::conversation::Reader;
 use crate::head::Head;
 use crate::http::{self, Http};
 use crate::message::{Content, Message};
+use crate::reader::Reader;
 use crate::request::Request;
 use crate::{mongodb, mysql, postgres, redis};
 

@@ -16,6 +16,7 @@ mod message;
 mod mongodb;
 mod mysql;
 mod postgres;
+mod reader;
 mod redis;
 mod request;
 mod sql;

@@ -53,6 +53,18 @@ impl Request {
     pub(crate) fn end(&self) -> Duration {
         self.answer.as_ref().map_or(Duration::MAX, |it| it.at)
     }
+
+    pub(crate) fn answer_in_words(&self) -> &str {
+        match &self.answer {
+            _ if self.is_abandoned => "nothing, since the user has left",
+            Some(answer) => &answer.text,
+            None => "no answer",
+        }
+    }
+
+    pub(crate) fn has_succeeded(&self) -> bool {
+        self.answer.as_ref().is_some_and(|it| matches!(it.status, Some(..400)))
+    }
 }
 
 /// An exception that the application has printed.

@@ -9,11 +9,11 @@ use stormglass_simulator::internal::steps::{Protocol, Status};
 
 use self::parts::{Event, Parts};
 use self::request::{HttpRequest, method_of, target_of};
-use crate::conversation::Reader;
 use crate::exchanges::Exchanges;
 use crate::framing::{Lines, Lost, number};
 use crate::head::Head;
 use crate::message::{Content, Message};
+use crate::reader::Reader;
 use crate::request::{Mode, Part};
 
 const SWITCHING_PROTOCOLS: u16 = 101;

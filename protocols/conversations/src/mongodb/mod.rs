@@ -15,10 +15,10 @@ use stormglass_machine::internal::hash_of;
 use stormglass_simulator::internal::steps::{Protocol, Status};
 
 use self::command::{Command, level_of};
-use crate::conversation::Reader;
 use crate::exchanges::Exchanges;
 use crate::framing::{Format, Frames, Lost};
 use crate::message::Message;
+use crate::reader::Reader;
 use crate::request::{Mode, Part};
 use crate::transactions::Transactions;
 use crate::work::Level;

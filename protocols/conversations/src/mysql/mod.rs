@@ -6,22 +6,18 @@ mod fields;
 mod login;
 mod replies;
 mod requests;
-
-use std::sync::Arc;
+mod state;
 
 use stormglass_simulator::internal::steps::Protocol;
 
 use self::login::Capabilities;
-use self::replies::Next;
 use self::requests::{PREPARE, QUERY};
-use crate::conversation::Reader;
+use self::state::{LONGEST_PACKET, Next, Phase, State};
 use crate::exchanges::Exchanges;
 use crate::framing::{Format, Frame, Frames, Lost};
 use crate::message::Message;
-use crate::sql::{Dialect, LONGEST_TEXT, Session, Statement};
-
-/// A packet of this length continues in the next one.
-const LONGEST_PACKET: usize = 0xff_ffff;
+use crate::reader::Reader;
+use crate::sql::{Dialect, LONGEST_TEXT, Session};
 
 const REQUESTS: Format = Format {
     header: 4,
@@ -63,43 +59,6 @@ pub(crate) struct MySql {
     /// For the client and the server, whether the next packet continues a long one.
     is_continued: [bool; 2],
     state: State,
-}
-
-/// The state above the framing.
-struct State {
-    phase: Phase,
-    capabilities: Capabilities,
-    exchanges: Exchanges<Expected>,
-    /// The next packet of the reply that is being read.
-    next: Next,
-    session: Session,
-    /// The server's latest status flags say so.
-    is_in_transaction: bool,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Phase {
-    Greeting,
-    /// The client's first packet comes next.
-    Handshake,
-    Authentication,
-    Commands,
-    /// The client sends the file of a `LOAD DATA LOCAL`.
-    File,
-}
-
-/// The reply to a command.
-#[derive(Clone)]
-enum Expected {
-    Login,
-    /// `OK`, an error, or results with their rows.
-    Results,
-    /// Packets up to an `EOF`.
-    Rows,
-    /// One packet of text.
-    Text,
-    /// The id and the definitions of this statement.
-    Prepared(Arc<Statement>),
 }
 
 impl MySql {

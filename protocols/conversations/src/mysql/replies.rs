@@ -6,7 +6,7 @@ use stormglass_simulator::internal::steps::Status;
 
 use super::fields::Fields;
 use super::login::Capabilities;
-use super::{Expected, LONGEST_PACKET, Phase, State};
+use super::state::{Expected, LONGEST_PACKET, Next, Phase, State};
 use crate::framing::Frame;
 use crate::sql::Statement;
 
@@ -28,19 +28,6 @@ const PROGRESS_REPORT: u64 = 0xffff;
 
 /// A password that the server has cached needs no further packet of the client.
 const FAST_AUTHENTICATION: &[u8] = &[1, 3];
-
-/// The next packet of a reply.
-#[derive(Clone, Copy)]
-pub(super) enum Next {
-    First,
-    /// So many definitions of the columns of a result.
-    Columns(u64),
-    ColumnsEnd,
-    FirstRow,
-    Rows,
-    /// So many packets that describe a prepared statement.
-    Definitions(u64),
-}
 
 impl State {
     pub(super) fn read_reply(&mut self, packet: &Frame<'_>) -> Option<()> {

@@ -1,7 +1,7 @@
 //! The packets of a client.
 
 use super::fields::Fields;
-use super::{Expected, Phase, State};
+use super::state::{Expected, Phase, State};
 use crate::framing::{Frame, Lost};
 use crate::request::Part;
 use crate::sql::{Dialect, Statement};

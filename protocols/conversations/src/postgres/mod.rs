@@ -9,10 +9,10 @@ use std::sync::Arc;
 
 use stormglass_simulator::internal::steps::{Protocol, Status};
 
-use crate::conversation::Reader;
 use crate::exchanges::Exchanges;
 use crate::framing::{Format, Frames, Lost};
 use crate::message::Message;
+use crate::reader::Reader;
 use crate::sql::{Dialect, LONGEST_TEXT, Prepared, Session, Statement};
 
 /// Enough for the names at the start of a message. The server uses only 63 bytes of each.

@@ -11,10 +11,10 @@ use stormglass_simulator::internal::steps::{Protocol, Status};
 use self::command::Command;
 use self::table::{lower_case, may_write, usage_of};
 use self::values::{Event, Strings, Values};
-use crate::conversation::Reader;
 use crate::exchanges::Exchanges;
 use crate::framing::{Lost, number};
 use crate::message::Message;
+use crate::reader::Reader;
 use crate::request::{Mode, Part};
 use crate::transactions::Transactions;
 

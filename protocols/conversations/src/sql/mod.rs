@@ -7,6 +7,7 @@
 //! statement can be the victim of a deadlock, so that no run depends on a feature.
 
 mod access;
+mod dialect;
 mod functions;
 mod guess;
 mod outline;
@@ -20,19 +21,10 @@ mod tokens;
 mod verb;
 mod wording;
 
-#[cfg(not(feature = "parser"))]
-use self::guess::of as find_tables;
+pub(crate) use self::dialect::Dialect;
 pub(crate) use self::session::{Prepared, Session};
 pub(crate) use self::statement::Statement;
-#[cfg(feature = "parser")]
-use self::tables::of as find_tables;
 pub(crate) use self::verb::Verb;
 
 /// The end of a longer query is dropped, and its last statement is an unknown change.
 pub(crate) const LONGEST_TEXT: usize = 1 << 20;
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Dialect {
-    Postgres,
-    MySql,
-}

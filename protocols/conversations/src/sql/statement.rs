@@ -3,9 +3,13 @@
 use std::borrow::Cow;
 use std::sync::{Arc, OnceLock};
 
+#[cfg(not(feature = "parser"))]
+use super::guess::of as find_tables;
+#[cfg(feature = "parser")]
+use super::tables::of as find_tables;
 use super::tokens::{Kind, Tokens};
 use super::verb::Verb;
-use super::{Dialect, access, find_tables, guess, outline, wording};
+use super::{Dialect, access, guess, outline, wording};
 use crate::words::Words;
 use crate::work::{Access, Work};
 

@@ -9,6 +9,7 @@ mod postgres;
 mod readable;
 mod redis;
 mod sql;
+mod values;
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
 //! Parses the messages of MongoDB, and shows them as text.
 
-use super::readable::HIDDEN;
+use super::values::HIDDEN;
 use crate::bson::{Document, Value, sized, terminated};
 use crate::shown::text_of;
 

@@ -1,14 +1,11 @@
 //! Shows the data of known protocols as text, without their framing.
 
+use super::values::{HIDDEN, value, without_middle};
 use super::{mongodb, sql};
 use crate::shown::text_of;
 
-/// Most characters of a packet, and of one value in it.
+/// Most characters of a packet.
 const LONGEST: usize = 300;
-const LONGEST_VALUE: usize = 100;
-
-/// Stands for a password.
-pub(super) const HIDDEN: &str = "(password)";
 
 /// SQL with its results, the commands and replies of Redis and MongoDB, and HTTP/1 as its first line and its body. `None` for other data.
 pub fn readable(bytes: &[u8], is_reply: bool) -> Option<String> {
@@ -19,20 +16,6 @@ pub fn readable(bytes: &[u8], is_reply: bool) -> Option<String> {
         .or_else(|| sql::postgres(bytes, is_reply))
         .or_else(|| sql::mysql(bytes).filter(|_| !is_reply))?;
     (!text.is_empty()).then(|| without_middle(text, LONGEST))
-}
-
-/// An argument of a command, or a column of a row.
-pub(super) fn value(bytes: &[u8]) -> String {
-    if bytes.is_empty() { "''".to_owned() } else { without_middle(text_of(bytes), LONGEST_VALUE) }
-}
-
-/// Shortens a text. Its end stays, since a statement has its conditions there.
-fn without_middle(text: String, most: usize) -> String {
-    let mut letters = Vec::from_iter(text.chars());
-    if letters.len() > most {
-        letters.splice(most * 2 / 3..letters.len() - most / 3, ['…']);
-    }
-    String::from_iter(letters)
 }
 
 fn split_once<'b>(bytes: &'b [u8], separator: &[u8]) -> Option<(&'b [u8], &'b [u8])> {

@@ -1,7 +1,7 @@
 //! Shows the statements of PostgreSQL and MySQL as text, and the results of PostgreSQL.
 
 use super::postgres::{messages, startup};
-use super::readable::{HIDDEN, value};
+use super::values::{HIDDEN, value};
 use crate::shown::text_of;
 
 /// Most rows that are shown of a result.

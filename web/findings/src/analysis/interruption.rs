@@ -1,7 +1,7 @@
 //! The writes of a request or a job that a fault has interrupted.
 
-use super::words::answer;
-use super::{Analysis, Cited};
+use super::runs::Analysis;
+use super::source::Cited;
 use crate::Harm;
 use crate::account::Act;
 use crate::finding::{LaneEntry, Lanes, Role};
@@ -101,7 +101,7 @@ impl<'a> Interruption<'a> {
         let name = match (analysis.hit_in_background(), analysis.request()) {
             (Some(act), _) => format!("background work of {}", act.node),
             (None, Some(request)) => {
-                all.push(entry(Role::Plain, format!("→ {}", answer(request))));
+                all.push(entry(Role::Plain, format!("→ {}", request.answer_in_words())));
                 request.label.clone()
             }
             (None, None) => return Lanes::default(),

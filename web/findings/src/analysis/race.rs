@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use stormglass_simulator::internal::steps::Protocol;
 
-use super::words::answer;
-use super::{Analysis, Cited};
+use super::runs::Analysis;
+use super::source::Cited;
 use crate::account::{Act, Exception, Request, is_same_table};
 use crate::finding::{LaneEntry, Lanes, Role};
 use crate::{Flaw, Harm};
@@ -246,7 +246,7 @@ impl<'a> Race<'a> {
                 .for_each(|it| add(it.at, Role::Fault, "(is delayed)"));
             // The first wrong status ends the run, so the other request may have had no time.
             if request.answer.is_some() || !matches!(analysis.harm, Harm::Race(_)) {
-                add(request.end(), Role::Plain, &format!("→ {}", answer(request)));
+                add(request.end(), Role::Plain, &format!("→ {}", request.answer_in_words()));
             }
         }
         all.sort_by_key(|(at, _)| *at);

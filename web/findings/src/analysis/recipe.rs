@@ -1,6 +1,7 @@
 //! Turns the fault of a finding into one that a proxy can make.
 
-use super::{Analysis, Course};
+use super::course::Course;
+use super::runs::Analysis;
 use crate::account::{Act, Answer, FaultKind};
 use crate::{Break, Harm, Recipe};
 

@@ -5,12 +5,14 @@
 
 use std::collections::BTreeSet;
 
-use super::Cited;
 use crate::account::{Act, Exception, Frame};
 use crate::finding::Label;
 
 /// Most frames that a finding lists beside its labels.
 const MOST_FRAMES: usize = 3;
+
+/// A statement whose source line a finding shows, with its remark. An empty remark only helps to choose the other line.
+pub(super) type Cited<'a> = (&'a Act, &'static str);
 
 /// The source lines of a finding.
 #[derive(Default)]

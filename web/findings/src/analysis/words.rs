@@ -2,7 +2,8 @@
 
 use stormglass_simulator::internal::steps::Protocol;
 
-use super::{Analysis, Course};
+use super::course::Course;
+use super::runs::Analysis;
 use crate::account::{Act, Fault, FaultKind, Request};
 use crate::{Flaw, Harm};
 
@@ -12,18 +13,6 @@ const MAIL: &str = "mail";
 const MOST_LINES: usize = 3;
 const SYNC_SQLITE: &str = "Set `PRAGMA synchronous` to EXTRA, or to FULL with a WAL, or switch power failures off in [faults].";
 const REPLACE_FILE: &str = "Write a new file, sync it, and rename it over the old one.";
-
-pub(super) fn answer(request: &Request) -> &str {
-    match &request.answer {
-        _ if request.is_abandoned => "nothing, since the user has left",
-        Some(answer) => &answer.text,
-        None => "no answer",
-    }
-}
-
-pub(super) fn has_succeeded(request: &Request) -> bool {
-    request.answer.as_ref().is_some_and(|it| matches!(it.status, Some(..400)))
-}
 
 /// The first lines, and the number of the others.
 fn few(mut lines: Vec<String>) -> Vec<String> {
@@ -82,70 +71,10 @@ impl<'a> Analysis<'a> {
         }
     }
 
-    /// The request that shows the harm, which need not be the one with the fault.
-    pub(super) fn harmed(&self) -> Option<&'a Request> {
-        let mut all = self.run.requests.iter();
-        match self.harm {
-            Harm::Race(status) | Harm::Lag(status) => {
-                all.find(|it| it.answer.as_ref().is_some_and(|it| it.status == Some(*status)))
-            }
-            // The last attempt has ended at the step that fails.
-            Harm::Stuck => all.rfind(|it| it.is_final),
-            _ => None,
-        }
-    }
-
-    pub(super) fn describe(&self, fault @ Fault { kind, node, act, .. }: &Fault) -> String {
-        let act = act.map(|it| &self.run.acts[it]);
-        let server = act.map_or("the user", |it| it.server.as_ref().unwrap_or(node));
-        let (event, link) = match kind {
-            _ if self.is_departure(fault) => ("the user leaves during a delay".to_owned(), "at"),
-            FaultKind::Reset => (format!("the connection to {server} breaks"), "before"),
-            FaultKind::LostAnswer => (format!("the connection to {server} breaks"), "just after"),
-            FaultKind::Close => (format!("{server} closes the connection"), "just after"),
-            FaultKind::Victim => (format!("{server} reports a deadlock"), "for"),
-            FaultKind::Kill => (
-                format!("{node} is killed"),
-                if act.is_some_and(Act::has_succeeded) { "after" } else { "before" },
-            ),
-            FaultKind::PowerFailure => (format!("{node} loses its power"), "at"),
-            FaultKind::Silence => (format!("{server} cannot be reached for a while"), "at"),
-            FaultKind::Lag(replica) => return format!("{replica} lags behind {node}"),
-            FaultKind::Delay => (format!("{node} is delayed"), "before"),
-            FaultKind::LateAnswer => (format!("{node} answers late"), "to"),
-            FaultKind::Other(words) if act.is_some_and(|it| it.is_outside) => return words.clone(),
-            FaultKind::Other(words) => (words.clone(), "at"),
-        };
-        // The text of a change of a file begins with its verb.
-        let link = match act.is_some_and(Act::is_of_plain_file) {
-            true => format!("{} it", if link == "at" { "as" } else { link }),
-            false => link.to_owned(),
-        };
-        act.map_or(event.clone(), |it| format!("{event} {link} {}", it.text))
-    }
-
-    /// The likely cause, and the number of the other faults that are more than delays.
-    pub(super) fn faults(&self) -> Vec<String> {
-        let Some(first) = self.fault else { return Vec::new() };
-        let is_further = |it: &&Fault| {
-            let is_part = matches!(
-                it.kind,
-                FaultKind::Delay | FaultKind::LateAnswer | FaultKind::Silence | FaultKind::Lag(_)
-            );
-            !is_part && !std::ptr::eq(*it, first)
-        };
-        let further = match Vec::from_iter(self.run.faults.iter().filter(is_further))[..] {
-            [] => None,
-            [second] => Some(self.describe(second)),
-            ref all => Some(format!("and {} more", all.len())),
-        };
-        [self.describe(first)].into_iter().chain(further).collect()
-    }
-
     /// The answers to the attempts at the step.
     fn answers(&self) -> Option<String> {
         let attempts = self.run.attempts(self.request()?).filter(|it| Some(*it) >= self.request);
-        let mut all = Vec::from_iter(attempts.map(|it| answer(&self.run.requests[it])));
+        let mut all = Vec::from_iter(attempts.map(|it| self.run.requests[it].answer_in_words()));
         all.truncate(2);
         Some(all.join("; a retry gets "))
     }
@@ -212,7 +141,10 @@ impl<'a> Analysis<'a> {
             Course::Race(it) => it.sides.iter().map(|it| it.request).collect(),
         };
         let later = self.harmed().filter(|it| !shown.iter().any(|shown| std::ptr::eq(*shown, *it)));
-        add("later", Vec::from_iter(later.map(|it| format!("{} gets {}", it.label, answer(it)))));
+        add(
+            "later",
+            Vec::from_iter(later.map(|it| format!("{} gets {}", it.label, it.answer_in_words()))),
+        );
         all
     }
 
@@ -220,7 +152,7 @@ impl<'a> Analysis<'a> {
     fn has_undone_commit(&self) -> bool {
         self.fault.is_some_and(|it| it.kind == FaultKind::PowerFailure)
             && self.hit().is_some_and(|it| it.meaning.protocol == Protocol::Sqlite)
-            && self.request().is_some_and(has_succeeded)
+            && self.request().is_some_and(Request::has_succeeded)
     }
 
     /// True if rows have wrong values after a fault that has given the application an error.
@@ -283,7 +215,7 @@ impl<'a> Analysis<'a> {
             _ if self.hit_in_background().is_some() && !is_surplus => {
                 "Mark a job as done only after its work, and take up unfinished jobs again."
             }
-            _ if self.request().is_some_and(has_succeeded) && !work.skipped.is_empty() => {
+            _ if self.request().is_some_and(Request::has_succeeded) && !work.skipped.is_empty() => {
                 "Do not report a success after this error: fail the request and undo its writes, or retry."
             }
             _ if is_torn

@@ -1,0 +1,7 @@
+//! The variants of SQL.
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Dialect {
+    Postgres,
+    MySql,
+}
