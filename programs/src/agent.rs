@@ -27,6 +27,11 @@ pub trait Agent<Q, A> {
         None
     }
 
+    /// The [route](stormglass_simulator::internal::steps::Meaning::route) of the request that it has begun last.
+    fn route(&self) -> Option<String> {
+        None
+    }
+
     /// Sees the calls of all clients, before each input of its node.
     fn read_history(&mut self, _history: &History<Q, A>, _is_request: bool) {}
 

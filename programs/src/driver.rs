@@ -273,6 +273,11 @@ impl<Q, A> OnDuty<Q, A> {
         }
     }
 
+    /// See [`Agent::route`].
+    pub(crate) fn route(&self) -> Option<String> {
+        if let Duty::Agent(agent) = &self.duty { agent.borrow().route() } else { None }
+    }
+
     /// Lets an agent continue.
     pub(crate) fn advance(&mut self, kernel: &mut Kernel, answers: &mut Vec<(RequestId, A)>) {
         let Duty::Agent(agent) = &mut self.duty else { return };

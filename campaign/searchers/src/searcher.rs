@@ -104,7 +104,7 @@ pub struct Target {
 pub struct Cell {
     /// The name of the type of request.
     pub flow: String,
-    /// The number and the first words of the client's message. Background work has none.
+    /// The number of the client's message, and its route or else its first words. Background work has none.
     pub message: Option<(u32, String)>,
     /// The broken work.
     pub row: Row,

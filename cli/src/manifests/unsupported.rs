@@ -24,10 +24,6 @@ impl Manifest {
         match *self {}
     }
 
-    pub(crate) fn requests_of(&self, _: &str) -> Option<Vec<String>> {
-        match *self {}
-    }
-
     pub(crate) fn has_flows(&self) -> bool {
         match *self {}
     }

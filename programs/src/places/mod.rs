@@ -76,6 +76,8 @@ pub(crate) struct Places {
     at_arrival: Option<(Family, Option<u64>)>,
     /// A change that stays in the page cache, and the most further inputs with actions before the power fails.
     cached: Option<(Choice, u64)>,
+    /// The route of the request that a client sends in this input, if the run names its steps.
+    route: Option<String>,
     syncs: Syncs,
     databases: Databases,
     /// The deadlines of the node after its previous input, if the run names its steps.

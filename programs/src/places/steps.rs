@@ -122,10 +122,13 @@ impl Places {
             Visit::Break(fault) => return Some(fault),
             Visit::List(id) => id,
         };
-        let (request, meaning) = match heard {
+        let (request, mut meaning) = match heard {
             Some(heard) => (heard.request, heard.message.meaning()),
             None => (self.tap.request(), meaning),
         };
+        if matches!(action, steps::Action::Sends(_)) {
+            meaning.route.clone_from(&self.route);
+        }
         let object =
             heard.and_then(|it| it.message.operation().words).unwrap_or_else(|| object.to_string());
         let name = format!("{group} {verb} {object}");
@@ -145,6 +148,14 @@ impl Places {
     ) -> Option<Way> {
         let fault = self.visit(occurrence, |_| ways.iter().flatten().copied().collect(), sites)?;
         ways.contains(&Some(fault.way)).then(|| sites.force()).map(|()| fault.way)
+    }
+
+    /// Asks a client for the route of its messages, before the end of an input.
+    #[inline]
+    pub(crate) fn note_route(&mut self, kernel: &Kernel, route: impl FnOnce() -> Option<String>) {
+        if self.names_steps && self.actor == Actor::Client && !kernel.pending_actions().is_empty() {
+            self.route = route();
+        }
     }
 
     /// Lists the system calls of an input before which a thread can be held, while a second request runs.

@@ -174,6 +174,7 @@ where
         let is_alive =
             self.is_alive() && !self.is_idle() && self.startup().progress() != Progress::Waiting;
         let running = self.running.as_mut().expect("it has been started");
+        self.places.note_route(running.kernel(), || self.duty.as_ref()?.route());
         self.places.end_step(running, self.boot.warm_up, env);
         self.inspection.end_step(running);
         for action in running.kernel().actions() {

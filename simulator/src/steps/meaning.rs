@@ -35,6 +35,8 @@ pub struct Meaning {
     pub is_blocking: bool,
     /// It only continues the previous message of its sender, as the rest of a long body does.
     pub is_continuation: bool,
+    /// The method and the pattern of the path, such as `POST /orders/{id}`, if its sender is a client that knows them.
+    pub route: Option<String>,
 }
 
 /// A protocol that the decoders know.

@@ -1,6 +1,5 @@
 //! The failures of a campaign as findings, with their files and their places in the repository.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use serde_json::{Value, json};
@@ -48,21 +47,6 @@ fn write(files: &[(&Path, &str)]) {
     }
 }
 
-/// Names the messages of a table by their routes. A flow that polls has more messages than routes, and keeps its names.
-fn with_routes(table: &[Tried], routes_of: &dyn Fn(&str) -> Option<Vec<String>>) -> Vec<Tried> {
-    let (flows, mut named) =
-        (BTreeSet::from_iter(table.iter().map(|it| &it.cell.flow)), table.to_vec());
-    for flow in flows {
-        let routes = routes_of(flow).unwrap_or_default();
-        let own = named.iter_mut().filter(|it| it.cell.flow == *flow);
-        let messages = Vec::from_iter(own.filter_map(|it| it.cell.message.as_mut()));
-        if messages.iter().map(|it| it.0 as usize + 1).max() == Some(routes.len()) {
-            messages.into_iter().for_each(|it| it.1.clone_from(&routes[it.0 as usize]));
-        }
-    }
-    named
-}
-
 impl Findings {
     /// Explains the failures and the warnings of flows, and writes their pages. Other failures keep their summaries.
     pub(super) fn of(
@@ -105,9 +89,8 @@ impl Findings {
             all = by_cause(all);
             let page = options.out.join(format!("{}.html", report.scenario));
             let verdict = report.verdict_without_count().to_string();
-            let table = with_routes(table, &|flow| manifest.requests_of(flow));
             let html =
-                output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, &table);
+                output::campaign_page(verdict.lines().next().unwrap_or_default(), &all, table);
             write(&[(&page, &html)]);
             findings.page = Some(page);
             let (file, out) = (path_argument(manifest.file()), out_option(&options.out));

@@ -30,7 +30,7 @@ pub(crate) fn flow(
         (super::open(file)?, |text: &str| Problem::new(format!("{}: {text}", file.display())));
     if !manifest.has_flows() {
         return Err(problem(&format!("has no flows; `{} record` writes one", session.program)));
-    } else if let Some(name) = only.as_ref().filter(|it| manifest.requests_of(it).is_none()) {
+    } else if let Some(name) = only.as_ref().filter(|it| !manifest.has_flow(it)) {
         return Err(problem(&format!("has no flow `{name}`; leave out --only to list all")));
     }
     let (mut flows, failure) = manifest.view_flows();

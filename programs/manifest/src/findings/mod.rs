@@ -77,15 +77,9 @@ impl Manifest {
         self.flows.is_some()
     }
 
-    /// The requests of a flow, such as `POST /orders/{id}`.
-    pub fn requests_of(&self, name: &str) -> Option<Vec<String>> {
-        let flows = self.flows.as_ref()?;
-        let (flow, found) = flows.all().enumerate().find(|it| it.1.name() == name)?;
-        Some(
-            (0..found.steps().len())
-                .map(|step| flows.operation(stormglass_oracle::steps::StepId { flow, step }))
-                .collect(),
-        )
+    /// True if one of its flows has this name.
+    pub fn has_flow(&self, name: &str) -> bool {
+        self.flows.as_ref().is_some_and(|flows| flows.all().any(|it| it.name() == name))
     }
 
     /// Its file, as the command has named it.

@@ -15,7 +15,10 @@ impl Use<'_> {
         let (flow, job) = (&self.system.workload.requests[request as usize], self.job(item));
         let first = self.items.iter().find(|it| it.kind == Kind::Request && self.job(it) == job);
         let message = match (job, first) {
-            (Job::Request(number), Some(it)) => Some((number, self.step(it).object.clone())),
+            (Job::Request(number), Some(it)) => {
+                let Step { meaning, object, .. } = self.step(it);
+                Some((number, meaning.route.as_ref().unwrap_or(object).clone()))
+            }
             _ => None,
         };
         let runs = entries

@@ -465,6 +465,10 @@ impl Agent<Request, Answer> for Client {
         Some(&self.ledger)
     }
 
+    fn route(&self) -> Option<String> {
+        self.ledger.latest.map(|(step, _)| self.flows.operation(step))
+    }
+
     fn look_around(&mut self, peers: &dyn Peers) {
         self.time = peers.time();
         self.mail = crate::outside::messages(peers, self.outside);
