@@ -207,6 +207,7 @@ fn seed_data_come_between_the_migration_and_the_other_processes() {
     const LOOP: &str = "a/management/commands/alerts.py SIGTERM\nwhile on: sleep(1)";
     const SCRIPTS: &str =
         r#"package.json {"scripts": {"start": "a", "migrate": "b", "db:seed": "c"}}"#;
+    const PRISMA: &str = r#"package.json {"scripts": {"start": "a", "migrate": "b"}, "prisma": {"seed": "tsx c.ts"}}"#;
     for (files, part) in [
         (&["manage.py django", "a/management/commands/seed.py x", LOOP][..], "manage.py alerts\""),
         (
@@ -214,6 +215,7 @@ fn seed_data_come_between_the_migration_and_the_other_processes() {
             "-m a.initial_data",
         ),
         (&[SCRIPTS], "[nodes.seed]\nrun = \"c\""),
+        (&[PRISMA], "[nodes.seed]\nrun = \"npx --no prisma db seed\""),
     ] {
         let text = draft_of(files);
         for part in [
@@ -384,5 +386,50 @@ fn only_a_web_server_with_shared_data_has_two_instances() {
         (&["artisan ", "public/index.php ", DRIVER, ".env SESSION_DRIVER=database"], 1),
     ] {
         assert_eq!(draft_of(files).matches("\ncount = 2").count(), doubled, "{files:?}");
+    }
+}
+
+#[test]
+fn variables_lead_from_localhost_to_the_services_of_a_procfile() {
+    let text = draft_of(&[
+        "Procfile web: a\nengine: e --port 7233\npay: python pay.py\nworker: w --to localhost:7233
+        stock: uvicorn s:app --host 127.0.0.1\nmailer: m",
+        "pay.py server.listen('0.0.0.0:50051')",
+        ".env QUEUE=localhost:7233,127.0.0.1:7233\nCHARGES=grpc://localhost:50051\nSTOCK_URL=http://localhost:4000/v1
+        MAILER_HOST=localhost\nPAY_URL=http://me:hunter22@localhost:50051\nWEB_URL=http://localhost:8000
+        WORKER_METRICS=localhost:9100\nENGINE_URL=http://localhost.example:7233",
+    ]);
+    assert_has(
+        &text,
+        &[
+            "QUEUE = \"engine:7233,engine:7233\"",
+            "CHARGES = \"grpc://pay:50051\"",
+            "STOCK_URL = \"http://stock:4000/v1\"",
+            "MAILER_HOST = \"mailer\"",
+            "PAY_URL of .env names localhost, and may have a secret",
+            "run = \"uvicorn s:app --host 0.0.0.0 --port 4000\"\nready = { port = 4000 }",
+            "run = \"python pay.py\"\nready = { port = 50051 }",
+            "localhost:7233\"\ndepends_on = [\"engine\", \"pay\", \"stock\"]\n#",
+        ],
+    );
+    let spared = ["hunter22", "WEB_URL", "WORKER_METRICS", "ENGINE_URL"];
+    assert!(!spared.iter().any(|it| text.contains(it)), "{text}");
+}
+
+#[test]
+fn the_seed_data_of_rails_are_loaded_once() {
+    const RAILS: [&str; 2] = ["config/application.rb ", "db/seeds.rb Role.create!"];
+    const DRIVER: &str = "Gemfile gem 'pg'";
+    const SEED: &str = "[nodes.seed]\nrun = \"bundle exec rails db:seed\"";
+    for (further, migration, has_seed_node) in [
+        (&[DRIVER][..], "rails db:create db:migrate\"", true),
+        (&[DRIVER, "db/schema.rb "], "rails db:create db:schema:load db:migrate\"", true),
+        (&[DRIVER, "Procfile release: rake db:migrate"], "rake db:migrate\"", true),
+        (&[DRIVER, "Procfile release: rake db:setup"], "rake db:setup\"", false),
+        (&[DRIVER, "db/seeds.rb # Nothing yet."], "rails db:prepare\"", false),
+        (&[], "rails db:prepare\"", false),
+    ] {
+        let text = draft_of(&[&RAILS[..], further].concat());
+        assert!(text.contains(migration) && text.contains(SEED) == has_seed_node, "{text}");
     }
 }

@@ -9,6 +9,7 @@ use super::address::{port_in_code, port_in_go, reachable};
 use super::process::{Build, Process, Role};
 use super::repository::Repository;
 use super::scripts::{self, PROCFILE};
+use super::servers::SERVERS;
 use super::{Draft, commented, frameworks, python};
 
 /// Most processes with tables. A manifest has a limited size.
@@ -54,7 +55,10 @@ impl<'a> Application<'a> {
         application.add(scripts::of_procfile(repository));
         application.add(python::processes(repository));
         // The `package.json` of a project in another language usually belongs to its front end, so it comes last.
-        let mut further = [frameworks::processes(repository), scripts::of_packages(repository)];
+        let has_sql_server =
+            SERVERS.iter().any(|it| it.is_sql() && servers.contains(&it.ready_made.name));
+        let mut further =
+            [frameworks::processes(repository, has_sql_server), scripts::of_packages(repository)];
         if scripts::has_top_server(repository) && further[0].iter().all(|it| !it.folder.is_empty())
         {
             further.reverse();
@@ -219,14 +223,20 @@ impl<'a> Application<'a> {
             text += "recreate = false\n";
         }
         let setup = [Role::Seed, Role::Migration].into_iter().filter(|it| it < role);
-        let earlier = match { setup }.find_map(|it| self.active(it)) {
-            Some(setup) => &[&*setup.name],
-            None => self.servers,
+        let mut earlier = match { setup }.find_map(|it| self.active(it)) {
+            Some(setup) => vec![&*setup.name],
+            None => self.servers.to_vec(),
         };
+        if *role >= Role::Web && process.service_port.is_none() {
+            let services = self.processes.iter().filter(|it| it.service_port.is_some());
+            earlier.extend(services.map(|it| &*it.name));
+        }
         if !earlier.is_empty() {
             text += &format!("depends_on = {earlier:?}\n");
         }
-        if *role == Role::Web {
+        if let Some(port) = process.service_port {
+            text += &format!("ready = {{ port = {port} }}\n");
+        } else if *role == Role::Web {
             text += &format!(
                 "ready = {{ port = {} }}\n",
                 reachable(&process.line).1.unwrap_or(self.port)

@@ -2,8 +2,13 @@
 
 use super::process::{Build, Process, Role, has_word, names_worker};
 use super::repository::Repository;
+use super::scripts::PROCFILE;
 
 const RAILS: &str = "config/application.rb";
+const RAILS_SEEDS: &str = "db/seeds.rb";
+const RAILS_SCHEMAS: [&str; 2] = ["db/schema.rb", "db/structure.sql"];
+/// The tasks that may load the seed data.
+const RAILS_SEEDING: [&str; 4] = ["db:seed", "db:setup", "db:reset", "db:prepare"];
 /// Each start empties `/dev/shm`, so the file with the process id is never stale.
 const RAILS_SERVER: &str = "bundle exec rails server -b 0.0.0.0 -p $PORT --pid /dev/shm/rails.pid";
 /// Gems for background jobs, with the commands of their workers.
@@ -22,7 +27,7 @@ const PHP: &str = "php -d opcache.enable_cli=1 -d variables_order=EGPCS -d sessi
 /// The usual document roots of PHP.
 const ROOTS: [&str; 6] = ["public", "web", "public_html", "htdocs", "www", "."];
 
-pub(super) fn processes(repository: &Repository) -> Vec<Process> {
+pub(super) fn processes(repository: &Repository, has_sql_server: bool) -> Vec<Process> {
     let mut all = Vec::new();
     let mut add = |folder: &str, found: Vec<Process>| {
         let place = |it: Process| Process {
@@ -33,7 +38,7 @@ pub(super) fn processes(repository: &Repository) -> Vec<Process> {
         all.extend(found.into_iter().map(place));
     };
     if let Some(folder) = repository.folders_with(RAILS).next() {
-        add(folder, of_rails(repository, folder));
+        add(folder, of_rails(repository, folder, has_sql_server));
     }
     for (file, command) in
         INTERFACES.into_iter().filter(|it| repository.has(it.0) && !repository.has(RAILS))
@@ -60,10 +65,23 @@ fn code(repository: &Repository, folder: &str, file: &str) -> String {
     text.split_inclusive('\n').filter(|it| !it.trim_start().starts_with(['#', '/', '*'])).collect()
 }
 
-fn of_rails(repository: &Repository, folder: &str) -> Vec<Process> {
+fn of_rails(repository: &Repository, folder: &str, has_sql_server: bool) -> Vec<Process> {
     let mut all = vec![Process::new(Role::Web, RAILS_SERVER, RAILS)];
-    if repository.folder.join(folder).join("db").is_dir() {
-        // It also loads the seed data into a new database.
+    let procfile = repository.read(&format!("{folder}{PROCFILE}"));
+    let has_seeds = !code(repository, folder, RAILS_SEEDS).trim().is_empty()
+        && !RAILS_SEEDING.iter().any(|task| procfile.contains(task));
+    if has_seeds && has_sql_server {
+        // The server has an empty database, which `db:prepare` seeds only from Rails 7.1 on. Seeds may fail if they run twice.
+        let has_schema = RAILS_SCHEMAS.iter().any(|it| repository.has(&format!("{folder}{it}")));
+        let tasks = if has_schema { "db:schema:load db:migrate" } else { "db:migrate" };
+        all.push(Process::new(
+            Role::Migration,
+            &format!("bundle exec rails db:create {tasks}"),
+            RAILS,
+        ));
+        all.push(Process::new(Role::Seed, "bundle exec rails db:seed", RAILS_SEEDS));
+    } else if repository.folder.join(folder).join("db").is_dir() {
+        // It also loads the seed data into a new file of SQLite.
         all.push(Process::new(Role::Migration, "bundle exec rails db:prepare", RAILS));
     }
     let gems = code(repository, folder, "Gemfile");

@@ -11,6 +11,7 @@ mod python;
 mod repository;
 mod scripts;
 mod servers;
+mod services;
 mod trial;
 mod variables;
 
@@ -103,6 +104,9 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
     let mut application = Application::of(&repository, &names, recordings.port());
     application.caches_jobs = true;
+    let others = given.of_no_server().filter(|(name, _)| !redirected.contains_key(*name));
+    let of_services =
+        services::connect(&mut application.processes, others, &repository, &mut notes);
     let files = if servers.iter().any(|it| it.is_sql()) { Vec::new() } else { files };
     if is_guessed
         && files.is_empty()
@@ -128,6 +132,7 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     text += "\n# The variables of all nodes. Use the names that your application reads.\n[env]\n";
     let mut variables = usual_variables(&repository, &application, &servers);
     variables.extend(redirected);
+    variables.extend(of_services);
     text.extend(variables.iter().map(|(name, it)| format!("{name} = \"{it}\"\n")));
     for server in &servers {
         text += &format!("\n{}", server.table().map_err(refused)?);

@@ -31,6 +31,8 @@ pub(super) struct Process {
     pub(super) is_active: bool,
     /// It keeps the sessions of its users in files, which a second instance would not see.
     pub(super) has_local_sessions: bool,
+    /// The port at which it serves the other processes, if its line or its code has that.
+    pub(super) service_port: Option<u16>,
     pub(super) build: Option<Build>,
 }
 
@@ -64,6 +66,7 @@ impl Process {
             mark: line.trim().to_owned(),
             is_active: true,
             has_local_sessions: false,
+            service_port: None,
             build: None,
         }
     }

@@ -116,7 +116,11 @@ fn of_package(repository: &Repository, folder: &str) -> impl Iterator<Item = Pro
     }
     let migration = first(Role::Migration, &["migrate", "db:migrate"])
         .or_else(|| migration_of_library(repository, folder));
-    let seed = first(Role::Seed, &["seed", "db:seed"]);
+    let seed = first(Role::Seed, &["seed", "db:seed"]).or_else(|| {
+        package_in(repository, folder)["prisma"]["seed"].as_str()?;
+        // Prisma looks for the program of that command among those of the packages.
+        Some(Process::new(Role::Seed, "npx --no prisma db seed", &format!("{folder}{PACKAGE}")))
+    });
     [migration, seed, main].into_iter().flatten().chain(workers)
 }
 

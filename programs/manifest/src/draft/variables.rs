@@ -9,7 +9,7 @@ use super::servers::{SERVERS, Server};
 use crate::servers::POSTGRES;
 
 /// The ends of the names of variables with a host, which may have a port.
-const HOSTS: [&str; 5] = ["HOST", "HOSTNAME", "ADDR", "ADDRESS", "SERVER"];
+pub(super) const HOSTS: [&str; 5] = ["HOST", "HOSTNAME", "ADDR", "ADDRESS", "SERVER"];
 /// The ends of the names of variables that choose a kind of server, as `DB_CONNECTION=pgsql` does.
 const CHOICES: [&str; 6] = ["CONNECTION", "DRIVER", "DIALECT", "CLIENT", "STORE", "TYPE"];
 
@@ -31,7 +31,7 @@ struct LocalUrl<'u> {
     query: &'u str,
 }
 
-fn is_local(address: &str) -> bool {
+pub(super) fn is_local(address: &str) -> bool {
     let rests = ["localhost", "127.0.0.1", "[::1]"].map(|it| address.strip_prefix(it));
     rests.iter().flatten().any(|rest| rest.is_empty() || rest.starts_with(':'))
 }
@@ -107,6 +107,12 @@ impl Variables {
             chosen.or_else(|| Some(LocalUrl::parse(value)?.server)).is_some_and(|it| it.is(server))
         };
         self.given.iter().find(names).map(|it| &**it.0)
+    }
+
+    /// The variables of `.env` whose names and schemes mention no ready-made server.
+    pub(super) fn of_no_server(&self) -> impl Iterator<Item = (&str, &str)> {
+        let all = self.given.iter().map(|(name, value)| (&**name, &**value));
+        all.filter(|(name, value)| mentioned(name).is_none() && LocalUrl::parse(value).is_none())
     }
 
     /// The new values of the variables that must lead to these servers.
