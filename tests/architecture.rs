@@ -354,7 +354,13 @@ fn a_test_of_programs_compiles_nothing_of_web_applications() {
     let all = compiled("test", LINUX);
     assert!(!compiled("default,test", LINUX).contains("sqlparser"));
     assert!(all.contains("stormglass-searchers sweep"), "programs need their searchers");
-    for name in ["sqlparser", "brotli-decompressor", "stormglass-findings", "stormglass-flows"] {
+    for name in [
+        "sqlparser",
+        "kafka-protocol",
+        "brotli-decompressor",
+        "stormglass-findings",
+        "stormglass-flows",
+    ] {
         assert!(!all.contains(name), "{name}");
     }
     assert!(compiled("process", LINUX).contains("sqlparser"), "released tests keep the parser");

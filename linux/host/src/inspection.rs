@@ -1,7 +1,9 @@
 //! Looks into the threads of executables, for summaries and debuggers.
 
+use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use std::rc::Rc;
 
 use gimli::{
     BaseAddresses, CfaRule, EhFrame, EhFrameHdr, LittleEndian, RegisterRule, UnwindContext,
@@ -22,7 +24,11 @@ use crate::thread::Thread;
 pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
 
 /// The wanted stacks, by the positions of their actions among those of the current input.
-pub(crate) type Inquiry = BTreeMap<usize, Vec<Caller>>;
+pub(crate) type Inquiry = BTreeMap<usize, Vec<Vec<Caller>>>;
+
+/// Most threads that are asked in place of a thread without frames, and most stacks that are kept of them.
+const MOST_ASKED: usize = 32;
+const MOST_STACKS: usize = 4;
 
 /// Most frames that are unwound.
 pub(crate) const MOST_FRAMES: usize = 24;
@@ -64,23 +70,47 @@ impl Processes {
         self.inquiry.get_or_insert_default().entry(position).or_default();
     }
 
-    /// Takes the answers, each from its innermost frame on. A stack is empty if its runtime gives none.
+    /// Takes the stacks for each position, each from its innermost frame on. There is none if the runtime gives none.
+    ///
+    /// A native library may send in a thread of its own. The stacks are then those of the threads of Python that may have
+    /// given it the work, the one that has run last first.
     #[doc(hidden)]
-    pub fn take_callers(&mut self) -> BTreeMap<usize, Vec<Caller>> {
+    pub fn take_callers(&mut self) -> BTreeMap<usize, Vec<Vec<Caller>>> {
         *self.inquiry.take().unwrap_or_default()
     }
 
     /// Asks a thread whose system call has added the actions after so many earlier ones.
     #[cold]
     pub(crate) fn note_callers(&mut self, thread: &Thread, earlier: usize) {
-        let (new, pid) =
-            (earlier..self.kernel.pending_actions().len(), self.kernel.pid_of_thread(thread.id));
-        for (_, stack) in
-            self.inquiry.iter_mut().flat_map(|it| it.iter_mut()).filter(|it| new.contains(it.0))
-        {
-            *stack = callers::of(&mut thread.space.borrow_mut(), &thread.registers, pid)
-                .unwrap_or_default();
+        let new = earlier..self.kernel.pending_actions().len();
+        if !self.inquiry.iter().flat_map(|it| it.keys()).any(|it| new.contains(it)) {
+            return;
         }
+        let stacks = match self.callers_of(thread) {
+            Some(own) => vec![own],
+            None => self.callers_beside(thread),
+        };
+        for (_, wanted) in self.inquiry.iter_mut().flat_map(|it| it.range_mut(new.clone())) {
+            wanted.clone_from(&stacks);
+        }
+    }
+
+    fn callers_of(&self, thread: &Thread) -> Option<Vec<Caller>> {
+        let pid = self.kernel.pid_of_thread(thread.id);
+        callers::of(&mut thread.space.borrow_mut(), &thread.registers, pid)
+            .filter(|it| !it.is_empty())
+    }
+
+    /// The stacks of the threads of Python that wait in the process of a thread.
+    fn callers_beside(&self, sender: &Thread) -> Vec<Vec<Caller>> {
+        if !matches!(Interpreter::of(&sender.space.borrow()), Some(Interpreter::Python { .. })) {
+            return Vec::new();
+        }
+        let mut others = Vec::from_iter(self.threads.values());
+        others.retain(|it| it.is_in_call && Rc::ptr_eq(&it.space, &sender.space));
+        others.sort_by_key(|it| Reverse(it.latest_turn));
+        let stacks = others.iter().take(MOST_ASKED).filter_map(|it| self.callers_of(it));
+        stacks.take(MOST_STACKS).collect()
     }
 
     /// Calls a function before the next instruction of any thread. It gets the id of the real process, the address of

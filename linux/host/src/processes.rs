@@ -58,6 +58,8 @@ pub struct Processes {
     /// Called before the next instruction of any thread.
     pub(crate) pause: Option<Pause>,
     pub(crate) inquiry: Option<Box<Inquiry>>,
+    /// Number of the times that any thread has got the processor.
+    turn_count: u64,
     pub(crate) find_loops: fn(&Path) -> Vec<u8>,
     patience: Duration,
     end: Option<End>,
@@ -105,6 +107,7 @@ impl Processes {
             trace: None,
             pause: None,
             inquiry: None,
+            turn_count: 0,
             find_loops,
             patience: Duration::from_secs(20),
             end: None,
@@ -192,6 +195,8 @@ impl Processes {
         self.free_ended()?;
         while let Some(id) = self.kernel.next_runnable() {
             let mut thread = self.threads.remove(&id).expect("each thread has registers");
+            self.turn_count += 1;
+            thread.latest_turn = self.turn_count;
             self.release_killed(None);
             let result = self.run_thread(&mut thread);
             self.note_stop(&thread);

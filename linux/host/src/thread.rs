@@ -41,6 +41,8 @@ pub(crate) struct Thread {
     pub(crate) streak: u64,
     /// Number of its clock readings since its last wait, without those that have paid for a long poll.
     pub(crate) readings: u64,
+    /// Number of the turns of all threads of its node, when it ran last.
+    pub(crate) latest_turn: u64,
     pub(crate) turns: Turns,
     pub(crate) slices: Slices,
     /// The address of the breakpoint that it has passed, until it runs that instruction.
@@ -68,6 +70,7 @@ impl Thread {
             loop_length: 0,
             streak: 0,
             readings: 0,
+            latest_turn: 0,
             turns: Turns::FIRST,
             slices: Slices::FIRST,
             breakpoint: None,

@@ -17,7 +17,7 @@ fn run(mut processes: Processes, file: &str, asks: bool) -> (Vec<u32>, u64) {
     loop {
         (0..4).filter(|_| asks).for_each(|position| processes.ask_for_callers(position));
         let end = processes.run();
-        for stack in processes.take_callers().into_values() {
+        for stack in processes.take_callers().into_values().flatten() {
             if lines.is_empty() {
                 lines.extend(stack.iter().filter(|it| it.file.ends_with(file)).map(|it| it.line));
             }
@@ -52,6 +52,14 @@ fn assert_lines((file, source): (&str, &str), build: &str, command: &[&str]) {
 #[test]
 fn python_names_its_lines() {
     let source = "def save():\n    open('row', 'w')\nsave()";
+    assert_lines(("a.py", source), "", &["/usr/bin/python3", "-SB", "/app/a.py"]);
+}
+
+#[test]
+fn a_native_thread_has_the_lines_of_the_python_thread_that_waits_for_it() {
+    let source = "def save(name=b'row', id=__import__('ctypes').c_ulong()):
+    c.pthread_create(byref(id), None, c.creat, name); c.pthread_join(id, None)
+from ctypes import *; import _thread, time; c = CDLL(None); _thread.start_new_thread(eval, ('time.sleep(9)', globals())); time.sleep(1); save()";
     assert_lines(("a.py", source), "", &["/usr/bin/python3", "-SB", "/app/a.py"]);
 }
 

@@ -11,6 +11,7 @@ use super::kinds::verb;
 use crate::running::Running;
 
 /// A message that a node sends, or its change of a file.
+#[derive(Default)]
 pub struct NotedStep {
     /// Its position among the actions of its input.
     pub position: usize,
@@ -20,12 +21,16 @@ pub struct NotedStep {
     pub message: Option<(NodeId, Packet)>,
     /// The words of a change of a file are its verb and its path.
     pub operation: Operation,
+    /// See [`Message::name`](stormglass_conversations::Message::name).
+    pub name: Option<String>,
+    /// See [`Message::calls`](stormglass_conversations::Message::calls).
+    pub calls: Vec<u32>,
     /// Its work.
     pub meaning: Meaning,
     /// See [`Step::request`](stormglass_simulator::internal::steps::Step::request).
     pub request: Option<u32>,
-    /// Its stack, if the witness has asked for that.
-    pub callers: Vec<Caller>,
+    /// The stacks from which it may come, the likeliest first, if the witness has asked for them.
+    pub stacks: Vec<Vec<Caller>>,
 }
 
 impl Places {
@@ -33,9 +38,10 @@ impl Places {
     #[cold]
     pub(super) fn note_steps(&mut self, kernel: &Kernel) -> Vec<NotedStep> {
         let (actions, mut all) = (kernel.pending_actions(), Vec::new());
-        let mut add = |position, message, operation, meaning, request| {
-            let (later, callers) = (kernel.progress_after(position), Vec::new());
-            all.push(NotedStep { position, later, message, operation, meaning, request, callers });
+        let step_at = |position| NotedStep {
+            position,
+            later: kernel.progress_after(position),
+            ..NotedStep::default()
         };
         kernel.visit_file_operations(&mut |position, operation, path| {
             if !matches!(operation, FileOperation::Sync) {
@@ -44,21 +50,23 @@ impl Places {
                 let key =
                     stormglass_machine::internal::hash_of((verb(operation), super::FileKind(path)));
                 let meaning = self.databases.meaning(path, actions.get(position));
-                add(position, None, Operation { key, words }, meaning, self.tap.request());
+                let (operation, request) = (Operation { key, words }, self.tap.request());
+                all.push(NotedStep { operation, meaning, request, ..step_at(position) });
             }
         });
         for (position, action) in actions.iter().enumerate() {
             if let Action::Send { to, packet } = action
                 && let Some(heard) = self.tap.heard(packet)
             {
-                let message = Some((*to, packet.clone()));
-                add(
-                    position,
-                    message,
-                    heard.message.operation(),
-                    heard.message.meaning(),
-                    heard.request,
-                );
+                all.push(NotedStep {
+                    message: Some((*to, packet.clone())),
+                    operation: heard.message.operation(),
+                    name: heard.message.name(),
+                    calls: heard.message.calls().to_vec(),
+                    meaning: heard.message.meaning(),
+                    request: heard.request,
+                    ..step_at(position)
+                });
             }
         }
         all.sort_by_key(|it| it.position);
@@ -72,7 +80,7 @@ impl Places {
             if let Running::Executable(it) = running { it.take_callers() } else { [].into() };
         for step in &mut steps {
             step.later = running.kernel().actions_after(step.later);
-            step.callers = stacks.remove(&step.position).unwrap_or_default();
+            step.stacks = stacks.remove(&step.position).unwrap_or_default();
         }
         self.noted.set(Some(steps));
     }

@@ -129,8 +129,8 @@ impl Places {
         if matches!(action, steps::Action::Sends(_)) {
             meaning.route.clone_from(&self.route);
         }
-        let object =
-            heard.and_then(|it| it.message.operation().words).unwrap_or_else(|| object.to_string());
+        let words = heard.and_then(|it| it.message.name().or_else(|| it.message.operation().words));
+        let object = words.unwrap_or_else(|| object.to_string());
         let name = format!("{group} {verb} {object}");
         let (actor, ways) = (self.actor, ways(sites));
         let step =

@@ -3,6 +3,9 @@
 use crate::framing::Lost;
 use crate::head::{Head, begins_record_of_tls};
 use crate::http::{self, Http};
+use crate::http2::{self, Http2};
+#[cfg(feature = "kafka")]
+use crate::kafka::{self, Kafka};
 use crate::message::{Content, Message};
 use crate::mongodb::{self, MongoDb};
 use crate::mysql::{self, MySql};
@@ -14,7 +17,7 @@ use crate::redis::{self, Redis};
 #[derive(Default)]
 pub struct Conversation {
     state: State,
-    /// The first segment of the latest request, while the protocol is unknown.
+    /// The first segment of the latest request, unless a reader gives the words.
     request: Head,
     /// The next segment of the client continues that request.
     is_within_request: bool,
@@ -54,13 +57,16 @@ impl Conversation {
             self.state = open((seen, *was_reply), bytes, is_reply);
         }
         if let State::Known(reader) = &mut self.state {
-            match reader.read(bytes, is_reply) {
-                Ok(message) => return message,
-                Err(Lost) => (self.state, self.request) = (State::Unknown, Head::default()),
+            match (reader.read(bytes, is_reply), reader.has_own_words()) {
+                (Ok(message), true) => return message,
+                (Ok(message), false) => return message.with_head(self.head_of(bytes, is_reply)),
+                (Err(Lost), true) => (self.request, self.is_within_request) = Default::default(),
+                (Err(Lost), false) => {}
             }
-            self.is_within_request = false;
+            self.state = State::Unknown;
         }
-        self.read_unknown(bytes, is_reply)
+        self.is_encrypted |= begins_record_of_tls(bytes);
+        Message::new(Content::Unknown(self.head_of(bytes, is_reply)), is_reply)
     }
 
     /// True if the server waits for the next statement of an open transaction.
@@ -77,15 +83,14 @@ impl Conversation {
         }
     }
 
-    /// Takes a request to end with a line, or when the server writes.
-    fn read_unknown(&mut self, bytes: &[u8], is_reply: bool) -> Message {
-        self.is_encrypted |= begins_record_of_tls(bytes);
+    /// The first bytes of a segment, or of the request that it answers. A request ends with a line, or when the server writes.
+    fn head_of(&mut self, bytes: &[u8], is_reply: bool) -> Head {
         let head = if is_reply { self.request } else { Head::of(bytes) };
         if !self.is_within_request {
             self.request = head;
         }
         self.is_within_request = !is_reply && !bytes.ends_with(b"\n");
-        Message::new(Content::Unknown(head), is_reply)
+        head
     }
 }
 
@@ -101,8 +106,11 @@ fn open((seen, was_reply): (&Head, bool), bytes: &[u8], is_reply: bool) -> State
         (false, true) if mysql::begins(all.bytes()) => Box::new(MySql::new()),
         (false, false) if postgres::begins(all.bytes()) => Box::new(Postgres::new()),
         (false, false) if redis::begins(all.bytes()) => Box::new(Redis::new()),
+        (false, _) if http2::begins(all.bytes(), is_reply) => Box::new(Http2::new()),
         (false, false) if http::begins(&all) => Box::new(Http::new()),
         (false, false) if mongodb::begins(all.bytes()) => Box::new(MongoDb::new()),
+        #[cfg(feature = "kafka")]
+        (false, false) if kafka::begins(all.bytes()) => Box::new(Kafka::default()),
         _ if all.is_cut => return State::Unknown,
         _ => return State::Opening { seen: all, is_reply },
     };

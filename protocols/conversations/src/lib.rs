@@ -7,11 +7,15 @@
 #![forbid(unsafe_code)]
 
 mod alone;
+mod calls;
 mod conversation;
 mod exchanges;
 mod framing;
 mod head;
 mod http;
+mod http2;
+#[cfg(feature = "kafka")]
+mod kafka;
 mod message;
 mod mongodb;
 mod mysql;

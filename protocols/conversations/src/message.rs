@@ -32,8 +32,8 @@ pub(crate) enum Content {
     /// A reply of an unknown protocol whose request was not seen.
     Unrequested(Head),
     Known(Arc<Request>),
-    /// A later segment of a request of HTTP. It has its own words.
-    Rest(Arc<Request>, Head),
+    /// Its words come from these bytes, as in a later segment of a request of HTTP.
+    WithHead(Arc<Request>, Head),
 }
 
 impl Message {
@@ -48,7 +48,7 @@ impl Message {
             Content::Unknown(head) => (head.key(), head.words()),
             Content::Unrequested(head) => (head.key(), None),
             Content::Known(request) => (request.key(), request.words()),
-            Content::Rest(request, head) => (request.key(), head.words()),
+            Content::WithHead(request, head) => (request.key(), head.words()),
         };
         if self.is_reply || self.is_continuation {
             key = hash_of((key, self.is_reply, self.is_continuation));
@@ -57,6 +57,30 @@ impl Message {
             words = words.map(|words| format!("reply to {words}"));
         }
         Operation { key, words }
+    }
+
+    /// The names of its calls of gRPC or its requests of Kafka, such as `Payments/Charge` or `reply to Produce to orders`.
+    pub fn name(&self) -> Option<String> {
+        let names = self.request()?.names()?;
+        Some(if self.is_reply { format!("reply to {names}") } else { names })
+    }
+
+    /// The numbers of the calls that it begins, or whose answers it ends. Only HTTP/2 and Kafka number their calls.
+    pub fn calls(&self) -> &[u32] {
+        self.request().map_or(&[], |it| &it.calls)
+    }
+
+    fn request(&self) -> Option<&Arc<Request>> {
+        match &self.content {
+            Content::Known(request) | Content::WithHead(request, _) => Some(request),
+            Content::Empty | Content::Unknown(_) | Content::Unrequested(_) => None,
+        }
+    }
+
+    /// Gives it the words of some bytes.
+    pub(crate) fn with_head(self, head: Head) -> Message {
+        let Some(request) = self.request().cloned() else { return self };
+        Message { content: Content::WithHead(request, head), ..self }
     }
 
     /// See [`Meaning::is_continuation`].
@@ -73,10 +97,7 @@ impl Message {
 
     /// The work that it asks for or answers. Each statement is parsed at the first call that needs it.
     pub fn meaning(&self) -> Meaning {
-        let meaning = match &self.content {
-            Content::Known(request) | Content::Rest(request, _) => request.meaning(),
-            Content::Empty | Content::Unknown(_) | Content::Unrequested(_) => Meaning::default(),
-        };
+        let meaning = self.request().map(|it| it.meaning()).unwrap_or_default();
         let Message { status, has_no_rows, is_continuation, .. } = *self;
         Meaning { status, has_no_rows, is_continuation, ..meaning }
     }

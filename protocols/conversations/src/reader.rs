@@ -11,6 +11,11 @@ pub(crate) trait Reader: Send {
 
     fn is_in_transaction(&self) -> bool;
 
+    /// False if stored logs know its messages by the words of their first bytes, like those of an unknown protocol.
+    fn has_own_words(&self) -> bool {
+        true
+    }
+
     fn read(&mut self, bytes: &[u8], is_reply: bool) -> Result<Message, Lost> {
         if is_reply { self.read_reply(bytes) } else { self.read_request(bytes) }
     }

@@ -20,6 +20,8 @@ pub(crate) struct Request {
     pub(crate) name: Option<&'static str>,
     /// Each query of its MySQL session begins with attributes.
     pub(crate) has_attributes: bool,
+    /// See [`Message::calls`](crate::Message::calls).
+    pub(crate) calls: Vec<u32>,
     parts: Vec<Part>,
 }
 
@@ -132,6 +134,16 @@ impl Request {
         if has_statement { words.finish() } else { self.name.map(str::to_owned) }
     }
 
+    /// The names of its calls.
+    pub(crate) fn names(&self) -> Option<String> {
+        let mut names = Vec::from_iter(self.parts.iter().filter_map(|part| match part {
+            Part::Executed(work, _) => work.name(),
+            _ => None,
+        }));
+        names.dedup();
+        (!names.is_empty()).then(|| names.join("; "))
+    }
+
     /// True if it executes one write or lock of SQL within an explicit transaction, and does not end that.
     pub(crate) fn is_one_write_of_transaction(&self) -> bool {
         let mut parts =
@@ -178,6 +190,7 @@ fn add_execution(meaning: &mut Meaning, work: &dyn Work, mode: Mode) {
     // Redis never waits within a transaction.
     let is_queued = meaning.protocol == Protocol::Redis && mode == Mode::Explicit;
     meaning.is_blocking |= access.is_blocking && !is_queued;
+    meaning.is_acknowledgement |= access.is_acknowledgement;
     raise(meaning, change_of(access.level, mode));
 }
 

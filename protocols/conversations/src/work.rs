@@ -1,4 +1,4 @@
-//! The common view of a statement of SQL, a command of Redis or MongoDB, and a request of HTTP.
+//! The common view of a statement of SQL, a command of Redis or MongoDB, and a request of HTTP or Kafka.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -23,6 +23,11 @@ pub(crate) trait Work: Send + Sync {
 
     fn add_words(&self, words: &mut Words);
 
+    /// Its name for people, if its protocol names its calls.
+    fn name(&self) -> Option<String> {
+        None
+    }
+
     /// Number of bytes that it keeps.
     fn size(&self) -> usize;
 }
@@ -35,6 +40,7 @@ pub(crate) struct Access {
     /// Includes the locks.
     pub(crate) writes: BTreeSet<String>,
     pub(crate) is_blocking: bool,
+    pub(crate) is_acknowledgement: bool,
 }
 
 /// The strongest use of data.

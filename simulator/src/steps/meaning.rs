@@ -23,16 +23,18 @@ pub struct Meaning {
     pub change: Change,
     /// The number of its transaction on its connection, from `BEGIN` up to and including `COMMIT`.
     pub transaction: Option<u32>,
-    /// The tables or keys that it reads.
+    /// The tables, keys or topics that it reads.
     pub reads: BTreeSet<String>,
-    /// The tables or keys that it writes or locks. A commit has those of its whole transaction.
+    /// The tables, keys or topics that it writes or locks. A commit has those of its whole transaction.
     pub writes: BTreeSet<String>,
     /// The result, if this message is the beginning of a reply.
     pub status: Option<Status>,
-    /// This reply says that its last statement has matched no row. The replies of MongoDB never say so.
+    /// This reply says that its last statement has matched no row, or no record of Kafka. The replies of MongoDB never say so.
     pub has_no_rows: bool,
     /// The server may wait for other clients before it replies, as with `BLPOP`.
     pub is_blocking: bool,
+    /// It marks messages of a broker as consumed, as `OffsetCommit` of Kafka does.
+    pub is_acknowledgement: bool,
     /// It only continues the previous message of its sender, as the rest of a long body does.
     pub is_continuation: bool,
     /// The method and the pattern of the path, such as `POST /orders/{id}`, if its sender is a client that knows them.
@@ -57,6 +59,17 @@ pub enum Protocol {
     Sqlite,
     /// MongoDB.
     MongoDb,
+    /// HTTP/2, and so gRPC.
+    Http2,
+    /// Kafka.
+    Kafka,
+}
+
+impl Protocol {
+    /// True if most of its reads look like writes. Each call of gRPC is a `POST`.
+    pub fn is_opaque(self) -> bool {
+        matches!(self, Protocol::Unknown | Protocol::Http2)
+    }
 }
 
 /// The change that a message makes to stored data.

@@ -88,6 +88,21 @@ impl<'s> Sources<'s> {
         callers.iter().filter(has_file).filter_map(|it| self.frame(it, callers, files)).collect()
     }
 
+    /// The frames of the first stack that reaches the project, or else a package.
+    pub(super) fn likeliest(
+        &mut self,
+        stacks: &[Vec<Caller>],
+        files: &dyn NodeFiles,
+    ) -> Vec<Frame> {
+        let distance = |frame: &Frame| match frame.package.as_deref() {
+            None => 0,
+            Some(Frame::STANDARD_LIBRARY) => 2,
+            Some(_) => 1,
+        };
+        let all = stacks.iter().map(|it| self.frames(it, files)).filter(|it| !it.is_empty());
+        all.min_by_key(|it| it.iter().map(distance).min()).unwrap_or_default()
+    }
+
     /// Adds the frames of the first printed error of JavaScript that reaches the project, if a stack does not.
     pub(super) fn add_printed(
         &mut self,

@@ -62,8 +62,8 @@ pub(super) struct Latest {
 /// A connection.
 #[derive(Default)]
 pub(super) struct Line {
-    /// The acts without a reply.
-    open: Vec<usize>,
+    /// The acts without a reply, each with the numbers of its calls.
+    open: Vec<(usize, Vec<u32>)>,
     /// The latest act.
     pub(super) act: Option<usize>,
     /// The request of a user, and the bytes of its answer so far.
@@ -117,6 +117,8 @@ fn without_columns(mut statement: String) -> String {
 fn text_of(packet: &Packet, meaning: &Meaning) -> Option<String> {
     let (text, _) = packet.data_in_brief().filter(|(_, is_opaque)| !is_opaque)?;
     Some(match meaning.protocol {
+        // Their names say more than their bytes.
+        Protocol::Http2 | Protocol::Kafka => return None,
         Protocol::Postgres | Protocol::MySql => without_columns(text.replace(['"', '`'], "")),
         _ => text.strip_prefix('"').and_then(|it| it.strip_suffix('"')).unwrap_or(&text).to_owned(),
     })
@@ -330,28 +332,40 @@ impl<'m> Witness<'m> {
     }
 
     fn add_step(&mut self, cluster: &Cluster<Node>, node: NodeId, step: NotedStep) -> Option<()> {
-        let NotedStep { position, later, message, operation, meaning, request, callers } = step;
-        if let Some((_, packet)) = message.as_ref().filter(|it| it.1.is_reply()) {
-            return self.add_reply(packet, &meaning);
+        if let Some((_, packet)) = step.message.as_ref().filter(|it| it.1.is_reply()) {
+            return self.add_reply(packet, &step);
         }
+        let NotedStep {
+            position,
+            later,
+            message,
+            operation,
+            name,
+            calls,
+            meaning,
+            request,
+            stacks,
+        } = step;
         if self.stores.contains(&node) || cluster.time_in_recovery().is_some() {
             return None;
         }
+        let unnamed = || Some(format!("a message to {}", self.group(message.as_ref()?.0)));
+        let text = name.or(operation.words).or_else(unnamed)?;
         let mut act = Act {
             id: (self.inputs?, position),
             at: self.now,
             node: self.group(node),
             request: request.and_then(|it| self.requests.get(&it).copied()),
             key: operation.key,
-            text: one_line(&operation.words.unwrap_or_else(|| "a message".to_owned())),
+            text: one_line(&text),
             meaning,
             ..Act::default()
         };
-        if !callers.is_empty() {
-            act.stack = self.sources.frames(&callers, &cluster.files(node)?);
+        if !stacks.is_empty() {
+            act.stack = self.sources.likeliest(&stacks, &cluster.files(node)?);
         }
         let act = match (message, act.meaning.protocol, act.meaning.change) {
-            (Some((to, packet)), ..) => self.add_message(act, to, &packet)?,
+            (Some((to, packet)), ..) => self.add_message(act, to, &packet, calls)?,
             (None, Protocol::Sqlite, Change::Durable) => Act {
                 text: format!("a commit to {}", act.meaning.writes.first()?),
                 ended: Some(self.now),
@@ -368,7 +382,13 @@ impl<'m> Witness<'m> {
     }
 
     /// Completes the next act, unless its message only continues an earlier one, or goes to the outside world.
-    fn add_message(&mut self, mut act: Act, to: NodeId, packet: &Packet) -> Option<Act> {
+    fn add_message(
+        &mut self,
+        mut act: Act,
+        to: NodeId,
+        packet: &Packet,
+        calls: Vec<u32>,
+    ) -> Option<Act> {
         let Segment::Data { connection, ref bytes, .. } = packet.segment else { return None };
         (act.server, act.connection) = (Some(self.group(to)), connection);
         let (line, position) = (self.lines.entry(connection).or_default(), self.account.acts.len());
@@ -380,7 +400,11 @@ impl<'m> Witness<'m> {
         }
         if matches!(
             act.meaning.protocol,
-            Protocol::Postgres | Protocol::MySql | Protocol::Redis | Protocol::MongoDb
+            Protocol::Postgres
+                | Protocol::MySql
+                | Protocol::Redis
+                | Protocol::MongoDb
+                | Protocol::Kafka
         ) {
             self.stores.insert(to);
         }
@@ -398,14 +422,26 @@ impl<'m> Witness<'m> {
         };
         settle_change(&mut act);
         self.contents.extend(act.is_write().then(|| (position, bytes.clone())));
-        line.open.push(*line.act.insert(position));
+        line.open.push((*line.act.insert(position), calls));
         Some(act)
     }
 
-    fn add_reply(&mut self, packet: &Packet, meaning: &Meaning) -> Option<()> {
+    fn add_reply(
+        &mut self,
+        packet: &Packet,
+        NotedStep { meaning, calls, .. }: &NotedStep,
+    ) -> Option<()> {
         let Segment::Data { connection, ref bytes, .. } = packet.segment else { return None };
         let is_refused = matches!(meaning.status, Some(Status::Refused | Status::Http(400..)));
-        for position in self.lines.get_mut(&connection)?.open.drain(..) {
+        let line = self.lines.get_mut(&connection)?;
+        let is_answered = |(_, own): &mut (usize, Vec<u32>)| {
+            own.is_empty() || own.iter().any(|it| calls.contains(it))
+        };
+        for (position, own) in line.open.extract_if(.., is_answered) {
+            // The loss of this answer hits its own call, although later ones may be open.
+            if !own.is_empty() {
+                line.act = Some(position);
+            }
             let act = &mut self.account.acts[position];
             act.ended = Some(self.now);
             act.finds_nothing = meaning.has_no_rows;

@@ -116,7 +116,7 @@ impl Reader for Http {
             }
         }
         if let (None, Some(request)) = (&begun, continued) {
-            let message = Message::new(Content::Rest(request, Head::of(segment)), false);
+            let message = Message::new(Content::WithHead(request, Head::of(segment)), false);
             return Ok(Message { is_continuation: true, ..message });
         }
         self.add(begun);

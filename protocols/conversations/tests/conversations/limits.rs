@@ -12,7 +12,7 @@ use crate::support::{describe, postgres, redis};
 
 #[test]
 fn an_unknown_protocol_needs_no_allocation() {
-    let segments: [&[u8]; 3] = [b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n", b"GET a\n", &[0x16; 5000]];
+    let segments: [&[u8]; 3] = [b"\0\0\0\x0a\0\0\0\x05\0\0\0\x04\0\0", b"GET a\n", &[0x16; 5000]];
     let allocations = measure(|| {
         for first in segments {
             let mut conversation = Conversation::default();

@@ -3,6 +3,9 @@
 mod captures;
 mod commands;
 mod http;
+mod http2;
+#[cfg(feature = "kafka")]
+mod kafka;
 mod limits;
 mod rows;
 mod sessions;

@@ -1,8 +1,11 @@
 //! Writes messages of the protocols, and describes their meanings.
 
 use std::collections::BTreeSet;
+use std::hint::black_box;
 
 use stormglass_conversations::{Conversation, Message};
+use stormglass_decoders::protocols::readable;
+use stormglass_machine::Rng;
 
 /// A meaning in one line: `Pending #1 reads a b writes c Done`.
 pub fn describe(message: &Message) -> String {
@@ -88,4 +91,25 @@ pub fn mysql_greeting() -> Vec<u8> {
 
 pub fn mysql_login(capabilities: u32) -> Vec<u8> {
     mysql(1, &[&capabilities.to_le_bytes()[..], &[0; 28]].concat())
+}
+
+/// A message's name, the numbers of its calls, and its meaning.
+pub fn describe_call(message: &Message) -> String {
+    format!("{} {:?} {}", message.name().unwrap_or_default(), message.calls(), describe(message))
+}
+
+/// Reads a connection many times, each time with some wrong bytes.
+pub fn read_damaged(segments: &[(Vec<u8>, bool)]) {
+    let mut rng = Rng::new(0, "damage", 0);
+    for _ in 0..2000 {
+        let mut conversation = Conversation::default();
+        for (mut bytes, is_reply) in segments.iter().cloned() {
+            for _ in 0..rng.below(3) {
+                let position = rng.below(bytes.len() as u64) as usize;
+                bytes[position] = *rng.pick(&[0, 1, 0x20, 0x3f, 0x7f, 0x80, 0xff]);
+            }
+            let message = conversation.read(&bytes, is_reply);
+            black_box((message.operation(), describe_call(&message), readable(&bytes, is_reply)));
+        }
+    }
 }

@@ -72,6 +72,11 @@ pub(super) fn call(request: &Request) -> Name {
     }
 }
 
+/// That name as text, such as `Payments/Charge` or `GET /orders/#`.
+pub fn name_of_call(request: &Request) -> String {
+    String::from_utf8_lossy(call(request).bytes()).into_owned()
+}
+
 fn target(method: &[u8], target: &[u8]) -> Name {
     let path = target.split(|byte| *byte == b'?').next().unwrap_or_default();
     path.split(|byte| *byte == b'/').enumerate().fold(Name::new(method), |name, (nth, part)| {

@@ -1,4 +1,4 @@
-//! The requests that a client writes to an HTTP/2 connection, such as those of gRPC.
+//! The frames of one direction of an HTTP/2 connection, such as one of gRPC.
 
 use httlib_hpack::Decoder;
 
@@ -9,7 +9,10 @@ pub const PREFACE: &[u8] = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n";
 const HEAD: usize = 9;
 const DATA: u8 = 0;
 const HEADERS: u8 = 1;
+const RST_STREAM: u8 = 3;
+const SETTINGS: u8 = 4;
 const CONTINUATION: u8 = 9;
+const END_STREAM: u8 = 0x1;
 const END_HEADERS: u8 = 0x4;
 const PADDED: u8 = 0x8;
 const PRIORITY: u8 = 0x20;
@@ -20,7 +23,7 @@ const TABLE: u32 = 4096;
 /// Longest frame that is kept until it is complete.
 const LONGEST: usize = 64 * 1024;
 
-/// A connection of which all bytes are read in order.
+/// One direction of a connection, of which all bytes are read in order.
 pub struct Http2 {
     decoder: Decoder<'static>,
     /// The beginning of a frame.
@@ -29,6 +32,49 @@ pub struct Http2 {
     skip: usize,
     /// The headers of a request, which several frames can contain.
     block: Vec<u8>,
+    /// The stream ends with these headers.
+    is_last_block: bool,
+}
+
+/// A frame of a stream. Headers count as one frame.
+pub struct Frame {
+    pub stream: u32,
+    pub content: Content,
+    /// Its sender writes no more to this stream.
+    pub is_last: bool,
+}
+
+pub enum Content {
+    /// Headers that cannot be decoded are empty.
+    Headers(Headers),
+    /// The beginning of so many bytes of a body.
+    Data(usize),
+    Reset,
+}
+
+/// The names and the values of headers.
+#[derive(Default)]
+pub struct Headers(Vec<(Vec<u8>, Vec<u8>, u8)>);
+
+impl Headers {
+    pub fn get(&self, name: &str) -> Option<&[u8]> {
+        self.0.iter().rfind(|it| it.0 == name.as_bytes()).map(|it| &*it.1)
+    }
+}
+
+impl Frame {
+    /// The request that it begins. Headers that follow a body begin none.
+    pub fn request(&self) -> Option<Request> {
+        let Content::Headers(headers) = &self.content else { return None };
+        let path = headers.get(":path").filter(|it| !it.is_empty())?.to_vec();
+        let method = headers.get(":method").unwrap_or_default().to_vec();
+        Some(Request { stream: self.stream, method, path })
+    }
+}
+
+/// True if these are the first bytes of a server: its settings, of six bytes each.
+pub fn begins_server(bytes: &[u8]) -> bool {
+    matches!(bytes, [0, 0, length, SETTINGS, 0, 0, 0, 0, 0, ..] if length % 6 == 0)
 }
 
 /// A request.
@@ -40,18 +86,27 @@ pub struct Request {
 }
 
 impl Http2 {
-    /// A connection that begins with these bytes, if it is one.
+    /// The direction of a client, if it begins with these bytes.
     pub fn begins(bytes: &[u8]) -> Option<Self> {
-        bytes.starts_with(PREFACE).then(|| Http2 {
-            decoder: Decoder::with_dynamic_size(TABLE),
-            rest: Vec::new(),
-            skip: PREFACE.len(),
-            block: Vec::new(),
-        })
+        bytes.starts_with(PREFACE).then(Http2::of_client)
     }
 
-    /// Reads the next bytes. Passes each request that is complete with them to `found`.
-    pub fn read(&mut self, mut bytes: &[u8], mut found: impl FnMut(Request)) {
+    pub fn of_client() -> Self {
+        Http2 { skip: PREFACE.len(), ..Http2::of_server() }
+    }
+
+    pub fn of_server() -> Self {
+        let (rest, skip, block, is_last_block) = Default::default();
+        Http2 { decoder: Decoder::with_dynamic_size(TABLE), rest, skip, block, is_last_block }
+    }
+
+    /// Reads the next bytes of a client. Passes each request that is complete with them to `found`.
+    pub fn read(&mut self, bytes: &[u8], mut found: impl FnMut(Request)) {
+        self.read_frames(bytes, |frame| frame.request().into_iter().for_each(&mut found));
+    }
+
+    /// Reads the next bytes, and passes the frames of streams to `found`.
+    pub fn read_frames(&mut self, mut bytes: &[u8], mut found: impl FnMut(Frame)) {
         loop {
             let skipped = self.skip.min(bytes.len());
             self.skip -= skipped;
@@ -67,7 +122,13 @@ impl Http2 {
             }
             let length = u32::from_be_bytes([0, self.rest[0], self.rest[1], self.rest[2]]) as usize;
             let (kind, flags) = (self.rest[3], self.rest[4]);
+            let (stream, is_last) = (stream_of(&self.rest), flags & END_STREAM != 0);
             if !matches!(kind, HEADERS | CONTINUATION) || length > LONGEST {
+                match kind {
+                    DATA => found(Frame { stream, content: Content::Data(length), is_last }),
+                    RST_STREAM => found(Frame { stream, content: Content::Reset, is_last: true }),
+                    _ => {}
+                }
                 self.skip = length;
                 self.rest.clear();
                 continue;
@@ -80,29 +141,22 @@ impl Http2 {
             }
             let frame = std::mem::take(&mut self.rest);
             self.block.extend_from_slice(headers_in(&frame[HEAD..], kind, flags));
-            if flags & END_HEADERS != 0
-                && let Some(request) = self.request()
-            {
-                found(Request { stream: stream_of(&frame), ..request });
+            if kind == HEADERS {
+                self.is_last_block = is_last;
+            }
+            if flags & END_HEADERS != 0 {
+                let content = Content::Headers(self.decode_block().unwrap_or_default());
+                found(Frame { stream, content, is_last: self.is_last_block });
             }
         }
     }
 
-    /// Decodes the headers of a request. Nothing for those that follow a body.
-    fn request(&mut self) -> Option<Request> {
+    fn decode_block(&mut self) -> Option<Headers> {
         let (mut block, mut headers) = (std::mem::take(&mut self.block), Vec::new());
         // The decoder panics at a field that is cut off.
         skip_fields(&block)?;
         self.decoder.decode(&mut block, &mut headers).ok()?;
-        let mut request = Request::default();
-        for (name, value, _) in headers {
-            match &name[..] {
-                b":method" => request.method = value,
-                b":path" => request.path = value,
-                _ => {}
-            }
-        }
-        (!request.path.is_empty()).then_some(request)
+        Some(Headers(headers))
     }
 }
 

@@ -2,6 +2,8 @@
 
 mod http;
 pub mod http2;
+#[cfg(feature = "kafka")]
+pub mod kafka;
 pub mod mongodb;
 mod name;
 mod nats;
@@ -13,6 +15,7 @@ mod values;
 
 use std::collections::BTreeMap;
 
+pub use self::http::name_of_call;
 use self::http2::Http2;
 use self::name::Name;
 pub use self::readable::readable;

@@ -37,10 +37,14 @@ impl Name {
         request.into_iter().fold(self, |name, request| name.and(b" for ").and(request.as_bytes()))
     }
 
+    pub(super) fn bytes(&self) -> &[u8] {
+        &self.bytes[..self.length]
+    }
+
     /// The name for as long as the process lives, unless there are too many.
     pub(super) fn kept(self) -> Option<&'static str> {
         static KEPT: Mutex<BTreeSet<&'static str>> = Mutex::new(BTreeSet::new());
-        let name = std::str::from_utf8(&self.bytes[..self.length]).ok()?;
+        let name = std::str::from_utf8(self.bytes()).ok()?;
         let mut kept = KEPT.lock().unwrap_or_else(PoisonError::into_inner);
         if let Some(known) = kept.get(name) {
             return Some(known);

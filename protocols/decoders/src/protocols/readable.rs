@@ -7,8 +7,13 @@ use crate::shown::text_of;
 /// Most characters of a packet.
 const LONGEST: usize = 300;
 
-/// SQL with its results, the commands and replies of Redis and MongoDB, and HTTP/1 as its first line and its body. `None` for other data.
+/// SQL with its results, the commands and replies of Redis and MongoDB, the requests of Kafka, and HTTP/1 as its first line
+/// and its body. `None` for other data.
 pub fn readable(bytes: &[u8], is_reply: bool) -> Option<String> {
+    #[cfg(feature = "kafka")]
+    if let Some(request) = super::kafka::Request::alone(bytes).filter(|_| !is_reply) {
+        return Some(request.name());
+    }
     let text = mongodb::Message::parse(bytes)
         .map(|it| it.text(is_reply))
         .or_else(|| http(bytes))

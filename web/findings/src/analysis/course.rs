@@ -3,9 +3,10 @@
 use super::interruption::Interruption;
 use super::race::Race;
 use super::runs::Analysis;
+use super::services::Retry;
 use super::source::Cited;
 use crate::Harm;
-use crate::account::Exception;
+use crate::account::{Act, Exception};
 
 /// The course of a failure.
 pub(super) enum Course<'a> {
@@ -13,9 +14,22 @@ pub(super) enum Course<'a> {
     Race(Race<'a>),
 }
 
+impl<'a> Course<'a> {
+    pub(super) fn retry(&self) -> Option<Retry<'a>> {
+        if let Course::Interruption(it) = self { it.retry } else { None }
+    }
+}
+
 impl<'a> Analysis<'a> {
     pub(super) fn course(&self) -> Course<'a> {
         Race::of(self).map_or_else(|| Course::Interruption(Interruption::of(self)), Course::Race)
+    }
+
+    /// The calls and messages that have led to the interrupted work.
+    pub(super) fn path(&self, course: &Course<'a>) -> Vec<&'a Act> {
+        let Course::Interruption(work) = course else { return Vec::new() };
+        let act = work.retry.map(|it| it.write).or(work.saved.first().copied()).or(self.hit());
+        act.map(|it| self.path_to(it)).unwrap_or_default()
     }
 
     /// An earlier statement and the culprit.

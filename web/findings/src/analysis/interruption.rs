@@ -1,6 +1,7 @@
 //! The writes of a request or a job that a fault has interrupted.
 
 use super::runs::Analysis;
+use super::services::Retry;
 use super::source::Cited;
 use crate::Harm;
 use crate::account::Act;
@@ -11,6 +12,7 @@ pub(super) struct Interruption<'a> {
     pub(super) saved: Vec<&'a Act>,
     /// The writes that only the run without faults saves.
     pub(super) skipped: Vec<&'a Act>,
+    pub(super) retry: Option<Retry<'a>>,
 }
 
 impl<'a> Interruption<'a> {
@@ -38,7 +40,7 @@ impl<'a> Interruption<'a> {
         if analysis.hit_in_background().is_some() {
             [&mut saved, &mut usual].into_iter().for_each(|all| all.retain(|it| !it.finds_nothing));
         }
-        Interruption { work, saved, skipped: usual }
+        Interruption { work, saved, skipped: usual, retry: analysis.retry() }
     }
 
     /// The last saved write and the first skipped one. Those of the wrong tables tell most.
@@ -61,7 +63,11 @@ impl<'a> Interruption<'a> {
             {
                 let remark =
                     if skipped.is_outside { "this call is not made" } else { "this is not saved" };
-                return [saved.map(|it| (*it, "this is saved")), Some((skipped, remark))];
+                let earlier = saved.map(|it| match it.meaning.is_acknowledgement {
+                    true => (*it, "this marks the message as consumed"),
+                    false => (*it, "this is saved"),
+                });
+                return [earlier, Some((skipped, remark))];
             }
             (Harm::WrongAmount, _) if is_surplus && saved.is_some() => {
                 (saved.copied(), "this takes effect again")

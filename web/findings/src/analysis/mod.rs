@@ -9,6 +9,7 @@ mod interruption;
 mod race;
 mod recipe;
 mod runs;
+mod services;
 mod source;
 mod words;
 
@@ -17,6 +18,7 @@ use std::collections::BTreeSet;
 use self::course::Course;
 pub use self::runs::Analysis;
 use self::runs::BURST;
+use self::services::describe_path;
 use self::source::Source;
 use crate::account::{Account, Act, ActId, FaultKind};
 use crate::{Finding, Flaw, Harm, Lanes};
@@ -45,9 +47,15 @@ impl<'a> Analysis<'a> {
 
     /// The statements whose stacks it wants, of the failing run and of the run without faults.
     pub fn questions(&self) -> [Vec<ActId>; 2] {
-        let cited = self.cited(&self.course()).map(|it| Some(it?.0));
+        let course = self.course();
+        let cited = self.cited(&course).map(|it| Some(it?.0));
         let references = cited[1].map(|it| self.references(it)).unwrap_or_default();
-        let all = Vec::from_iter(cited.into_iter().chain(references).flatten());
+        let mut all = Vec::from_iter(cited.into_iter().chain(references).flatten());
+        all.extend(self.path(&course));
+        if let Some(retry) = course.retry() {
+            all.push(retry.write);
+            all.extend(self.references(retry.write).into_iter().flatten());
+        }
         [self.run, self.control].map(|account| {
             let is_own =
                 |it: &&&Act| account.acts.as_ptr_range().contains(&std::ptr::from_ref(**it));
@@ -73,20 +81,31 @@ impl<'a> Analysis<'a> {
         residue.names.values().chain(earlier.map(|(_, name)| name)).collect()
     }
 
+    fn source(&self, course: &Course<'a>) -> Source<'a> {
+        if let Some(retry) = course.retry() {
+            let (write, call) = (retry.write, retry.calls[0]);
+            let of_write =
+                Source::of(None, (write, "this takes effect again"), self.references(write));
+            let of_call = Source::of(None, (call, "this call is sent twice"), [None; 2]);
+            return of_write.followed_by(of_call);
+        }
+        match self.cited(course) {
+            [earlier, Some(culprit)] => Source::of(earlier, culprit, self.references(culprit.0)),
+            _ => Source::default(),
+        }
+    }
+
     /// Completes a [plain](Finding::plain) finding.
     pub fn explain(&self, plain: Finding) -> Finding {
         let course = self.course();
-        let source = match self.cited(&course) {
-            [earlier, Some(culprit)] => Source::of(earlier, culprit, self.references(culprit.0)),
-            _ => Default::default(),
-        };
+        let source = self.source(&course);
         let lanes = match &course {
             Course::Interruption(it) => it.lanes(self),
             // All requests of a burst wait alike.
             Course::Race(_) if *self.harm == Harm::Flaw(Flaw::Jam) => Lanes::default(),
             Course::Race(it) => it.lanes(self),
         };
-        let mut facts = self.facts(&course);
+        let mut facts = self.facts(&course, describe_path(&self.path(&course), course.retry()));
         if *self.harm == Harm::FalseSuccess || facts.is_empty() {
             facts.extend(plain.facts.clone());
         }

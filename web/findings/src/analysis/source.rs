@@ -196,6 +196,14 @@ impl<'a> Source<'a> {
         }
     }
 
+    /// Adds the lines of another service, which then has the culprit, unless it has no lines.
+    pub(super) fn followed_by(self, other: Source<'a>) -> Source<'a> {
+        if other.labels.is_empty() {
+            return self;
+        }
+        Source { labels: [self.labels, other.labels].concat(), ..other }
+    }
+
     /// The frames that the labels leave open, and an exception with its line.
     ///
     /// A label far above the write of a race may be a mere dispatch. One close to its statement may be a helper of many callers.

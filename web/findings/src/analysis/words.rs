@@ -97,7 +97,7 @@ impl<'a> Analysis<'a> {
         few([amounts, &rows].concat())
     }
 
-    pub(super) fn facts(&self, course: &Course<'a>) -> Vec<(String, String)> {
+    pub(super) fn facts(&self, course: &Course<'a>, path: Vec<String>) -> Vec<(String, String)> {
         let mut all = Vec::new();
         let mut add = |heading: &str, lines: Vec<String>| {
             all.extend(lines.into_iter().map(|it| (heading.to_owned(), it)))
@@ -108,6 +108,7 @@ impl<'a> Analysis<'a> {
             format!("{}, step {} of `{}`{}", it.label, it.number, it.flow, job.unwrap_or_default())
         };
         add("request", Vec::from_iter(self.request().map(request)));
+        add("path", path);
         let matters = |act: &Act| match self.harm {
             Harm::MissingTimeout(..) | Harm::Leak(_) => false,
             Harm::RepeatedCall(_) => self.hit().is_some_and(|it| it.text == act.text),
@@ -212,6 +213,14 @@ impl<'a> Analysis<'a> {
         let is_torn = server.is_some() && !work.skipped.is_empty();
         let is_surplus = self.run.residue.as_ref().is_some_and(|it| it.is_surplus);
         match self.harm {
+            _ if work.retry.is_some() => {
+                "Send the same idempotency key with each attempt of this call, and store it with the write under a unique key."
+            }
+            _ if !is_surplus
+                && work.saved.first().is_some_and(|it| it.meaning.is_acknowledgement) =>
+            {
+                "Commit the offset only after the work for its message, and make that work idempotent."
+            }
             _ if self.hit_in_background().is_some() && !is_surplus => {
                 "Mark a job as done only after its work, and take up unfinished jobs again."
             }

@@ -24,7 +24,9 @@ pub fn text(finding: &Finding, further: &[(&str, String)], width: usize) -> Stri
         match &**heading {
             "detail" => rows.extend(wrap(fact, room).into_iter().map(|it| ("detail", it))),
             // A path is of use only if it is whole.
-            "callers" | "sent by" | "exception" => rows.push((heading, cut(fact, 2 * room))),
+            "path" | "callers" | "sent by" | "exception" => {
+                rows.push((heading, cut(fact, 2 * room)))
+            }
             heading => rows.push((heading, cut(fact, room))),
         }
         if nth == 0 && finding.is_race() {

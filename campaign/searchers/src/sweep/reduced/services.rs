@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_simulator::internal::steps::{Action, Protocol, Step};
+use stormglass_simulator::internal::steps::{Action, Step};
 
 use super::trace::{Exchange, Item, Kind, arrival, replies};
 
@@ -43,7 +43,7 @@ fn cause_of(request: &Exchange, work: &[(usize, &Item)], steps: &[Step]) -> Opti
     // A service may answer a write first, and carry it out later.
     let end = match meaning.protocol {
         _ if !meaning.is_effect() => concluded,
-        Protocol::Unknown => next_request(received, steps).max(concluded),
+        protocol if protocol.is_opaque() => next_request(received, steps).max(concluded),
         _ => steps.len(),
     };
     let caused = Vec::from_iter(work.iter().filter(|(start, _)| (received..end).contains(start)));

@@ -74,7 +74,7 @@ pub(super) fn has_commits(step: &Step) -> bool {
 }
 
 fn is_of_database(step: &Step) -> bool {
-    has_commits(step) || step.meaning.protocol == Protocol::Redis
+    has_commits(step) || matches!(step.meaning.protocol, Protocol::Redis | Protocol::Kafka)
 }
 
 fn passage(step: &Step) -> Option<Passage> {
@@ -179,7 +179,7 @@ fn stores(steps: &[Step]) -> BTreeSet<NodeId> {
     let requests = || steps.iter().filter_map(|it| Some((it, request_of(it)?.peer)));
     let callers = BTreeSet::from_iter(requests().map(|(it, _)| it.id.node));
     let is_store = |(step, peer): &(&Step, NodeId)| {
-        let is_opaque = step.meaning.protocol == Protocol::Unknown && !callers.contains(peer);
+        let is_opaque = step.meaning.protocol.is_opaque() && !callers.contains(peer);
         step.actor == Actor::Server && (is_of_database(step) || is_opaque)
     };
     let of_clients = requests().filter(|(it, _)| it.actor == Actor::Client);
@@ -221,7 +221,7 @@ pub(super) fn items(steps: &[Step], system: &System) -> Vec<Item> {
             }
             _ if has_commits(step) => Kind::Commit,
             // Most messages of an unknown protocol are reads.
-            Protocol::Unknown if !samples[it.sent] => Kind::Statement,
+            protocol if protocol.is_opaque() && !samples[it.sent] => Kind::Statement,
             _ => Kind::Write,
         };
         Some(Item { kind, position: it.sent, exchange: Some(*it) })

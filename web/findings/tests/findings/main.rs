@@ -1,5 +1,7 @@
 //! Findings of written accounts.
 
+mod services;
+
 use std::time::Duration;
 
 use stormglass_findings::account::{
