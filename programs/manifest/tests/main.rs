@@ -54,6 +54,7 @@ mod races;
 mod reading;
 mod reduced;
 mod references;
+mod routes;
 mod sanitizers;
 mod schedules;
 mod scope;
