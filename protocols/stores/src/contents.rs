@@ -7,11 +7,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::Error;
 use crate::bytes::hex;
-
-/// Maximum number of rows in all tables together.
-pub const MAX_ROWS: usize = 250_000;
-/// Maximum size of the data. Each cell counts as its value and four more bytes.
-pub const MAX_BYTES: usize = 64 << 20;
+use crate::limits::{MAX_BYTES, MAX_ROWS};
 
 /// Length in bytes of the longest value that is kept whole.
 const LONG: usize = 4096;

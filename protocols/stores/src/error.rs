@@ -1,4 +1,4 @@
-use crate::contents::{MAX_BYTES, MAX_ROWS};
+use crate::limits::{MAX_BYTES, MAX_ROWS};
 
 /// The reason why a database was not read. Most variants hold the message of the server.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

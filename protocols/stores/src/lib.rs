@@ -51,6 +51,7 @@ mod contents;
 mod error;
 mod guess;
 mod identity;
+mod limits;
 mod mongodb;
 mod mysql;
 mod postgres;
@@ -58,13 +59,17 @@ mod reader;
 mod redis;
 mod scram;
 mod sqlite;
+mod step;
 
 #[doc(hidden)]
 pub use crate::{
     address::{Address, Kind},
-    contents::{Cell, Contents, Counted, MAX_BYTES, MAX_ROWS, Table},
+    contents::{Cell, Contents, Counted, Table},
     error::Error,
     identity::Identity,
-    reader::{Read, Reader},
-    sqlite::{is_sqlite, read_sqlite},
+    limits::{MAX_BYTES, MAX_ROWS},
+    reader::Reader,
+    sqlite::pages::is_sqlite,
+    sqlite::read_sqlite,
+    step::Read,
 };

@@ -6,8 +6,9 @@ use std::mem::take;
 use md5::{Digest as _, Md5};
 
 use crate::bytes::{Bytes, hex, lossy};
-use crate::contents::{Budget, MAX_BYTES};
-use crate::reader::Step;
+use crate::contents::Budget;
+use crate::limits::MAX_BYTES;
+use crate::step::Step;
 use crate::{Address, Cell, Contents, Counted, Error, Identity, Kind, Read, Table, scram};
 
 const DATABASES: &str = "SELECT datname FROM pg_catalog.pg_database \

@@ -1,31 +1,12 @@
 //! The buffers between a connection and the protocol of a server.
 
-use crate::contents::MAX_BYTES;
+use crate::limits::MAX_BYTES;
 use crate::mongodb::MongoDb;
 use crate::mysql::Mysql;
 use crate::postgres::Postgres;
 use crate::redis::Redis;
-use crate::{Address, Contents, Counted, Error, Identity, Kind};
-
-/// The result of one connection.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Read {
-    /// The data.
-    Contents(Contents),
-    /// The databases of a PostgreSQL server whose address names none. Each needs a connection of its own.
-    Databases(Vec<String>),
-    /// The answer to [`Reader::identifying`].
-    Identity(Identity),
-}
-
-/// The result of one attempt to handle a message.
-pub(crate) enum Step {
-    /// The message has not arrived in full.
-    Incomplete,
-    /// The message had this length.
-    Handled(usize),
-    Done(Read),
-}
+use crate::step::{Read, Step};
+use crate::{Address, Counted, Error, Kind};
 
 #[derive(Clone)]
 enum Protocol {
@@ -63,7 +44,7 @@ impl Reader {
         Self { protocol, input: Vec::new(), received: 0, output, sent: 0 }
     }
 
-    /// Starts a connection that only asks for the [`Identity`] of a database.
+    /// Starts a connection that only asks for the [`Identity`](crate::Identity) of a database.
     ///
     /// Two servers of PostgreSQL or MySQL may agree in all that a user can query. So the connection takes a lock with its `number`, and
     /// names the server by the lowest such lock. Ask in the order of the numbers, and keep the connections open until all have answered.

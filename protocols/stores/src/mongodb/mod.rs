@@ -12,8 +12,9 @@ use stormglass_decoders::protocols::mongodb::{HEADER, Message, content_length};
 use self::command::Command;
 use self::rows::Row;
 use crate::bytes::hex;
-use crate::contents::{Budget, MAX_BYTES, MAX_ROWS};
-use crate::reader::Step;
+use crate::contents::Budget;
+use crate::limits::{MAX_BYTES, MAX_ROWS};
+use crate::step::Step;
 use crate::{Address, Contents, Counted, Error, Identity, Kind, Read, scram};
 
 const UNEXPECTED: Error = Error::Broken("the server does not follow the protocol of MongoDB");

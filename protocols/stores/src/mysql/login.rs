@@ -5,9 +5,11 @@ use num_bigint::BigUint;
 use sha1::Sha1;
 use sha2::{Digest as _, Sha256};
 
-use super::UNEXPECTED;
 use crate::bytes::{Bytes, lossy, xor};
 use crate::{Address, Error};
+
+pub(super) const UNEXPECTED: Error =
+    Error::Broken("the server does not follow the protocol of MySQL");
 
 /// `LONG_PASSWORD`, `CONNECT_WITH_DB`, `PROTOCOL_41`, `TRANSACTIONS`, `SECURE_CONNECTION`, `MULTI_STATEMENTS`,
 /// `MULTI_RESULTS` and `PLUGIN_AUTH`.

@@ -5,9 +5,10 @@ mod login;
 use std::collections::{BTreeSet, VecDeque};
 use std::mem::{replace, take};
 
+use self::login::UNEXPECTED;
 use crate::bytes::{Bytes, lossy};
 use crate::contents::Budget;
-use crate::reader::Step;
+use crate::step::Step;
 use crate::{Address, Cell, Contents, Counted, Error, Identity, Kind, Read, Table};
 
 const TABLES: &str = "SET NAMES utf8mb4, SESSION lock_wait_timeout = 2, time_zone = '+00:00', \
@@ -27,8 +28,6 @@ const FULL: usize = 0xff_ffff;
 const MORE_RESULTS: usize = 8;
 const COM_QUIT: u8 = 1;
 const COM_QUERY: u8 = 3;
-
-const UNEXPECTED: Error = Error::Broken("the server does not follow the protocol of MySQL");
 
 /// The packet that the reader waits for.
 #[derive(Clone)]

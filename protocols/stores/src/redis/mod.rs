@@ -1,5 +1,6 @@
 //! Reads Redis and Valkey in four round trips: the databases, their keys, the types, and the values.
 
+mod key;
 mod pattern;
 mod reply;
 mod tables;
@@ -7,51 +8,15 @@ mod tables;
 use std::collections::BTreeSet;
 use std::mem::take;
 
+use self::key::{Key, Type};
 use self::reply::{Parser, Reply, UNEXPECTED};
 use self::tables::Tables;
 use crate::bytes::lossy;
-use crate::reader::Step;
+use crate::step::Step;
 use crate::{Address, Contents, Error, Identity, Kind, MAX_ROWS, Read};
 
 /// Maximum number of transactions for the values. Another one follows if the keys have changed before one.
 const ATTEMPTS: u8 = 3;
-
-#[derive(Clone)]
-enum Type {
-    String,
-    Hash,
-    List,
-    Set,
-    SortedSet,
-    Stream,
-    /// The key does not exist.
-    Gone,
-    /// The type of a module.
-    Other(String),
-}
-
-#[derive(Clone)]
-struct Key {
-    database: u32,
-    name: Vec<u8>,
-    of_type: Type,
-    expires: bool,
-}
-
-impl Key {
-    /// The command that returns the value.
-    fn command(&self) -> Option<Vec<&[u8]>> {
-        Some(match self.of_type {
-            Type::String => vec![b"GET", &self.name],
-            Type::Hash => vec![b"HGETALL", &self.name],
-            Type::List => vec![b"LRANGE", &self.name, b"0", b"-1"],
-            Type::Set => vec![b"SMEMBERS", &self.name],
-            Type::SortedSet => vec![b"ZRANGE", &self.name, b"0", b"-1", b"WITHSCORES"],
-            Type::Stream => vec![b"XRANGE", &self.name, b"-", b"+"],
-            Type::Gone | Type::Other(_) => return None,
-        })
-    }
-}
 
 /// The replies that the reader waits for.
 #[derive(Clone, Copy)]

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use super::key::{Key, Type};
 use super::pattern::pattern;
 use super::reply::{Reply, UNEXPECTED};
-use super::{Key, Type};
 use crate::contents::Budget;
 use crate::{Cell, Contents, Error, Table};
 

@@ -1,6 +1,6 @@
 //! Reads SQLite from its [file format](https://www.sqlite.org/fileformat2.html).
 
-mod pages;
+pub mod pages;
 mod schema;
 mod tokens;
 mod tree;
@@ -17,11 +17,6 @@ const SHADOWS: [&str; 11] = [
     "docsize", "content", "rowid", "config", "data", "idx", "node", "parent", "segdir", "segments",
     "stat",
 ];
-
-/// True if a file that begins with these bytes is an SQLite database. It needs 16 bytes.
-pub fn is_sqlite(first_bytes: &[u8]) -> bool {
-    first_bytes.starts_with(b"SQLite format 3\0")
-}
 
 /// Reads the committed state of a database from its file, and from the files that end in `-wal` and `-journal`.
 pub fn read_sqlite(

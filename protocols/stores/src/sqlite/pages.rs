@@ -2,9 +2,13 @@
 
 use std::collections::BTreeMap;
 
-use super::is_sqlite;
 use crate::Error;
 use crate::bytes::Bytes;
+
+/// True if a file that begins with these bytes is an SQLite database. It needs 16 bytes.
+pub fn is_sqlite(first_bytes: &[u8]) -> bool {
+    first_bytes.starts_with(b"SQLite format 3\0")
+}
 
 const JOURNAL_MAGIC: &[u8] = &[0xd9, 0xd5, 0x05, 0xf9, 0x20, 0xa1, 0x63, 0xd7];
 /// The lowest bit is set if the checksums read big-endian words.
