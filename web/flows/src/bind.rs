@@ -6,39 +6,19 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::cookies::Jar;
 use crate::document::Document;
 use crate::expected::shows;
-use crate::flow::Step;
 use crate::locator::{self, Locator, Offer};
-use crate::mend::{Mend, Reading, Word};
+use crate::plan::Plan;
+use crate::reading::{Mend, Reading};
 use crate::recording::Recording;
 use crate::source::{Anchor, Channel, Choice, Source};
+use crate::spot::Word;
 use crate::template::{Encoding, Piece, Place, Slot, Template};
-use crate::typed::{SHORTEST_INNER, Typed, typed_values};
+use crate::typed::{Typed, typed_values};
 use crate::words::{
-    is_distinctive, is_id, is_id_key, is_password_key, is_time, letters, mentions, noun,
-    occurrences,
+    SHORTEST_INNER, is_csrf_key, is_distinctive, is_id, is_id_key, is_password_key, is_time,
+    letters, mentions, noun, occurrences,
 };
-use crate::{csrf, header, url};
-
-/// The steps of a flow, and the origins of their variable values.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub(crate) struct Plan {
-    pub steps: Vec<Step>,
-    pub sources: Vec<Source>,
-    /// The recorded values that are fresh in a replay.
-    pub typed: Vec<String>,
-    /// For each skipped step, the position of the next one that is sent.
-    pub skipped: Vec<usize>,
-    /// The mends that a written flow spells out. All its readings have them.
-    pub mends: Vec<Mend>,
-}
-
-impl Plan {
-    /// True if a replay replaces this recorded segment of a path.
-    pub(crate) fn varies(&self, segment: &str) -> bool {
-        shows(segment, &self.typed)
-            || !is_id(segment) && self.sources.iter().any(|it| it.recorded == segment)
-    }
-}
+use crate::{header, url};
 
 struct Binder<'a, 'd> {
     recording: &'a Recording,
@@ -159,7 +139,7 @@ impl Binder<'_, '_> {
         if !is_constant && let Some(source) = self.unrecorded_link(slot, step) {
             return vec![Piece::Taken(source)];
         }
-        if csrf::is_key(slot.name()) && !is_segment && slot.place != Place::Cookie {
+        if is_csrf_key(slot.name()) && !is_segment && slot.place != Place::Cookie {
             return vec![Piece::Csrf];
         }
         if slot.place != Place::Referer {

@@ -7,9 +7,10 @@ use std::ops::Range;
 use crate::html::Tag;
 use crate::json::{self, Leaf};
 use crate::words::{
-    has_other_end, has_other_number, is_random_name, may_be_escaped, occurrences, shown,
+    has_other_end, has_other_number, is_csrf_key, is_random_name, may_be_escaped, occurrences,
+    shown,
 };
-use crate::{Headers, csrf, header, html, url};
+use crate::{Headers, header, html, url};
 
 /// A named value of a page: an input, an option or a meta tag.
 pub(crate) struct Field {
@@ -167,7 +168,7 @@ impl<'a> Document<'a> {
             let name = match &*tag.name {
                 "option" => select,
                 // Only a script reads an input without a name.
-                "input" => tag.get("name").or(tag.get("id").filter(|it| !csrf::is_key(it))),
+                "input" => tag.get("name").or(tag.get("id").filter(|it| !is_csrf_key(it))),
                 _ => tag.get("name"),
             };
             if let Some((name, value)) =

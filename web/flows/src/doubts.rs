@@ -9,8 +9,8 @@ use stormglass_http::Response;
 
 use crate::document::Document;
 use crate::marks::Marks;
-use crate::mend::LONG;
 use crate::replay::Replay;
+use crate::spot::LONG;
 use crate::words::{ends_with_any, is_id, letters, mentions};
 use crate::{header, html, url};
 

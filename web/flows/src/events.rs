@@ -1,6 +1,6 @@
 //! Recognises the requests that promise to take effect once, however often they arrive.
 
-use crate::flow::Step;
+use crate::step::Step;
 use crate::template::{Place, Slot};
 use crate::words::{is_id_key, letters};
 

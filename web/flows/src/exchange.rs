@@ -7,9 +7,8 @@ use base64::prelude::BASE64_STANDARD;
 use stormglass_http::body::text;
 use stormglass_http::har::{Entries, Entry, Pair};
 
-use crate::secrets::looks_random;
 use crate::template::{Encoding, Place, Slot, Template};
-use crate::words::noun;
+use crate::words::{looks_random, noun};
 use crate::{header, html, multipart, url};
 
 /// The parsed entries of a recording. A damaged one has its problem.

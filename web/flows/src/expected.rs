@@ -6,7 +6,7 @@ use std::fmt;
 use crate::document::Document;
 use crate::exchange::Exchange;
 use crate::locator::at_path;
-use crate::operation::Protocol;
+use crate::protocol::Protocol;
 use crate::words::{ends_with_any, is_id, letters};
 use crate::{header, json, url};
 

@@ -1,20 +1,20 @@
 use std::sync::Arc;
-use std::time::Duration;
 
 use stormglass_http::har;
 
 use crate::Error;
-use crate::bind::{self, Plan};
+use crate::bind;
 use crate::exchange::Exchanges;
-use crate::expected::Expected;
-use crate::mend::Reading;
+use crate::plan::Plan;
+use crate::reading::Reading;
 use crate::recording::{Dropped, MAX_STEPS, Recording};
 use crate::secrets::{self, Secret};
-use crate::sign::Signature;
-use crate::source::Channel;
-use crate::template::{Encoding, Piece, Slot, Template};
+use crate::source::{Channel, Source};
+use crate::step::Step;
+use crate::template::{Encoding, Piece};
 use crate::words::letters;
-use crate::written::{self, Slip, WrittenStep};
+use crate::written::step::WrittenStep;
+use crate::written::{self, Slip};
 
 /// The requests of one or several users, in their order.
 #[derive(Clone, Debug)]
@@ -25,27 +25,6 @@ pub struct Flow {
     pub(crate) recording: Option<Arc<Recording>>,
     secrets: Vec<Secret>,
     pub(crate) reading: Reading,
-}
-
-/// One request of a flow.
-#[derive(Clone, Debug, Default, PartialEq)]
-pub struct Step {
-    pub(crate) label: String,
-    pub(crate) method: String,
-    pub(crate) target: Template,
-    pub(crate) headers: Vec<(String, Template)>,
-    /// The cookies that no answer has set.
-    pub(crate) cookies: Vec<(String, Template)>,
-    pub(crate) body: Template,
-    pub(crate) expected: Expected,
-    pub(crate) operation: Option<String>,
-    /// Each user has cookies and CSRF tokens of their own.
-    pub(crate) user: usize,
-    pub(crate) signature: Option<Signature>,
-    /// The pause before it.
-    pub(crate) wait: Duration,
-    /// Overrules the guess whether it must take effect once.
-    pub(crate) is_event: Option<bool>,
 }
 
 impl Flow {
@@ -157,58 +136,13 @@ impl Flow {
     }
 }
 
-impl Step {
-    /// The method and the route, such as `POST /checks/{id}/pause/`.
-    pub fn label(&self) -> &str {
-        &self.label
-    }
-
-    /// Such as `POST`.
-    pub fn method(&self) -> &str {
-        &self.method
-    }
-
-    /// The name of its operation, if the requests of its protocol share their route.
-    pub fn operation(&self) -> Option<&str> {
-        self.operation.as_deref()
-    }
-
-    /// The pause before it.
-    pub fn wait(&self) -> Duration {
-        self.wait
-    }
-
-    /// Its user. They count from 0.
-    pub fn user(&self) -> usize {
-        self.user
-    }
-
-    /// Whether its method changes nothing by RFC 9110.
-    pub fn is_safe(&self) -> bool {
-        self.is_read() || self.method == "OPTIONS"
-    }
-
-    /// Whether it is a read, or a query of GraphQL.
-    pub fn is_query(&self) -> bool {
-        self.is_safe() || crate::operation::is_query(self)
-    }
-
-    pub(crate) fn pieces(&self) -> impl Iterator<Item = &Piece> {
-        self.slots().flat_map(|it| &it.pieces)
-    }
-
-    /// Whether the method is `GET` or `HEAD`.
-    pub fn is_read(&self) -> bool {
-        ["GET", "HEAD"].contains(&self.method.as_str())
-    }
-
-    pub(crate) fn slots(&self) -> impl Iterator<Item = &Slot> {
-        let named = self.headers.iter().chain(&self.cookies).map(|(_, template)| template);
-        [&self.target, &self.body].into_iter().chain(named).flat_map(Template::slots)
-    }
-
-    pub(crate) fn slots_mut(&mut self) -> impl Iterator<Item = &mut Slot> {
-        let named = self.headers.iter_mut().chain(&mut self.cookies).map(|(_, template)| template);
-        [&mut self.target, &mut self.body].into_iter().chain(named).flat_map(Template::slots_mut)
+impl Source {
+    pub(crate) fn describe(&self, flow: &crate::Flow) -> String {
+        let place = self.locator.describe();
+        match self.channel {
+            Channel::Answer => format!("{place} in answer {}", flow.number(self.step)),
+            Channel::Mail => format!("{place} in a mail"),
+            Channel::Script => format!("{place} in a script"),
+        }
     }
 }

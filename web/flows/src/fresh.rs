@@ -8,7 +8,7 @@ use crate::words::{is_email, is_uuid};
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Draw {
     pub number: u64,
-    /// See [`Mend::NoDigits`](crate::mend::Mend::NoDigits).
+    /// See [`Mend::NoDigits`](crate::reading::Mend::NoDigits).
     pub needs_digit: bool,
 }
 

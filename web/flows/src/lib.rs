@@ -28,6 +28,9 @@ mod mend;
 mod multipart;
 mod operation;
 mod origins;
+mod plan;
+mod protocol;
+mod reading;
 mod recording;
 mod replay;
 mod scripts;
@@ -35,6 +38,8 @@ mod secrets;
 mod sight;
 mod sign;
 mod source;
+mod spot;
+mod step;
 mod suite;
 mod template;
 mod typed;
@@ -43,25 +48,46 @@ mod users;
 mod words;
 mod written;
 
+#[doc(hidden)]
+pub use doubts::Doubt;
+#[doc(hidden)]
+pub use error::Error;
+#[doc(hidden)]
+pub use events::Once;
+#[doc(hidden)]
+pub use exchange::Exchanges;
+#[doc(hidden)]
+pub use expected::Difference;
+#[doc(hidden)]
+pub use flow::Flow;
+#[doc(hidden)]
+pub use form::Form;
+#[doc(hidden)]
+pub use marks::Marks;
+#[doc(hidden)]
+pub use mend::Evidence;
+#[doc(hidden)]
+pub use origins::{Origin, Suspicion};
+#[doc(hidden)]
+pub use reading::Reading;
+#[doc(hidden)]
+pub use recording::{Dropped, Obstacle};
+#[doc(hidden)]
+pub use replay::{Progress, Replay, Request};
+#[doc(hidden)]
+pub use scripts::{excerpt_of_script, scripts_in};
+#[doc(hidden)]
+pub use secrets::{Secret, secret_values, without_tokens};
+#[doc(hidden)]
+pub use sight::{Sign, shows};
+#[doc(hidden)]
+pub use sign::Signature;
+#[doc(hidden)]
+pub use step::Step;
 use stormglass_http::{Headers, header};
 #[doc(hidden)]
-pub use {
-    doubts::Doubt,
-    error::Error,
-    events::Once,
-    exchange::Exchanges,
-    expected::Difference,
-    flow::{Flow, Step},
-    form::Form,
-    marks::Marks,
-    mend::{Evidence, Reading},
-    origins::{Origin, Suspicion},
-    recording::{Dropped, Obstacle},
-    replay::{Progress, Replay, Request},
-    scripts::{excerpt_of_script, scripts_in},
-    secrets::{Secret, secret_values, without_tokens},
-    sight::{Sign, shows},
-    sign::Signature,
-    suite::Test,
-    written::{Converted, Definition, Part, Slip, WrittenBody, WrittenStep},
-};
+pub use suite::Test;
+#[doc(hidden)]
+pub use written::step::WrittenStep;
+#[doc(hidden)]
+pub use written::{Converted, Definition, Part, Slip, WrittenBody};

@@ -7,9 +7,9 @@ use serde::{Deserialize, Serialize};
 
 use crate::document::{Document, Field, Places, header_links};
 use crate::json::{ANY, is_id_as_key};
-use crate::typed::SHORTEST_INNER;
 use crate::words::{
-    has_other_end, has_other_number, is_distinctive, is_id, is_number, is_uuid, letters, noun,
+    SHORTEST_INNER, has_other_end, has_other_number, is_distinctive, is_id, is_number, is_uuid,
+    letters, noun,
 };
 use crate::{header, scripts, url};
 

@@ -7,7 +7,7 @@ use serde_json::{Map, Value};
 use stormglass_machine::internal::{Numbers, without_numbers};
 
 use crate::document::header_links;
-use crate::{Headers, header, html, operation, url};
+use crate::{Headers, header, html, url};
 
 /// The CSS classes of a page, the parameters of a redirect, and the top-level keys and flags of JSON or of the result
 /// of a server action.
@@ -27,7 +27,7 @@ fn keys(object: &Map<String, Value>) -> impl Iterator<Item = String> {
 
 fn result_of_action(headers: &Headers, body: &[u8]) -> Option<Map<String, Value>> {
     header(headers, "content-type").filter(|it| it.starts_with("text/x-component"))?;
-    operation::result_of_action(&String::from_utf8_lossy(body))?.as_object().cloned()
+    crate::protocol::result_of_action(&String::from_utf8_lossy(body))?.as_object().cloned()
 }
 
 impl Marks {

@@ -5,7 +5,6 @@ use base64::prelude::BASE64_STANDARD;
 
 use crate::template::{Encoding, Place, Template};
 use crate::words::is_variable_name;
-use crate::written::Part;
 
 /// Pictures of one pixel.
 const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJAAAADUlEQVR42mNk+M9QDwADhgGAWjR9awAAAABJRU5ErkJggg==";
@@ -35,7 +34,7 @@ fn split_once<'a>(bytes: &'a [u8], mark: &[u8]) -> Option<(&'a [u8], &'a [u8])> 
     Some((&bytes[..at], &bytes[at + mark.len()..]))
 }
 
-fn quoted<'a>(head: &'a str, start: &str) -> Option<&'a str> {
+pub(crate) fn quoted<'a>(head: &'a str, start: &str) -> Option<&'a str> {
     head.split_once(start)?.1.split('"').next()
 }
 
@@ -48,10 +47,10 @@ pub(crate) fn head(name: &str, file: Option<&str>, kind: Option<&str>) -> String
 }
 
 /// The head and the content of a part.
-type Split<'b> = (&'b [u8], &'b [u8]);
+pub(crate) type Split<'b> = (&'b [u8], &'b [u8]);
 
 /// The parts of a body, and the bytes after its last boundary.
-fn split<'b>(body: &'b [u8], boundary: &str) -> Option<(Vec<Split<'b>>, &'b [u8])> {
+pub(crate) fn split<'b>(body: &'b [u8], boundary: &str) -> Option<(Vec<Split<'b>>, &'b [u8])> {
     let (end, mut parts) = (format!("\r\n--{boundary}"), Vec::new());
     let (_, mut rest) = split_once(body, &end.as_bytes()[2..])?;
     while !rest.starts_with(b"--") {
@@ -61,29 +60,6 @@ fn split<'b>(body: &'b [u8], boundary: &str) -> Option<(Vec<Split<'b>>, &'b [u8]
         parts.push((head, content));
     }
     Some((parts, rest))
-}
-
-/// The parts of a body in their written form.
-pub(crate) fn written(body: &[u8], boundary: &str) -> Option<Vec<Part>> {
-    let part = |(head, content): Split| {
-        let head = String::from_utf8_lossy(head);
-        let kind = head
-            .lines()
-            .filter_map(|it| it.split_once(':'))
-            .find(|it| it.0.eq_ignore_ascii_case("content-type"));
-        let file = quoted(&head, "filename=\"").map(str::to_owned);
-        let value =
-            str::from_utf8(content).ok().filter(|it| file.is_none() || !it.contains(['{', '\0']));
-        Part {
-            name: quoted(&head, " name=\"").unwrap_or_default().to_owned(),
-            file,
-            kind: kind.map(|it| it.1.trim().to_owned()),
-            value: value.map(str::to_owned),
-            base64: value.is_none().then(|| BASE64_STANDARD.encode(content)),
-            content: Vec::new(),
-        }
-    };
-    Some(split(body, boundary)?.0.into_iter().map(part).collect())
 }
 
 /// Adds the headers of a part. Its name is a slot if it may have an id.

@@ -6,14 +6,16 @@ use serde::Serialize;
 use stormglass_http::Response;
 
 use crate::doubts::REFUSALS;
-use crate::flow::{Flow, Step};
+use crate::flow::Flow;
 use crate::html::{Tag, tags, texts};
 use crate::locator::Locator;
-use crate::mend::{Evidence, words_of};
+use crate::mend::Evidence;
 use crate::operation::ACTION;
 use crate::replay::Request;
 use crate::scripts::is_built;
 use crate::source::{Channel, Source};
+use crate::spot::words_of;
+use crate::step::Step;
 use crate::template::{Piece, Place, Slot};
 use crate::words::{
     evades_caches, is_distinctive, is_email, is_id, is_number, is_password_key, may_be_id_key,

@@ -9,11 +9,14 @@ use stormglass_http::har::is_token;
 use crate::document::Document;
 use crate::exchange::Exchange;
 use crate::expected::Expected;
-use crate::flow::Step;
-use crate::operation::Protocol;
+use crate::protocol::Protocol;
+use crate::step::Step;
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::words::{evades_caches, is_password_key, mentions};
-use crate::{Error, cookies, header, scripts, suite, url, users};
+use crate::{Error, cookies, header, scripts, url, users};
+
+/// The header in which a test may give its name.
+pub(crate) const TEST: &str = "x-stormglass-test";
 
 pub(crate) const MAX_STEPS: usize = 1000;
 
@@ -323,7 +326,7 @@ fn is_dropped(name: &str) -> bool {
         "upgrade-insecure-requests",
     ];
     DROPPED.contains(&name)
-        || name == suite::TEST
+        || name == TEST
         || name.starts_with("sec-")
         || name.starts_with("proxy-")
 }

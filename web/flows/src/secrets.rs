@@ -10,10 +10,9 @@ use crate::cookies::{self, Jar};
 use crate::exchange::{Exchange, Exchanges};
 use crate::recording::is_incidental;
 use crate::words::{
-    SHORTEST_TOKEN, ends_with_any, is_distinctive, is_email, is_password_key, letters, mentions,
-    words,
+    is_csrf_key, is_distinctive, is_email, is_secret, letters, looks_random, mentions, words,
 };
-use crate::{csrf, json, url};
+use crate::{json, url};
 
 /// The first place of a password or token. It does not hold the value.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -27,20 +26,6 @@ impl fmt::Display for Secret {
     fn fmt(&self, f: &mut fmt::Formatter) -> fmt::Result {
         write!(f, "entry {} ({}): {}", self.entry, self.request, self.place)
     }
-}
-
-pub(crate) fn looks_random(value: &str) -> bool {
-    value.len() >= SHORTEST_TOKEN && is_distinctive(value)
-}
-
-pub(crate) fn is_secret(name: &str, value: &str) -> bool {
-    let is_token =
-        mentions(name, &["token", "secret", "apikey", "authorization", "jwt", "privatekey"]);
-    let is_key = ends_with_any(name, &["key", "sig", "signature", "code"])
-        && !mentions(name, &["idempotency", "websocket"]);
-    is_key && looks_random(value)
-        || is_password_key(name) && !["", "true", "false", "null"].contains(&value)
-        || is_token && value.len() >= 8 && !csrf::is_key(name) && !value.ends_with("undefined")
 }
 
 /// The named strings inside one value, such as a query of GraphQL, or JSON in the field of a form.
@@ -131,8 +116,7 @@ fn visit(exchange: &Exchange, note: &mut dyn FnMut(&str, &str, &str)) {
     let mut jar = Jar::default();
     jar.update(&exchange.target, &exchange.answer_headers);
     let cookies = cookies::sent(&exchange.headers).chain(jar.all());
-    for (name, value) in cookies.filter(|(name, value)| looks_random(value) && !csrf::is_key(name))
-    {
+    for (name, value) in cookies.filter(|(name, value)| looks_random(value) && !is_csrf_key(name)) {
         note("the cookie", name, value);
     }
     let leaves = json::leaves(&exchange.answer).into_iter().flatten();

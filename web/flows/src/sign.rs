@@ -7,7 +7,6 @@ use serde::Deserialize;
 use sha2::Sha256;
 
 use crate::header;
-use crate::replay::Request;
 
 /// The key `sign` of a written step.
 #[derive(Clone, Debug, PartialEq, Deserialize)]
@@ -61,16 +60,16 @@ impl Signature {
     }
 
     /// Sets the headers of a request that is sent at a time, in seconds since 1970.
-    pub(crate) fn apply(&self, request: &mut Request, time: u64) {
+    pub(crate) fn apply(&self, headers: &mut Vec<(String, String)>, body: &[u8], time: u64) {
         let mac = |prefix: &str| {
             let mac = Hmac::<Sha256>::new_from_slice(&self.key().unwrap_or_default())
                 .expect("HMAC takes any key");
-            mac.chain_update(prefix).chain_update(&request.body).finalize().into_bytes()
+            mac.chain_update(prefix).chain_update(body).finalize().into_bytes()
         };
         let hex =
             |prefix: &str| String::from_iter(mac(prefix).iter().map(|it| format!("{it:02x}")));
         let standard = |[signature, id, timestamp]: [&'static str; 3]| {
-            let own = header(&request.headers, id)
+            let own = header(headers, id)
                 .map_or_else(|| format!("msg_{}", &hex("")[..24]), str::to_owned);
             let value = BASE64_STANDARD.encode(mac(&format!("{own}.{time}.")));
             vec![(signature, format!("v1,{value}")), (id, own), (timestamp, time.to_string())]
@@ -93,9 +92,7 @@ impl Signature {
             Scheme::Hex => vec![("X-Signature", hex(""))],
         };
         all[0].0 = self.header.as_deref().unwrap_or(all[0].0);
-        request
-            .headers
-            .retain(|(old, _)| all.iter().all(|(name, _)| !old.eq_ignore_ascii_case(name)));
-        request.headers.extend(all.into_iter().map(|(name, value)| (name.to_owned(), value)));
+        headers.retain(|(old, _)| all.iter().all(|(name, _)| !old.eq_ignore_ascii_case(name)));
+        headers.extend(all.into_iter().map(|(name, value)| (name.to_owned(), value)));
     }
 }

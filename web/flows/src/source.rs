@@ -5,8 +5,7 @@ use serde::{Deserialize, Serialize};
 use crate::document::Document;
 use crate::locator::{Found, Locator};
 use crate::recording::Recording;
-use crate::replay::Replay;
-use crate::words::{is_distinctive, shown};
+use crate::words::{is_csrf_key, is_distinctive, shown};
 
 /// The way in which a value reaches a user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -59,8 +58,8 @@ impl Anchor {
         Self { text: text.to_owned(), is_fresh: true }
     }
 
-    fn in_replay(&self, replay: &Replay) -> String {
-        if self.is_fresh { replay.fresh(&self.text) } else { self.text.clone() }
+    fn in_replay(&self, fresh: impl Fn(&str) -> String) -> String {
+        if self.is_fresh { fresh(&self.text) } else { self.text.clone() }
     }
 }
 
@@ -116,7 +115,7 @@ impl Choice {
             Locator::Header(_)
             | Locator::Segment { in_location: true, .. }
             | Locator::Parameter { in_location: true, .. } => false,
-            Locator::Field(name) => !crate::csrf::is_key(name),
+            Locator::Field(name) => !is_csrf_key(name),
             Locator::Json(_) => found.iter().any(|found| found.element.is_some()),
             _ => document.has_markup || found.iter().any(|found| found.element.is_some()),
         };
@@ -188,15 +187,6 @@ impl Source {
         Source { choice, ..Source::first(Channel::Answer, steps, locator, value) }
     }
 
-    pub(crate) fn describe(&self, flow: &crate::Flow) -> String {
-        let place = self.locator.describe();
-        match self.channel {
-            Channel::Answer => format!("{place} in answer {}", flow.number(self.step)),
-            Channel::Mail => format!("{place} in a mail"),
-            Channel::Script => format!("{place} in a script"),
-        }
-    }
-
     /// Names the value that an answer lacks.
     pub(crate) fn wanted(&self, document: &Document) -> String {
         let place = self.locator.describe();
@@ -218,23 +208,24 @@ impl Source {
         self.locator.find(document, &self.recorded).into_iter().map(|it| it.value).collect()
     }
 
-    /// Takes the value from a replay's answer. `old` has the values that [`Choice::NewSince`] excludes.
+    /// Takes the value from a replay's answer. `fresh` gives the replay's form of a typed value. `old` has the values
+    /// that [`Choice::NewSince`] excludes.
     pub(crate) fn take(
         &self,
         document: &Document,
-        replay: &Replay,
+        fresh: impl Fn(&str) -> String,
         old: &[String],
     ) -> Option<Found> {
         let found = self.locator.find(document, &self.recorded);
         match &self.choice {
-            Choice::Within(typed) => within(&found, document.text, &typed.in_replay(replay)),
+            Choice::Within(typed) => within(&found, document.text, &typed.in_replay(&fresh)),
             Choice::Beside { typed, occurrence, is_before } => {
-                let typed = typed.in_replay(replay);
+                let typed = typed.in_replay(&fresh);
                 let at = shown(document.text, &typed).take(occurrence + 1).last()?;
                 beside(&found, at, *is_before)
             }
             Choice::Unrecorded(typed) => {
-                let place = |typed: &Anchor| shown(document.text, &typed.in_replay(replay)).last();
+                let place = |typed: &Anchor| shown(document.text, &typed.in_replay(&fresh)).last();
                 let at = typed.iter().rev().find_map(place);
                 let nearest = at.and_then(|at| {
                     found.iter().min_by_key(|found| distance(document.text, found.at, at))

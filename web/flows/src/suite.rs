@@ -3,12 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::flow::Flow;
-use crate::recording::Recording;
+use crate::recording::{Recording, TEST};
 use crate::template::Piece;
 use crate::{Error, Exchanges, header, url};
 
-/// The header in which a test may give its name.
-pub(crate) const TEST: &str = "x-stormglass-test";
 const MAX_STEPS: usize = 20_000;
 
 /// A part of a recording that replays by itself.

@@ -4,8 +4,7 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
 use crate::locator::Found;
-use crate::secrets::is_secret;
-use crate::words::{is_id, is_random_name, is_variable_name};
+use crate::words::{is_id, is_random_name, is_secret, is_variable_name};
 use crate::{json, url};
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -5,18 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::document::Document;
 use crate::events::is_event_id;
 use crate::exchange::Exchange;
-use crate::flow::Step;
 use crate::fresh::can_vary;
 use crate::recording::Recording;
+use crate::step::Step;
 use crate::template::{Encoding, Place, Slot};
+use crate::url;
 use crate::words::{
-    ends_with_any, is_distinctive, is_email, is_id, is_id_key, is_number, is_password_key, is_uuid,
-    letters, mentions, occurrences, shown, words,
+    SHORTEST_INNER, ends_with_any, is_csrf_key, is_distinctive, is_email, is_id, is_id_key,
+    is_number, is_password_key, is_uuid, letters, mentions, occurrences, shown, words,
 };
-use crate::{csrf, url};
 
-/// The least length of a typed value that is also replaced inside of longer texts.
-pub(crate) const SHORTEST_INNER: usize = 5;
 /// A text with fewer words may be a choice from a list.
 const FEWEST_WORDS: usize = 3;
 /// Most sentences at the end of a text that are looked for in the answers.
@@ -88,7 +86,7 @@ pub(crate) fn acts(step: &Step) -> bool {
     let is_token = |slot: &Slot| {
         slot.place == Place::Query
             && !slot.value.is_empty()
-            && (csrf::is_key(&slot.key) || mentions(&slot.key, &["nonce"]))
+            && (is_csrf_key(&slot.key) || mentions(&slot.key, &["nonce"]))
     };
     !step.is_query() || step.target.slots().any(is_token)
 }
@@ -345,7 +343,7 @@ fn needs(slot: &Slot) -> Option<Freshness> {
         return Some(Freshness::Name);
     }
     // Fields such as `operationName` and `__typename` belong to a protocol.
-    if is_password_key(name) || csrf::is_key(name) || mentions(name, &["operation", "typename"]) {
+    if is_password_key(name) || is_csrf_key(name) || mentions(name, &["operation", "typename"]) {
         return None;
     }
     let is_own_id =

@@ -2,6 +2,8 @@
 
 /// A shorter value is an id or a setting, and no token.
 pub(crate) const SHORTEST_TOKEN: usize = 16;
+/// The least length of a typed value that is also replaced inside of longer texts.
+pub(crate) const SHORTEST_INNER: usize = 5;
 
 pub(crate) fn is_number(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
@@ -199,4 +201,22 @@ pub(crate) fn shown<'a>(text: &'a str, typed: &'a str) -> impl Iterator<Item = u
             && !text[..at].ends_with(char::is_alphanumeric)
     });
     occurrences(text, typed).chain(escaped)
+}
+
+pub(crate) fn looks_random(value: &str) -> bool {
+    value.len() >= SHORTEST_TOKEN && is_distinctive(value)
+}
+
+pub(crate) fn is_secret(name: &str, value: &str) -> bool {
+    let is_token =
+        mentions(name, &["token", "secret", "apikey", "authorization", "jwt", "privatekey"]);
+    let is_key = ends_with_any(name, &["key", "sig", "signature", "code"])
+        && !mentions(name, &["idempotency", "websocket"]);
+    is_key && looks_random(value)
+        || is_password_key(name) && !["", "true", "false", "null"].contains(&value)
+        || is_token && value.len() >= 8 && !is_csrf_key(name) && !value.ends_with("undefined")
+}
+
+pub(crate) fn is_csrf_key(name: &str) -> bool {
+    name == "_token" || mentions(name, &["csrf", "xsrf", "authenticitytoken", "verificationtoken"])
 }

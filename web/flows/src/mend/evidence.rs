@@ -5,16 +5,18 @@ use std::sync::Arc;
 
 use stormglass_http::Response;
 
-use super::{LONG, Mend, Spot, Word, in_mail, words_of};
+use super::in_mail;
 use crate::document::Document;
 use crate::doubts::Doubt;
 use crate::expected::{Difference, shows};
 use crate::flow::Flow;
 use crate::locator::{self, Locator, Offer};
+use crate::reading::Mend;
 use crate::recording::Recording;
 use crate::replay::Replay;
 use crate::scripts::{is_built, named_ids};
 use crate::source::{Channel, Choice, Source};
+use crate::spot::{LONG, Spot, Word, words_of};
 use crate::template::{Piece, Place, Slot};
 use crate::words::{
     is_distinctive, is_id, is_id_key, is_number, is_password_key, is_random_name, letters,
@@ -310,7 +312,7 @@ impl<'c> Comparison<'c> {
             } else {
                 Vec::new()
             };
-            Some(source.take(answers.get(step)?, replay, &old)?.value)
+            Some(source.take(answers.get(step)?, |it| replay.fresh(it), &old)?.value)
         };
         let mut values = self.evidence.replays.iter().zip(&self.replayed).rev().map(take);
         let value = values.next()??;

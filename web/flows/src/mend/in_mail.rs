@@ -1,8 +1,8 @@
 //! Finds the counterpart of a recorded link or code in a replay's mail. The recording itself has no mail.
 
-use super::Word;
 use crate::document::Document;
 use crate::locator::{self, Locator};
+use crate::spot::Word;
 use crate::template::Place;
 use crate::url;
 use crate::words::{is_distinctive, is_id, is_number};

@@ -7,17 +7,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use crate::cookies::Jar;
-use crate::csrf::{self, Tokens};
+use crate::csrf::Tokens;
 use crate::document::Document;
 use crate::expected::Difference;
-use crate::flow::{Flow, Step};
+use crate::flow::Flow;
 use crate::fresh::{Draw, fresh};
 use crate::locator::Found;
 use crate::mail::Inbox;
-use crate::mend::Mend;
+use crate::reading::Mend;
 use crate::source::{Channel, Choice, Source};
+use crate::step::Step;
 use crate::template::{Piece, Place, Slot, Template};
-use crate::words::is_email;
+use crate::words::{is_csrf_key, is_email};
 use crate::{Headers, header, url};
 
 /// How long a step waits for a polled answer.
@@ -168,7 +169,7 @@ impl Replay {
             };
             let mut own = self.own_mail(mail, fresh).into_iter();
             match own
-                .find_map(|it| source.take(&Document::of_mail(it), self, &[]))
+                .find_map(|it| source.take(&Document::of_mail(it), |it| self.fresh(it), &[]))
                 .filter(|it| !is_used(it))
             {
                 Some(found) => _ = self.taken.insert(index, found),
@@ -184,7 +185,7 @@ impl Replay {
             Piece::Taken(it) if !self.taken.contains_key(&it) && slot.place != Place::Referer => {
                 Some(it).filter(|it| {
                     self.flow.plan.sources[*it].channel != Channel::Answer
-                        || !csrf::is_key(slot.name())
+                        || !is_csrf_key(slot.name())
                 })
             }
             _ => None,
@@ -264,7 +265,9 @@ impl Replay {
         if self.flow.recording.is_none() && !step.is_read() {
             self.add_csrf_token(step, &mut request);
         }
-        step.signature.iter().for_each(|it| it.apply(&mut request, self.time));
+        step.signature
+            .iter()
+            .for_each(|it| it.apply(&mut request.headers, &request.body, self.time));
         request.headers.retain(|(name, _)| !name.eq_ignore_ascii_case("content-length"));
         if !request.body.is_empty() || !step.is_read() {
             request.headers.push(("Content-Length".to_owned(), request.body.len().to_string()));
@@ -278,7 +281,7 @@ impl Replay {
                 return found.clone();
             }
             // A step that is sent ahead of its page has the token of an earlier page.
-            Piece::Taken(_) if !csrf::is_key(slot.name()) => None,
+            Piece::Taken(_) if !is_csrf_key(slot.name()) => None,
             Piece::Time => {
                 return Found { is_bare: true, ..Found::text(&self.time.to_string(), 0) };
             }
@@ -300,7 +303,7 @@ impl Replay {
 
     /// Does for a written step what a page does for a user.
     fn add_csrf_token(&self, step: &Step, request: &mut Request) {
-        if step.slots().any(|slot| csrf::is_key(slot.name())) {
+        if step.slots().any(|slot| is_csrf_key(slot.name())) {
             return;
         }
         let kind = header(&request.headers, "content-type").unwrap_or_default();
@@ -375,7 +378,7 @@ impl Replay {
             .filter(|(_, source)| (source.channel, source.step) == (Channel::Answer, self.step))
         {
             let old = self.old.get(&index).map_or(&[][..], Vec::as_slice);
-            let found = source.take(document, self, old).ok_or_else(|| {
+            let found = source.take(document, |it| self.fresh(it), old).ok_or_else(|| {
                 let (value, needed_by) =
                     (source.wanted(document), self.flow.number(source.needed_by));
                 Difference::Missing { value, needed_by }

@@ -9,11 +9,11 @@ use stormglass_http::Response;
 use super::Replay;
 use crate::fresh::{Draw, fresh};
 use crate::locator::Locator;
-use crate::mend::LONG;
 use crate::source::Channel;
+use crate::spot::LONG;
 use crate::template::{Piece, Place, Slot};
-use crate::words::{SHORTEST_TOKEN, is_id_key};
-use crate::{Once, csrf, json, url};
+use crate::words::{SHORTEST_TOKEN, is_csrf_key, is_id_key};
+use crate::{Once, json, url};
 
 fn reverse_lists(value: &mut Value) {
     match value {
@@ -153,7 +153,7 @@ impl Replay {
                 if slot.place == Place::Body
                     && !matches!(sources[it].locator, Locator::Field(_)) =>
             {
-                !csrf::is_key(slot.name()) && self.text_of(slot).len() >= SHORTEST_TOKEN
+                !is_csrf_key(slot.name()) && self.text_of(slot).len() >= SHORTEST_TOKEN
             }
             _ => false,
         };
@@ -180,7 +180,7 @@ impl Replay {
             .browsers
             .iter()
             .flat_map(|it| it.jar.all())
-            .filter(|it| !csrf::is_key(it.0) && !old.contains(it.0));
+            .filter(|it| !is_csrf_key(it.0) && !old.contains(it.0));
         let all = cookies.map(|it| it.1).chain(self.taken.values().map(|it| &*it.value));
         all.filter(|it| it.len() >= SHORTEST_TOKEN).collect()
     }

@@ -7,22 +7,25 @@ use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 
 use super::bodies::{FORM, JSON};
-use super::placeholders::{OF_SITE, is_built_in, parts};
-use super::slip::resembled_built_in;
-use super::{Definition, WrittenBody, WrittenStep};
+use super::placeholders::{OF_SITE, is_built_in, parts, resembled_built_in};
+use super::step::WrittenStep;
+use super::{Definition, Part, WrittenBody};
 use crate::document::Document;
-use crate::flow::{Flow, Step};
+use crate::flow::Flow;
 use crate::locator::Locator;
-use crate::mend::{LONG, Mend, Word};
-use crate::operation::Protocol;
+use crate::multipart::{self, Split, quoted, split};
+use crate::protocol::Protocol;
+use crate::reading::Mend;
 use crate::recording::Recording;
 use crate::source::{Channel, Choice};
+use crate::spot::{LONG, Word};
+use crate::step::Step;
 use crate::template::{Encoding, Piece, Place, Slot, Template};
 use crate::typed::typed_values;
 use crate::words::{
     is_distinctive, is_email, is_id, is_number, is_password_key, is_uuid, may_be_id_key, words,
 };
-use crate::{header, json, multipart, url};
+use crate::{header, json, url};
 
 /// The written form of a recording.
 #[derive(Debug)]
@@ -143,7 +146,7 @@ impl Converter<'_> {
         let recorded =
             Some(template.spell(&mut |it| it.recorded.clone())).filter(|it| !it.is_empty())?;
         if let Some(boundary) = multipart::boundary(kind) {
-            return multipart::written(&template.spell(&mut |it| self.slot(it).into()), boundary)
+            return written_parts(&template.spell(&mut |it| self.slot(it).into()), boundary)
                 .map(WrittenBody::Multipart);
         }
         Some(match str::from_utf8(&recorded) {
@@ -310,4 +313,27 @@ impl Converter<'_> {
         };
         recorded.char_indices().map(blank).collect()
     }
+}
+
+/// The parts of a body in their written form.
+fn written_parts(body: &[u8], boundary: &str) -> Option<Vec<Part>> {
+    let part = |(head, content): Split| {
+        let head = String::from_utf8_lossy(head);
+        let kind = head
+            .lines()
+            .filter_map(|it| it.split_once(':'))
+            .find(|it| it.0.eq_ignore_ascii_case("content-type"));
+        let file = quoted(&head, "filename=\"").map(str::to_owned);
+        let value =
+            str::from_utf8(content).ok().filter(|it| file.is_none() || !it.contains(['{', '\0']));
+        Part {
+            name: quoted(&head, " name=\"").unwrap_or_default().to_owned(),
+            file,
+            kind: kind.map(|it| it.1.trim().to_owned()),
+            value: value.map(str::to_owned),
+            base64: value.is_none().then(|| BASE64_STANDARD.encode(content)),
+            content: Vec::new(),
+        }
+    };
+    Some(split(body, boundary)?.0.into_iter().map(part).collect())
 }

@@ -25,7 +25,7 @@ pub struct Definition {
     /// The variable that has the value. The caller replaces it with a [constant](Self::constant).
     pub secret: Option<String>,
     pub(super) fresh: Option<String>,
-    /// False stands for [`Mend::NoDigits`](crate::mend::Mend::NoDigits), which applies to the whole flow.
+    /// False stands for [`Mend::NoDigits`](crate::reading::Mend::NoDigits), which applies to the whole flow.
     pub(super) add_digit: Option<bool>,
     pub(super) cookie: Option<String>,
     pub(super) encoded: Option<bool>,

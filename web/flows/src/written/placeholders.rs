@@ -2,12 +2,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::slip::{Slip, resembled_built_in, resembles};
-use super::{Definition, WrittenStep};
-use crate::bind::Plan;
+use super::Definition;
+use super::slip::{Slip, resembles};
+use super::step::WrittenStep;
 use crate::fresh::can_vary;
 use crate::locator::Locator;
-use crate::mend::Mend;
+use crate::plan::Plan;
+use crate::reading::Mend;
 use crate::source::{Anchor, Channel, Source};
 use crate::template::{Piece, Place};
 use crate::url;
@@ -225,4 +226,15 @@ impl Scope {
         self.plan.sources.push(source);
         Ok(Some(Piece::Taken(self.plan.sources.len() - 1)))
     }
+}
+
+/// The placeholder of each flow that a text in braces resembles.
+pub(super) fn resembled_built_in(written: &str) -> Option<&str> {
+    let mut names = ["fresh", "fresh.uuid"].into_iter().chain(OF_SITE.map(|(name, _)| name));
+    let trimmed = written.trim();
+    // Unlike `{ 1.id }`, `{ 1.5 }` may be a number in a text.
+    let is_of_answer = trimmed.split_once('.').is_some_and(|(_, path)| !is_number(path))
+        && is_built_in(trimmed)
+        && !trimmed.contains(char::is_whitespace);
+    names.find(|name| resembles(written, name)).or(is_of_answer.then_some(trimmed))
 }

@@ -2,9 +2,6 @@
 
 use std::fmt;
 
-use super::placeholders::{OF_SITE, is_built_in};
-use crate::words::is_number;
-
 /// One further letter makes another word of a shorter name, as in `id` and `ids`.
 const SHORTEST_MISSPELLED: usize = 4;
 
@@ -46,15 +43,4 @@ pub(super) fn resembles(written: &str, name: &str) -> bool {
         || name.len() >= SHORTEST_MISSPELLED
             && written.len().abs_diff(name.len()) <= 1
             && strsim::osa_distance(&written, &name) == 1
-}
-
-/// The placeholder of each flow that a text in braces resembles.
-pub(super) fn resembled_built_in(written: &str) -> Option<&str> {
-    let mut names = ["fresh", "fresh.uuid"].into_iter().chain(OF_SITE.map(|(name, _)| name));
-    let trimmed = written.trim();
-    // Unlike `{ 1.id }`, `{ 1.5 }` may be a number in a text.
-    let is_of_answer = trimmed.split_once('.').is_some_and(|(_, path)| !is_number(path))
-        && is_built_in(trimmed)
-        && !trimmed.contains(char::is_whitespace);
-    names.find(|name| resembles(written, name)).or(is_of_answer.then_some(trimmed))
 }

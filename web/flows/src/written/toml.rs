@@ -6,7 +6,8 @@ use std::fmt;
 use serde_json::{Value, json};
 use toml_writer::{ToTomlKey as _, ToTomlValue as _, TomlStringBuilder};
 
-use super::{Converted, WrittenBody, WrittenStep};
+use super::step::WrittenStep;
+use super::{Converted, WrittenBody};
 
 /// A longer table gets a line for each key.
 const WIDTH: usize = 110;
