@@ -16,8 +16,6 @@ use rustls::pki_types::CertificateDer;
 use rustls::sign::{CertifiedKey, Signer, SigningKey};
 use rustls::{SignatureAlgorithm, SignatureScheme};
 
-use crate::tls::fixed;
-
 const AUTHORITY: &str = "Stormglass simulation only, never trust elsewhere";
 const PROVIDER: &str = "Stormglass outside provider";
 
@@ -148,4 +146,10 @@ impl Signer for Key {
     fn scheme(&self) -> SignatureScheme {
         SignatureScheme::ECDSA_NISTP256_SHA256
     }
+}
+
+/// A generator that returns these bytes, which must be as many as `ring` asks for.
+#[expect(deprecated, reason = "`ring` takes no other generator than its own")]
+pub(crate) fn fixed(bytes: &[u8]) -> impl ring::rand::SecureRandom {
+    ring::test::rand::FixedSliceRandom { bytes }
 }

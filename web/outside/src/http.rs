@@ -5,8 +5,7 @@ use stormglass_http::body::Framing;
 use stormglass_http::url::Absolute;
 
 use crate::answers::Answer;
-use crate::call::{Call, Request};
-use crate::session::Next;
+use crate::call::{Call, Next, Request};
 
 const MOST_HEADERS: usize = 200;
 

@@ -12,8 +12,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::call::{Call, Repetition};
+use crate::call::Call;
 use crate::keys::Key;
+use crate::repetition::Repetition;
 use crate::session::Caller;
 
 /// A call that has changed the outside world.

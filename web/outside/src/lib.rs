@@ -11,8 +11,8 @@
 //! | `unsimulated` | the conditions that a provider refuses by name |
 //! | `session` | one connection, with or without TLS |
 //! | `http`, `smtp` | turn bytes into calls, and answers into bytes |
-//! | `call` | the name of a call, and the harm of its repetition |
-//! | `answers`, `har` | the answers of a manifest, and those of a recording |
+//! | `call`, `repetition` | the name of a call, and the harm of its repetition |
+//! | `config`, `answers`, `har` | the answers of a manifest, and those of a recording |
 //! | `ledger` | the effects of a run, and the checker that finds repeated ones |
 //! | `authority`, `tls` | the certificates, and deterministic TLS |
 #![forbid(unsafe_code)]
@@ -21,20 +21,24 @@ mod answers;
 mod authority;
 mod aws;
 mod call;
+mod config;
 mod har;
 mod http;
 mod keys;
 mod ledger;
 mod message;
 mod providers;
+mod repetition;
 mod session;
 mod smtp;
 mod tls;
 mod unsimulated;
 
-pub use answers::{Answer, Config, Target};
+pub use answers::Answer;
 pub use authority::{authority_pem, java_store};
-pub use call::{MAIL, Repetition};
+pub use call::MAIL;
+pub use config::{Config, Target};
 pub use ledger::{Effect, Ledger, Repeat};
 pub use providers::{Fault, Providers, Refusal, Served};
+pub use repetition::Repetition;
 pub use session::{Caller, Session};

@@ -4,7 +4,8 @@ use base64::Engine as _;
 use base64::prelude::{BASE64_STANDARD, BASE64_URL_SAFE_NO_PAD};
 use serde_json::Value;
 
-use crate::call::{Call, Repetition};
+use crate::call::Call;
+use crate::repetition::Repetition;
 
 /// Most bytes of a message that are read. Attachments follow the text.
 pub(crate) const LARGEST: usize = 512 << 10;

@@ -6,11 +6,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
-use crate::answers::{Answer, Config};
+use crate::answers::Answer;
 use crate::aws::{self, Buckets};
-use crate::call::{Call, Repetition, Request};
+use crate::call::{Call, Request};
+use crate::config::Config;
 use crate::keys::{Key, Keys, Known};
 use crate::ledger::Ledger;
+use crate::repetition::Repetition;
 use crate::session::{Caller, Session};
 use crate::unsimulated::Unsimulated;
 

@@ -3,14 +3,11 @@
 use std::time::Duration;
 
 use crate::answers::Answer;
-use crate::call::Call;
+use crate::call::{Call, Next};
+use crate::config::{MAIL_PORTS, SECURE_MAIL_PORTS};
 use crate::http::Http;
 use crate::smtp::{GREETING, Smtp};
 use crate::tls::{HANDSHAKE, Tls, hash};
-
-/// The ports of SMTP that begin without TLS, and those that begin with it.
-pub(crate) const MAIL_PORTS: [u16; 5] = [25, 587, 1025, 2525, 2587];
-pub(crate) const SECURE_MAIL_PORTS: [u16; 2] = [465, 2465];
 
 /// The other side of a connection.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -19,18 +16,6 @@ pub struct Caller {
     pub node: u32,
     /// The number of the connection, which is unique in the run.
     pub connection: u32,
-}
-
-/// The result of reading the input.
-pub(crate) enum Next {
-    /// More bytes are needed.
-    Wait,
-    Call(Call),
-    StartTls,
-    /// The client has ended the conversation.
-    End,
-    /// The provider ends it, for this reason.
-    Refusal(&'static str),
 }
 
 enum Protocol {

@@ -3,9 +3,8 @@
 use mailparse::MailHeaderMap as _;
 use stormglass_http::body::take_line;
 
-use crate::call::Call;
+use crate::call::{Call, Next};
 use crate::message::LARGEST;
-use crate::session::Next;
 
 pub(crate) const GREETING: &[u8] = b"220 outside ESMTP\r\n";
 

@@ -17,7 +17,7 @@ use rustls::sign::CertifiedKey;
 use rustls::time_provider::TimeProvider;
 use rustls::{Error, NamedGroup, PeerMisbehaved, ServerConfig, ServerConnection};
 
-use crate::authority::certify;
+use crate::authority::{certify, fixed};
 
 /// The first byte of a client's handshake. No request of HTTP begins with it.
 pub(crate) const HANDSHAKE: u8 = 0x16;
@@ -34,12 +34,6 @@ pub(crate) fn hash(bytes: &[u8]) -> [u8; 32] {
 
 fn draw() -> [u8; 32] {
     STATE.replace(hash(&STATE.get()))
-}
-
-/// A generator that returns these bytes, which must be as many as `ring` asks for.
-#[expect(deprecated, reason = "`ring` takes no other generator than its own")]
-pub(crate) fn fixed(bytes: &[u8]) -> impl ring::rand::SecureRandom {
-    ring::test::rand::FixedSliceRandom { bytes }
 }
 
 /// One connection.

@@ -1,5 +1,6 @@
 //! The objects of S3. Each bucket exists, and is empty at first.
 
+mod error;
 mod list;
 mod object;
 mod order;
@@ -12,18 +13,14 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD;
 use md5::{Digest as _, Md5};
 
-use self::object::{Object, PRECONDITION_FAILED, check_write, kept_headers};
+use self::error::{Error, NO_SUCH_KEY, NO_SUCH_UPLOAD, PRECONDITION_FAILED};
+use self::object::{Object, check_write, kept_headers};
 use self::order::{Operation, Order, Place};
-use self::uploads::Upload;
+use self::uploads::{MOST_PARTS, Upload, upload_of};
 use super::{element, texts, xml};
 use crate::answers::Answer;
 use crate::call::Request;
 use crate::unsimulated::Unsimulated;
-
-const NO_SUCH_KEY: Error = Error(404, "NoSuchKey");
-
-/// The status and the code of an error that S3 documents.
-struct Error(u16, &'static str);
 
 #[derive(Default)]
 pub(crate) struct Buckets {
@@ -189,6 +186,45 @@ impl Buckets {
             }
         }
         xml(200, "DeleteResult", &result)
+    }
+
+    fn begin_upload(&mut self, order: &Order, id: &str, now: SystemTime) -> Answer {
+        let (place, headers) = (order.place.clone(), kept_headers(order));
+        let names = texts(&[("Bucket", &place.0), ("Key", &place.1), ("UploadId", id)]);
+        let upload = Upload { place, headers, began: now, parts: BTreeMap::new(), completed: None };
+        self.uploads.insert(id.to_owned(), upload);
+        xml(200, "InitiateMultipartUploadResult", &names)
+    }
+
+    fn put_part(&mut self, order: &Order, now: SystemTime) -> Result<Answer, Error> {
+        let number = order.option("partNumber").and_then(|it| it.parse().ok());
+        let number = number.filter(|it| (1..=MOST_PARTS).contains(it));
+        let (number, part) = (number.ok_or(Error(400, "InvalidArgument"))?, self.sent(order, now)?);
+        let upload = upload_of(&mut self.uploads, order)?;
+        if upload.completed.is_some() {
+            return Err(NO_SUCH_UPLOAD);
+        }
+        let answer = stored(order, &part, "CopyPartResult");
+        upload.parts.insert(number, part);
+        Ok(answer)
+    }
+
+    fn complete_upload(&mut self, order: &Order) -> Result<Answer, Error> {
+        let upload = upload_of(&mut self.uploads, order)?;
+        if let Some(first) = &upload.completed {
+            return Ok(first.clone());
+        }
+        let object = upload.joined(order)?;
+        check_write(order, self.objects.get(&order.place))?;
+        let result = texts(&[
+            ("Location", &format!("https://{}{}", order.request.host, order.request.path())),
+            ("Bucket", &order.place.0),
+            ("Key", &order.place.1),
+            ("ETag", &object.tag),
+        ]);
+        self.objects.insert(order.place.clone(), object);
+        upload.parts.clear();
+        Ok(upload.completed.insert(xml(200, "CompleteMultipartUploadResult", &result)).clone())
     }
 }
 

@@ -5,8 +5,8 @@ use std::time::SystemTime;
 
 use md5::{Digest as _, Md5};
 
+use super::error::{Error, NO_SUCH_KEY, PRECONDITION_FAILED};
 use super::order::Order;
-use super::{Error, NO_SUCH_KEY};
 use crate::answers::Answer;
 
 /// The headers that an object keeps, beside `x-amz-meta-*`.
@@ -18,8 +18,6 @@ const KEPT: [&str; 6] = [
     "content-type",
     "expires",
 ];
-
-pub(super) const PRECONDITION_FAILED: Error = Error(412, "PreconditionFailed");
 
 pub(super) struct Object {
     pub(super) content: Vec<u8>,
