@@ -9,8 +9,10 @@ use std::process::{Child, Command};
 use std::time::Duration;
 
 use crate::error::excerpt;
-use crate::store::OFFLINE;
 use crate::streams::document;
+
+/// The variable that keeps a store offline.
+pub(crate) const OFFLINE: &str = "STORMGLASS_OFFLINE";
 
 /// Time between two looks at a program that runs.
 const POLL: Duration = Duration::from_millis(5);

@@ -25,6 +25,7 @@ mod config;
 mod digest;
 mod engine;
 mod error;
+mod held;
 mod image;
 mod limits;
 mod oci;

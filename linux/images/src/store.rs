@@ -12,16 +12,14 @@ use std::time::Duration;
 
 use crate::archive::{self, Packed};
 use crate::cache::{Cache, Origin, Version, Writer};
+use crate::computer::OFFLINE;
 use crate::digest::Digest;
-use crate::engine::Answers;
 use crate::error::{Error, Result};
+use crate::held::Answers;
 use crate::progress::{Observer, Reporter};
 use crate::reference::{Reference, is_path};
 use crate::streams::{Budget, decompressed, is_compressed, metered};
 use crate::{Cached, Computer, Image, Progress, Stage, registry};
-
-/// The variable that keeps a store offline.
-pub(crate) const OFFLINE: &str = "STORMGLASS_OFFLINE";
 
 /// A cache of images, and their sources.
 pub struct Store {

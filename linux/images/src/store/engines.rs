@@ -1,10 +1,11 @@
 //! Chooses between the cache and the engines. A choice that may miss the user's latest build is an error.
 
-use super::{OFFLINE, Store, single};
+use super::{Store, single};
 use crate::cache::{Origin, Version};
+use crate::computer::OFFLINE;
 use crate::digest::Digest;
-use crate::engine::{Answers, Held};
 use crate::error::{Error, Result};
+use crate::held::{Answers, Held};
 use crate::reference::Reference;
 use crate::{Computer, Image, archive, registry};
 
