@@ -126,7 +126,7 @@ fn methods(code: &str, name: &str) -> BTreeSet<String> {
 
 #[test]
 fn each_method_for_the_body_of_a_test_has_a_stand_in() {
-    let real = ["programs/src", "linux/kernel/src/limits.rs"].map(Path::new).map(sources).concat();
+    let real = ["programs/src", "linux/kernel/src/limits"].map(Path::new).map(sources).concat();
     let stand_ins = sources(Path::new("src/elsewhere.rs"));
     for name in ["Executable", "Volume", "NodeLimits", "Host", "FaultPhase"] {
         let expected = methods(&real, name);

@@ -3,8 +3,6 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use crate::Kernel;
-
 /// An instrumented program or library.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Module {
@@ -23,7 +21,7 @@ pub(crate) struct Edges {
     /// Each with the number of its first edge.
     #[cfg(system_calls)]
     modules: Vec<(Module, u32)>,
-    reached: ReachedEdges,
+    pub(crate) reached: ReachedEdges,
 }
 
 #[cfg(system_calls)]
@@ -46,17 +44,6 @@ impl Edges {
             && nth < module.edges
         {
             *self.reached.entry((module.clone(), nth / 64)).or_default() |= 1 << (nth % 64);
-        }
-    }
-}
-
-impl Kernel {
-    /// Adds the edges that were reported since the last call to a set.
-    #[doc(hidden)]
-    #[inline]
-    pub fn take_edges(&mut self, all: &mut ReachedEdges) {
-        while let Some((part, bits)) = self.lines.edges.reached.pop_first() {
-            *all.entry(part).or_default() |= bits;
         }
     }
 }

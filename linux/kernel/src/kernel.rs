@@ -2,29 +2,31 @@ use std::net::Ipv4Addr;
 
 use stormglass_machine::{NodeId, Rng, Time};
 
+use crate::action::Action;
+use crate::calls::state::{MissingFeatures, Question};
 use crate::descriptors::Descriptors;
 use crate::descriptors::forbidden::Forbidden;
 use crate::descriptors::lines::Lines;
 use crate::descriptors::pipes::Pipes;
 use crate::descriptors::terminals::Terminals;
-use crate::disk::errors::DiskErrors;
-use crate::disk::syncs::Syncs;
+use crate::disk::state::{DiskErrors, Syncs};
 use crate::disk::write_back::WriteBack;
 use crate::faults::subjects::Subject;
+use crate::files::Files;
 use crate::files::dated::DatedFile;
-use crate::files::{Change, Files};
+use crate::files::state::{Libraries, OpenedMaps};
 use crate::internal::{Families, Reason};
 use crate::limits::{Excess, NodeLimits};
 use crate::network::Network;
 use crate::network::address::{address_of, node_at};
 use crate::network::kinds::Classifier;
 use crate::process::Processes;
-use crate::process::deferred::Recipient;
 use crate::process::preemption::Preemptions;
 use crate::process::signals::Info;
-use crate::process::threads::Threads;
+use crate::process::signals::state::Recipient;
+use crate::process::threads::{Threads, earlier};
 use crate::process::timers::Timer;
-use crate::{Packet, ThreadId, Woken};
+use crate::{ThreadId, Woken};
 
 /// The operating system of a node, with all its processes, until the node stops.
 pub struct Kernel {
@@ -54,11 +56,11 @@ pub struct Kernel {
     pub(crate) pipes: Pipes,
     pub(crate) terminals: Terminals,
     #[cfg(system_calls)]
-    pub(crate) missing: crate::calls::missing::MissingFeatures,
+    pub(crate) missing: MissingFeatures,
     pub(crate) files: Files,
-    pub(crate) libraries: crate::files::libraries::Libraries,
+    pub(crate) libraries: Libraries,
     #[cfg(system_calls)]
-    pub(crate) opened_maps: Option<crate::files::generated::maps::OpenedMaps>,
+    pub(crate) opened_maps: Option<OpenedMaps>,
     /// Number of changes of files before the last flush.
     pub(crate) synced: u64,
     pub(crate) write_back: WriteBack,
@@ -72,7 +74,7 @@ pub struct Kernel {
     pub(crate) subjects: Vec<(&'static str, &'static Subject)>,
     /// The thread whose call waits for a decision on its faults.
     #[cfg(system_calls)]
-    pub(crate) asking: Option<(ThreadId, crate::calls::faults::Question)>,
+    pub(crate) asking: Option<(ThreadId, Question)>,
     /// The classifiers of the user, by the port of the service.
     pub(crate) classifiers: Vec<(u16, Classifier)>,
     /// What the program has done in this step.
@@ -96,33 +98,11 @@ pub struct Kernel {
     pub(crate) file_calls: Option<Vec<crate::calls::FileCall>>,
 }
 
-/// An action of the program that other nodes or the disk notice.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Action {
-    /// A change of files, which the disk keeps.
-    Write(Change),
-    /// Waits until all changes of files are durable.
-    Flush,
-    /// A packet for another node.
-    Send {
-        /// The receiver.
-        to: NodeId,
-        /// The packet.
-        packet: Packet,
-    },
-}
-
 /// Readings of the clock in one step that all return the same time. Further ones let it go on, since
 /// a program may wait for it in a loop.
 const SAME_READINGS: u32 = 10_000;
 /// Nanoseconds that each further reading takes.
 const READING: u64 = 1000;
-
-/// The earlier of two deadlines.
-#[inline]
-pub fn earlier(one: Option<Time>, other: Option<Time>) -> Option<Time> {
-    one.zip(other).map_or(one.or(other), |(one, other)| Some(one.min(other)))
-}
 
 impl Kernel {
     /// Starts the operating system of a node in a cluster of `nodes` nodes. Programs get random bytes
@@ -150,9 +130,9 @@ impl Kernel {
             pipes: Pipes::new(),
             terminals: Terminals::new(),
             #[cfg(system_calls)]
-            missing: crate::calls::missing::MissingFeatures::default(),
+            missing: MissingFeatures::default(),
             files: Files::new(&[]),
-            libraries: crate::files::libraries::Libraries::default(),
+            libraries: Libraries::default(),
             #[cfg(system_calls)]
             opened_maps: None,
             synced: 0,

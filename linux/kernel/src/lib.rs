@@ -16,6 +16,7 @@
 //! it waits is one segment, so that other buffer sizes do not change the segments of a run.
 #![forbid(unsafe_code)]
 
+mod action;
 #[cfg(system_calls)]
 pub mod calls;
 mod census;
@@ -34,18 +35,20 @@ mod process;
 mod processor;
 mod released;
 
+pub use action::Action;
 pub use descriptors::epoll::{Interest, Readiness, Reported};
 pub use descriptors::tables::{is_simulated, reset_descriptor_numbers};
-pub use disk::errors::DiskCall;
 pub use disk::order::CrashModel;
+pub use disk::state::DiskCall;
 pub use errno::{Errno, Result};
-pub use kernel::{Action, Kernel};
+pub use kernel::Kernel;
 pub use limits::NodeLimits;
 pub use network::address::{address_of, ipv6_address_of, node_at, resolve};
 pub use network::kinds::{Classifier, StreamFaults, plane_of};
 pub use network::packet::{Packet, Segment};
-pub use process::delivery::{AlternateStack, Delivery};
-pub use process::thread::{ThreadId, Woken};
+pub use process::delivery::Delivery;
+pub use process::ids::ThreadId;
+pub use process::thread::{AlternateStack, Woken};
 pub use process::{Launch, ProcessId};
 pub use released::Wait;
 
@@ -59,14 +62,15 @@ const USED_MEMORY: u64 = 16 << 20;
 pub mod internal {
     pub use crate::calls::file_calls::DescribedFileCall;
     #[cfg(system_calls)]
-    pub use crate::calls::operations::{Operation, Support};
-    #[cfg(system_calls)]
     pub use crate::calls::row::{Argument, CallRow};
+    #[cfg(system_calls)]
+    pub use crate::calls::support::{Operation, Support};
     pub use crate::census::Census;
     #[cfg(system_calls)]
     pub use crate::disk::operations::FileOperation;
     pub use crate::edges::{Module, ReachedEdges};
-    pub use crate::faults::row::{Asked, Class, Families, Label, Row, Setting};
+    pub use crate::faults::families::Families;
+    pub use crate::faults::row::{Asked, Class, Label, Row, Setting};
     pub use crate::faults::subjects::NamedFault;
     pub use crate::faults::table::Family;
     pub use crate::files::dated::{CERTIFICATE, Dated, DatedFile};
@@ -78,10 +82,10 @@ pub mod internal {
     pub use crate::files::real::UNLISTED;
     pub use crate::files::sharing::SharedVolumes;
     pub use crate::files::users::Owners;
-    pub use crate::kernel::earlier;
     pub use crate::limits::Excess;
+    pub use crate::network::Zone;
     pub use crate::network::dialed::{Dialed, Listening};
-    pub use crate::network::hosts::{O_LOOKUP, Zone};
+    pub use crate::network::hosts::O_LOOKUP;
     pub use crate::network::kinds::is_unclassified;
     pub use crate::network::listing::ListedConnection;
     pub use crate::process::commands::CommandEnd;
@@ -89,6 +93,7 @@ pub mod internal {
     pub use crate::process::preemption;
     pub use crate::process::reasons::Reason;
     pub use crate::process::thread_notes;
+    pub use crate::process::threads::earlier;
     #[cfg(system_calls)]
     pub use crate::processor::{BRAND, ELF_MACHINE, MACHINE, SIGNATURE, clone_arguments, features};
 }

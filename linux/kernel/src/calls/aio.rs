@@ -3,11 +3,12 @@
 //! `io_submit` carries out each request before it returns, as Linux does without `O_DIRECT`. So requests meet the faults of
 //! ordinary reads, writes and syncs.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::attempts::negated;
 use super::maps;
+use super::state::Event;
 use super::{Call, Done, Stop, Sysno, Value, files, syncs};
 use crate::descriptors::Object;
 use crate::internal::Reason;
@@ -21,9 +22,6 @@ pub(crate) const MOST_REQUESTS: usize = 1 << 16;
 /// with its length and the offset, a reserved word, flags, and an event counter.
 type Request = (u64, [i32; 2], [u16; 2], i32, (u64, u64, i64), u64, u32, i32);
 
-/// `io_event`: the program's value, the address of the request, and two results.
-type Event = (u64, u64, [i64; 2]);
-
 const READ: u16 = 0;
 const WRITE: u16 = 1;
 const SYNC: u16 = 2;
@@ -33,9 +31,6 @@ const WRITE_VECTORS: u16 = 8;
 
 /// The flag of a request that has an event counter.
 const HAS_COUNTER: u32 = 1;
-
-/// The completed requests of a process, by the addresses of their contexts.
-pub(crate) type Contexts = BTreeMap<u64, VecDeque<Event>>;
 
 impl Call<'_> {
     fn completions(&mut self, context: u64) -> Result<&mut VecDeque<Event>> {

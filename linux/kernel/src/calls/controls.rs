@@ -2,15 +2,15 @@
 
 use libc::{O_ASYNC, O_NONBLOCK};
 
-use super::operations::{FCNTL, IOCTL};
+use super::operations::{FCNTL, fail_ioctl};
 use super::sockets::interfaces;
 use super::{Call, Done, terminals};
 use crate::Errno;
 use crate::descriptors::Object;
 use crate::descriptors::lines::Channel;
 use crate::descriptors::tables::MOST;
-use crate::process::deferred::Recipient;
 use crate::process::signals::LAST_SIGNAL;
+use crate::process::signals::state::Recipient;
 
 const F_SETSIG: i32 = 10;
 const F_GETSIG: i32 = 11;
@@ -144,11 +144,6 @@ fn control_object(call: &mut Call<'_>, descriptor: i32, request: libc::Ioctl, at
         _ if matches!((request >> 8) as u8, b'T' | 0x89) => Err(Errno::ENOTTY.into()),
         _ => fail_ioctl(call, request),
     }
-}
-
-/// Fails a request that the object of a descriptor does not carry out.
-pub(super) fn fail_ioctl<T>(call: &mut Call<'_>, request: libc::Ioctl) -> Done<T> {
-    call.fail_operation(("ioctl", IOCTL), request as u32, Errno::ENOTTY)
 }
 
 /// Carries out the commands of `fcntl` for the signals of `O_ASYNC`.

@@ -9,18 +9,17 @@ use stormglass_machine::FaultFamily;
 use stormglass_machine::internal::{Numbers, without_numbers};
 
 use super::io::{Buffers, CHUNK};
+use super::state::{About, Question};
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::{Object, ObjectId};
-use crate::disk::syncs::Target;
-use crate::disk::write_back::Fires;
 use crate::faults::FAILING_SYNC;
 use crate::faults::loopback::UNDIVIDED;
 use crate::faults::row::Effect;
-use crate::faults::subjects::Subject;
-use crate::files::{FileId, Handle, S_IFREG};
+use crate::faults::subjects::{Fires, Subject};
+use crate::files::{Handle, S_IFREG};
 use crate::internal::{Family, Reason};
+use crate::network::division::LoopbackWrite;
 use crate::network::kinds::names_of;
-use crate::network::loopback::LoopbackWrite;
 use crate::process::thread::{Answer, Thread};
 use crate::processor::EPOLL_WAIT;
 use crate::{DiskCall, Errno, Kernel, ThreadId};
@@ -40,25 +39,6 @@ const OF_LOOPBACK: &[Family] = &[
     Family::SMALL_BUFFERS,
     Family::SHORT_WRITE,
 ];
-
-/// The families that a call may meet. If several would fail it, the first one does.
-#[derive(Clone, Copy)]
-pub(crate) struct Question {
-    families: &'static [Family],
-    about: About,
-}
-
-/// The subject of a question. Its name is found outside of the program's thread, since that allocates.
-#[derive(Clone, Copy)]
-pub(super) enum About {
-    Nothing,
-    File(FileId),
-    Socket(ObjectId),
-    Port(u16),
-    Sync(Target),
-    SynchronousWrite,
-    Loopback(LoopbackWrite),
-}
 
 impl Call<'_> {
     /// Lets the simulation decide on faults of this call, and carries out the effects that the table of faults gives

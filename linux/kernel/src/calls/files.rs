@@ -3,8 +3,9 @@
 use libc::{AT_FDCWD, O_CLOEXEC, O_CREAT, O_TRUNC, O_WRONLY};
 
 use super::descriptors::check_flags;
-use super::faults::{About, HOSTS};
+use super::faults::HOSTS;
 use super::io::{self, Buffers};
+use super::state::About;
 use super::{Call, Done, NO_DESCRIPTOR};
 use crate::descriptors::lines::Channel;
 use crate::descriptors::{Object, ObjectId};

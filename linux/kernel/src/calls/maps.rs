@@ -9,7 +9,7 @@ use stormglass_decoders::sanitizers::is_runtime;
 
 use super::{Call, Done, Map, Source, Sysno, refuse};
 use crate::descriptors::Object;
-use crate::disk::syncs::Target;
+use crate::disk::state::Target;
 use crate::files::{Mappable, O_ACCMODE, O_RDWR, O_WRONLY};
 use crate::maps::{Mapping, REGION};
 use crate::{Errno, PAGE, Result};

@@ -1,34 +1,9 @@
 //! Calls that fail for lack of a feature or a privilege, and those that are refused.
 
-use std::collections::BTreeSet;
-
 use super::attempts::negated;
+use super::state::{MOST_NAMES, MissingFeatures};
 use super::{Call, Done, Outcome};
 use crate::{Errno, Kernel};
-
-/// Most names that are kept. A program may try all numbers.
-const MOST_NAMES: usize = 64;
-
-/// The features that the programs of a node have asked for in vain.
-#[derive(Default)]
-pub(crate) struct MissingFeatures {
-    /// In the order of their first use.
-    names: Vec<(String, Errno)>,
-    /// Number of those that the simulation has taken.
-    taken: usize,
-    /// A call that would be refused fails instead.
-    allows_unsimulated: bool,
-    /// The calls that have failed so.
-    unsimulated: BTreeSet<String>,
-}
-
-impl MissingFeatures {
-    fn note(&mut self, name: &str, error: Errno) {
-        if self.names.len() < MOST_NAMES && self.names.iter().all(|(known, _)| known != name) {
-            self.names.push((name.to_owned(), error));
-        }
-    }
-}
 
 impl Call<'_> {
     /// Fails as on a Linux without a feature or a privilege, and notes its name for the report.

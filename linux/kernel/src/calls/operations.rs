@@ -1,35 +1,11 @@
 //! The tables of the operations of `fcntl`, `ioctl` and `prctl`, from the headers of Linux 6.1.
 #![doc(hidden)]
 
-use self::Support::{Missing, Simulated};
 use super::sockets::option_table::{IP, IPV6, SOCKET, TCP, UDP};
+use super::support::Support::{Missing, Simulated};
+use super::support::{Operation, operations};
 use super::{Call, Done};
 use crate::Errno;
-
-/// The kind of answer that an operation gets.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Support {
-    /// The handler of the call has code for it.
-    Simulated,
-    /// It fails, as on a Linux without the feature or the privilege.
-    Missing(Errno),
-    /// An option that is kept and read back. It is on or off, and has this default.
-    Switch(bool),
-    /// The same for a number, with its default, its lowest and its highest value.
-    Number(i32, i32, i32),
-    /// An option that reads as 0. Any other value fails.
-    Off(Errno),
-    /// An option that reads as no bytes. Any other value fails.
-    Empty(Errno),
-}
-
-/// A row of a table.
-#[derive(Clone, Copy, Debug)]
-pub struct Operation {
-    pub name: &'static str,
-    pub number: u32,
-    pub support: Support,
-}
 
 impl Operation {
     /// The tables of the three calls, and those of the five levels of socket options.
@@ -56,15 +32,6 @@ impl Call<'_> {
         }
     }
 }
-
-/// Declares a table: each kind of support, with the names and numbers of its operations.
-macro_rules! operations {
-    ($($support:expr => $($name:ident $number:literal),+;)*) => {
-        &[$($(Operation { name: stringify!($name), number: $number, support: $support },)+)*]
-    };
-}
-
-pub(super) use operations;
 
 pub(crate) const FCNTL: &[Operation] = operations! {
     Simulated => F_DUPFD 0, F_GETFD 1, F_SETFD 2, F_GETFL 3, F_SETFL 4, F_GETLK 5, F_SETLK 6, F_SETLKW 7,
@@ -151,3 +118,8 @@ pub(crate) const PRCTL: &[Operation] = operations! {
         PR_MPX_DISABLE_MANAGEMENT 44, PR_SVE_SET_VL 50, PR_SVE_GET_VL 51, PR_SME_SET_VL 63, PR_SME_GET_VL 64,
         PR_PAC_RESET_KEYS 54, PR_PAC_SET_ENABLED_KEYS 60, PR_PAC_GET_ENABLED_KEYS 61;
 };
+
+/// Fails a request that the object of a descriptor does not carry out.
+pub(super) fn fail_ioctl<T>(call: &mut Call<'_>, request: libc::Ioctl) -> Done<T> {
+    call.fail_operation(("ioctl", IOCTL), request as u32, Errno::ENOTTY)
+}

@@ -1,6 +1,6 @@
 //! The calls of the native library of Antithesis' SDKs. They are options of `prctl` that Linux lacks.
 
-use super::faults::About;
+use super::state::About;
 use super::{Call, Done, refuse};
 use crate::internal::{Family, Module};
 use crate::process::thread::Answer;

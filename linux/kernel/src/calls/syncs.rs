@@ -1,8 +1,8 @@
 //! Makes changes of files durable.
 
-use super::faults::About;
+use super::state::About;
 use super::{Call, Done};
-use crate::disk::syncs::Target;
+use crate::disk::state::Target;
 use crate::files::O_DSYNC;
 use crate::internal::{Family, Reason};
 use crate::{DiskCall, Errno};

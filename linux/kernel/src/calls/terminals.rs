@@ -1,6 +1,6 @@
 //! The requests of `ioctl` for terminals: ioctl_tty(2).
 
-use super::controls::fail_ioctl;
+use super::operations::fail_ioctl;
 use super::{Call, Done};
 use crate::Errno;
 use crate::descriptors::buffer::Buffer;

@@ -9,9 +9,9 @@ use super::descriptors::check_flags;
 use super::{Call, Done};
 use crate::Errno;
 use crate::descriptors::Object;
+use crate::process::ids::Consumer;
 use crate::process::signals::{Info, LAST_SIGNAL, SIGALRM};
 use crate::process::timers::{Owner, Timer};
-use crate::process::usage::Consumer;
 
 /// `sigevent`: the value, the signal, the kind of notification and the tid.
 type Event = (u64, i32, i32, i32);

@@ -1,17 +1,15 @@
 //! Searches the output of a node for texts that fail the run. The simulation gets only the end of a long output.
 
-use crate::Kernel;
-
 /// Most bytes of its line that are shown on each side of a text.
 const CONTEXT: usize = 200;
 
 #[derive(Default)]
 pub(crate) struct Forbidden {
-    texts: Vec<String>,
+    pub(super) texts: Vec<String>,
     /// The end of the output, since a text may span several writes.
     recent: Vec<u8>,
     /// The first text that was printed, and its line.
-    found: Option<(String, String)>,
+    pub(super) found: Option<(String, String)>,
 }
 
 impl Forbidden {
@@ -29,19 +27,5 @@ impl Forbidden {
                 Some((text.clone(), [&before[start..], text, &after[..end]].concat()))
             });
         }
-    }
-}
-
-impl Kernel {
-    /// Searches all further output for these texts.
-    #[doc(hidden)]
-    pub fn forbid_output(&mut self, texts: &[String]) {
-        self.forbidden.texts = texts.to_vec();
-    }
-
-    /// The first of those texts that was printed, and its line.
-    #[doc(hidden)]
-    pub fn forbidden_output(&self) -> Option<&(String, String)> {
-        self.forbidden.found.as_ref()
     }
 }

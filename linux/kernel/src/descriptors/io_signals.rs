@@ -1,25 +1,12 @@
 //! Signal-driven I/O: `O_ASYNC` in fcntl(2).
 
-use super::{Object, ObjectId};
-use crate::process::deferred::Recipient;
+use super::{IoSignals, Object, ObjectId};
 use crate::process::signals::Info;
 use crate::{Kernel, Readiness, Result};
 
 /// The code and the band in the `siginfo_t` of input, and of room for output.
 const INPUT: (i32, i16) = (1, libc::POLLIN | libc::POLLRDNORM);
 const ROOM: (i32, i16) = (2, libc::POLLOUT | libc::POLLWRNORM | libc::POLLWRBAND);
-
-/// The settings of an object for its signals.
-#[derive(Default)]
-pub(crate) struct IoSignals {
-    /// The descriptor by which `O_ASYNC` was set, while it is set.
-    descriptor: Option<i32>,
-    pub(crate) owner: Option<Recipient>,
-    /// 0 stands for a `SIGIO` without details.
-    pub(crate) signal: i32,
-    /// A write or a connect is incomplete. Only then does room for output raise a signal.
-    awaits_room: bool,
-}
 
 impl Kernel {
     pub(crate) fn io_signals(&mut self, descriptor: i32) -> Result<&mut IoSignals> {

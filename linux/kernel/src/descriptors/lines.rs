@@ -2,15 +2,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::Object;
+use super::ObjectId;
+use super::pipes::PipeEnd;
 use crate::edges::Edges;
-use crate::files::{O_RDONLY, O_WRONLY};
-use crate::{Errno, Kernel, ProcessId, Result};
+use crate::{Errno, ProcessId, Result};
 
 /// Most bytes that wait for the simulation, in whole lines and in one that has not ended.
 const MOST_BYTES: usize = 16 << 20;
 
-/// Number of the last bytes that a [public](Kernel::publish_command) command keeps.
+/// Number of the last bytes that a [public](crate::Kernel::publish_command) command keeps.
 const LAST_BYTES: usize = 4096;
 
 /// The purpose of lines.
@@ -56,13 +56,9 @@ impl Nesting {
 }
 
 impl LineWriter {
-    pub(crate) fn object(channel: Channel) -> Object {
-        LineWriter::capturing(channel, None)
-    }
-
-    fn capturing(channel: Channel, capture: Option<(ProcessId, usize)>) -> Object {
+    pub(super) fn new(channel: Channel, capture: Option<(ProcessId, usize)>) -> LineWriter {
         let (unfinished, nesting) = Default::default();
-        Object::Lines(LineWriter { channel, unfinished, nesting, capture })
+        LineWriter { channel, unfinished, nesting, capture }
     }
 
     fn end_report(&mut self, written: &mut Vec<u8>) {
@@ -78,14 +74,14 @@ impl LineWriter {
 #[derive(Default)]
 pub(crate) struct Lines {
     /// The pipe of the standard input.
-    input: Option<usize>,
-    pub(super) console: Option<super::console::Console>,
-    has_unfinished_answer: bool,
+    pub(super) input: Option<usize>,
+    pub(super) console: Option<Console>,
+    pub(super) has_unfinished_answer: bool,
     /// The whole lines of each channel.
     written: [Vec<u8>; 2],
     /// The standard output and error of each command, until its result is taken.
     pub(crate) captured: BTreeMap<ProcessId, [Vec<u8>; 2]>,
-    /// The [public](Kernel::publish_command) commands.
+    /// The [public](crate::Kernel::publish_command) commands.
     pub(crate) public: BTreeSet<ProcessId>,
     pub(crate) edges: Edges,
 }
@@ -156,7 +152,7 @@ impl Lines {
     }
 
     #[inline]
-    fn take(&mut self, channel: Channel) -> String {
+    pub(super) fn take(&mut self, channel: Channel) -> String {
         match &mut self.written[channel as usize] {
             written if written.is_empty() => String::new(),
             written => String::from_utf8_lossy(&std::mem::take(written)).into_owned(),
@@ -164,70 +160,10 @@ impl Lines {
     }
 }
 
-impl Kernel {
-    /// Connects the standard input and output of the first process to [`give_line`](Kernel::give_line) and
-    /// [`take_answers`](Kernel::take_answers).
-    #[must_use]
-    pub fn with_requests(mut self) -> Self {
-        let pipe = self.add_pipe(None);
-        let [_, reading] = [O_WRONLY, O_RDONLY].map(|access| self.add_end(pipe, access));
-        self.lines.input = Some(pipe);
-        let answers = self.descriptors.add(LineWriter::object(Channel::Answers));
-        for (descriptor, id) in [(0, reading), (1, answers)] {
-            self.close(descriptor).expect("no process has run yet");
-            self.descriptors.refer_by(id, descriptor).expect("the number is valid");
-        }
-        self
-    }
-
-    /// Opens the standard streams of the running process, which is a new command.
-    pub(crate) fn capture_streams(&mut self, command: ProcessId) {
-        self.lines.captured.insert(command, Default::default());
-        let [output, errors] =
-            [0, 1].map(|it| LineWriter::capturing(Channel::Answers, Some((command, it))));
-        for stream in [Object::Null, output, errors] {
-            self.open(stream).expect("the process has no other descriptors");
-        }
-    }
-
-    /// Keeps the output of the first process for [`take_captured`](Kernel::take_captured).
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_captured_output(mut self) -> Self {
-        self.close_where(|_, _| true);
-        self.capture_streams(ProcessId::FIRST);
-        self
-    }
-
-    /// Returns its standard output and error, if they are captured.
-    #[doc(hidden)]
-    pub fn take_captured(&mut self) -> Option<[String; 2]> {
-        let streams = self.lines.captured.remove(&ProcessId::FIRST)?;
-        Some(streams.map(|bytes| String::from_utf8_lossy(&bytes).into_owned()))
-    }
-
-    /// Adds a line to the standard input, however much waits there. It is lost if the input is closed.
-    pub fn give_line(&mut self, line: &str) {
-        if let Some(pipe) = self.lines.input {
-            self.fill_pipe(pipe, &[line.as_bytes(), b"\n"]);
-        }
-    }
-
-    /// True if the standard output of a node that takes requests ends within a line.
-    pub fn has_unfinished_answer(&self) -> bool {
-        self.lines.has_unfinished_answer
-    }
-
-    /// Returns the whole lines of the standard output since the last call, if the node takes
-    /// [requests](Kernel::with_requests).
-    pub fn take_answers(&mut self) -> String {
-        self.lines.take(Channel::Answers)
-    }
-
-    /// Returns the whole lines that processes have written to `/dev/sdk.jsonl` since the last call. No fault
-    /// of the disk affects that file.
-    #[inline]
-    pub fn take_reports(&mut self) -> String {
-        self.lines.take(Channel::Reports)
-    }
+/// A command, and the pipe of its standard input.
+#[derive(Clone, Copy)]
+pub(super) struct Console {
+    pub(super) command: ProcessId,
+    /// The writing end, until it is closed.
+    pub(super) input: Option<(ObjectId, PipeEnd)>,
 }

@@ -6,6 +6,7 @@ pub(crate) mod counters;
 pub(crate) mod discipline;
 pub(crate) mod epoll;
 pub(crate) mod forbidden;
+mod ids;
 mod io;
 mod io_signals;
 mod lifetime;
@@ -20,15 +21,16 @@ use std::time::Duration;
 
 use self::counters::Counter;
 use self::epoll::Epoll;
+pub(crate) use self::ids::ObjectId;
 use self::pipes::PipeEnd;
 use self::tables::{Entry, Table};
 use crate::Result;
 use crate::files::FileId;
 use crate::files::watches::Inotify;
 use crate::network::datagrams::Datagrams;
-use crate::network::listeners::Listener;
 use crate::network::local::Local;
-use crate::network::streams::Stream;
+use crate::network::streams::{Listener, Stream};
+use crate::process::signals::state::Recipient;
 
 /// An object that is open. Several descriptors may refer to it.
 pub(crate) struct Open {
@@ -45,7 +47,7 @@ pub(crate) struct Open {
     pub(crate) watchers: Vec<(ObjectId, i32)>,
     /// A thread in `poll` or `select` waits for it.
     pub(crate) is_polled: bool,
-    signals: Option<Box<io_signals::IoSignals>>,
+    signals: Option<Box<IoSignals>>,
 }
 
 pub(crate) enum Object {
@@ -90,9 +92,6 @@ pub(crate) enum Object {
     /// An object of another node, whose descriptor this one has found in a static. Never ready.
     Foreign,
 }
-
-/// Place of an object in the list of a node.
-pub(crate) type ObjectId = usize;
 
 /// The open objects of a node, and the descriptors of the process that runs.
 pub(crate) struct Descriptors {
@@ -189,4 +188,16 @@ impl Descriptors {
     pub(crate) fn ids(&self) -> Vec<ObjectId> {
         (0..self.objects.len()).filter(|id| self.objects[*id].is_some()).collect()
     }
+}
+
+/// The settings of an object for its signals.
+#[derive(Default)]
+pub(crate) struct IoSignals {
+    /// The descriptor by which `O_ASYNC` was set, while it is set.
+    descriptor: Option<i32>,
+    pub(crate) owner: Option<Recipient>,
+    /// 0 stands for a `SIGIO` without details.
+    pub(crate) signal: i32,
+    /// A write or a connect is incomplete. Only then does room for output raise a signal.
+    awaits_room: bool,
 }

@@ -6,55 +6,15 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
+use crate::disk::state::{Aftermath, Work};
 use crate::internal::Reason;
-use crate::{Errno, Kernel, ThreadId};
+use crate::{Errno, Kernel};
 
 /// Time in which the thread that has got the error may panic or abort.
 const AT_ONCE: Duration = Duration::from_millis(500);
 /// Time for all other stops. An exit may wait for open requests, and another thread may learn of the error only
 /// with its next request.
 const SOON: Duration = Duration::from_secs(10);
-/// Work within this time of the error or of the stop is a clean-up: before an exit, and before a panic.
-const CLEAN_UP: [Duration; 2] = [Duration::from_millis(250), Duration::from_millis(50)];
-
-/// The behaviour of a node since the last error of its disk.
-pub(crate) struct Aftermath {
-    /// The thread that has got the error.
-    thread: Option<ThreadId>,
-    /// Time since the error, less the delays by faults.
-    age: Duration,
-    /// Its changes of files.
-    changes: Work,
-    /// The connections that it accepts.
-    connections: Work,
-}
-
-/// One kind of work since the error.
-struct Work {
-    /// Its amount before the current step.
-    count: u64,
-    /// For each [`CLEAN_UP`], the ages of the error at which the first two rounds of that length have begun.
-    rounds: [[Option<Duration>; 2]; 2],
-}
-
-impl Work {
-    fn note(&mut self, count: u64, age: Duration) {
-        if std::mem::replace(&mut self.count, count) == count {
-            return;
-        }
-        for ([first, second], clean_up) in self.rounds.iter_mut().zip(CLEAN_UP) {
-            if age > clean_up && age > *first.get_or_insert(age) + clean_up {
-                second.get_or_insert(age);
-            }
-        }
-    }
-
-    /// Number of its rounds, up to two, besides the clean-ups after the error and before a stop at this age.
-    fn rounds(&self, age: Duration, is_panic: bool) -> usize {
-        let kind = usize::from(is_panic);
-        self.rounds[kind].iter().flatten().filter(|begun| age > **begun + CLEAN_UP[kind]).count()
-    }
-}
 
 impl Kernel {
     /// Notes that the call of the running thread meets an error of the disk.

@@ -1,36 +1,8 @@
 //! The changes that only the page cache has.
 
-use std::time::Duration;
-
 use super::order::{CrashModel, Earlier, Scope, created, names};
-use super::written::Serial;
+use crate::files::tree::{Hold, Pending, Serial};
 use crate::files::{Change, Edit, Ino};
-
-/// The reason for which a change stays in the page cache until a sync.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(super) enum Hold {
-    /// It only waits for earlier changes.
-    None,
-    Late,
-    /// Like `Late`, and a power failure may keep all later changes.
-    Overtaken,
-}
-
-/// A change of the program on its way to the disk.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Pending {
-    pub(super) change: Change,
-    pub(super) serial: Serial,
-    /// The [time](super::expiry::DiskTime) at which the program has made it.
-    pub(super) made: Duration,
-    pub(super) hold: Hold,
-    /// It is a part of a write with `O_DIRECT`.
-    pub(super) is_direct: bool,
-    /// It makes its file shorter.
-    pub(super) shortens: bool,
-    /// Its file was synced since, so it only waits for the name of that file.
-    pub(super) is_synced: bool,
-}
 
 impl Pending {
     pub(super) fn edit(&self) -> &Edit {
@@ -55,10 +27,6 @@ impl Pending {
         Earlier { edit: self.edit(), is_overtaken, adds_no_blocks: self.shortens || is_in_place }
     }
 }
-
-/// The page cache of a killed process.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(crate) struct Left(pub(super) Vec<Pending>);
 
 struct Cached {
     pending: Pending,

@@ -8,10 +8,10 @@ use std::time::Duration;
 use stormglass_machine::internal::Point;
 use stormglass_machine::{FaultFamily, Time};
 
-use super::aftermath::Aftermath;
+use super::state::DiskCall;
 use crate::faults::FULL_DISK;
 use crate::files::{FileId, O_APPEND};
-use crate::internal::{Family, Reason};
+use crate::internal::Reason;
 use crate::{Errno, Kernel};
 
 /// Time for which a disk stays full.
@@ -21,52 +21,6 @@ const FULL_FOR: Duration = Duration::from_millis(500);
 /// blocks end, so this fault takes the next append to be there.
 const FULL_AT_APPEND: FaultFamily =
     FULL_DISK.described_as("an append needs a new block: the disk fills up");
-
-/// A call on a file that a fault may affect.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum DiskCall {
-    /// Before a write, the disk may fill up. For a while, all calls that need space fail with `ENOSPC`.
-    Write,
-    /// A sync may fail with `EIO`. The data that it had to write stays readable, and no later sync writes it.
-    Sync,
-}
-
-impl DiskCall {
-    /// The fault that it may meet.
-    pub(crate) fn family(self) -> Family {
-        match self {
-            DiskCall::Write => Family::FULL_DISK,
-            DiskCall::Sync => Family::FAILING_SYNC,
-        }
-    }
-}
-
-#[derive(Default)]
-pub(crate) struct DiskErrors {
-    pub(crate) next_sync_fails: bool,
-    /// The time at which a full disk has space again, and its capacity then.
-    full: Option<(Time, u64)>,
-    /// The errors that calls have returned.
-    returned: Vec<Errno>,
-    /// `None` if the last of them is long ago.
-    pub(crate) aftermath: Option<Aftermath>,
-    /// A call has returned one in this step.
-    pub(crate) is_recent: bool,
-}
-
-impl DiskErrors {
-    pub(crate) fn is_full(&self) -> bool {
-        self.full.is_some()
-    }
-
-    /// Notes that a call returns an error of the disk.
-    pub(super) fn note(&mut self, error: Errno) {
-        self.is_recent = true;
-        if !self.returned.contains(&error) {
-            self.returned.push(error);
-        }
-    }
-}
 
 impl Kernel {
     /// Wakes one thread that waits before a call, and asks for its fault. Returns false if there is none.

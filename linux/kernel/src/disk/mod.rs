@@ -1,6 +1,7 @@
 //! The files of a process, and what the disk has to keep.
 
 mod aftermath;
+mod ages;
 pub(crate) mod cache;
 pub(crate) mod errors;
 pub(crate) mod expiry;
@@ -10,6 +11,7 @@ pub(crate) mod order;
 mod parts;
 mod restarts;
 pub(crate) mod shared;
+pub(crate) mod state;
 pub(crate) mod syncs;
 mod unwritten;
 pub(crate) mod write_back;
@@ -20,7 +22,7 @@ use stormglass_machine::internal::Point;
 use crate::descriptors::Object;
 use crate::faults::{EARLY_PAGE, LATE_NAME, LATE_WRITE, TORN_WRITE};
 use crate::files::{Change, FileId, Files, O_DSYNC};
-use crate::process::deferred::Recipient;
+use crate::process::signals::state::Recipient;
 use crate::{Action, CrashModel, Errno, Kernel, Result};
 
 impl Kernel {
@@ -111,5 +113,9 @@ impl Kernel {
             self.files(|files| files.collect_one(nth));
             self.write_back.writes_early = true;
         }
+    }
+
+    pub(crate) fn crash_model(&self) -> CrashModel {
+        self.write_back.cache.model
     }
 }

@@ -5,8 +5,8 @@
 
 use stormglass_machine::Rng;
 
-use super::cache::{Hold, Left, Pending};
 use super::write_back::Event;
+use crate::files::tree::{Hold, Left, Pending};
 use crate::files::{Change, Files};
 use crate::{Action, Kernel};
 

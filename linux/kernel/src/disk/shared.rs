@@ -1,21 +1,16 @@
 //! The disk of a volume that several nodes share. It has one page cache, so a sync covers the writes of all.
 
-use super::expiry::DiskTime;
+use super::ages::DiskTime;
 use super::order::{CrashModel, Scope};
-use super::write_back::{Event, Fires, WriteBack};
+use super::write_back::{Event, WriteBack};
+use crate::Action;
+use crate::faults::subjects::Fires;
 use crate::files::{Change, Files};
-use crate::{Action, Kernel};
 
 pub(crate) struct SharedDisk {
     write_back: WriteBack,
     durable: Files,
     unflushed: Vec<Change>,
-}
-
-impl Kernel {
-    pub(crate) fn crash_model(&self) -> CrashModel {
-        self.write_back.cache.model
-    }
 }
 
 impl SharedDisk {

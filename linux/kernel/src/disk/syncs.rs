@@ -1,37 +1,11 @@
 //! Syncs: what they make durable, how long they take, and who learns of their failure.
 
 use super::order::Scope;
+use super::state::Target;
 use super::write_back::Event;
 use crate::descriptors::Object;
-use crate::files::{FileId, Ino, S_IFDIR, S_IFMT, WHOLE};
+use crate::files::{Ino, S_IFDIR, S_IFMT};
 use crate::{Action, Errno, Kernel, Result, ThreadId};
-
-/// The file or folder of a sync.
-#[derive(Clone, Copy)]
-pub(crate) struct Target {
-    /// The open file, which may be closed by now.
-    pub(crate) file: FileId,
-    pub(crate) inode: Ino,
-    pub(crate) is_folder: bool,
-    /// The bytes whose mapped pages are written.
-    pub(crate) start: u64,
-    pub(crate) end: u64,
-}
-
-impl Target {
-    /// A regular file with all its pages.
-    pub(crate) fn whole(file: FileId, inode: Ino) -> Target {
-        Target { file, inode, is_folder: false, start: WHOLE.start, end: WHOLE.end }
-    }
-}
-
-#[derive(Default)]
-pub(crate) struct Syncs {
-    /// The simulation decides how long each sync takes.
-    pub(crate) may_be_slow: bool,
-    /// The open files whose next sync reports that another one has failed.
-    unreported: Vec<FileId>,
-}
 
 impl Kernel {
     /// Makes all changes of files durable. What the program does next has no effect before.

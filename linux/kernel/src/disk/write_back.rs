@@ -11,27 +11,25 @@ use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::FaultFamily;
-use stormglass_machine::internal::Point;
 
-use super::cache::{Cache, Hold, Left, Pending};
-use super::expiry::{Ages, DiskTime};
+use super::ages::{Ages, DiskTime};
+use super::cache::Cache;
 use super::order::{CrashModel, Scope, created};
 use super::parts;
 use super::unwritten::Unwritten;
-use super::written::{Serial, Written};
+use super::written::Written;
+use crate::faults::subjects::Fires;
 use crate::faults::{
     EARLY_LENGTH, LATE_NAME, LATE_WRITE, OVERTAKEN_NAME, OVERTAKEN_WRITE, SCATTERED_WRITE,
     TORN_WRITE, UNWRITTEN_PAGES,
 };
+use crate::files::tree::{Hold, Left, Pending, Serial};
 use crate::files::{Change, Edit, Files, Hints, Ino};
 use crate::internal::Family;
 use crate::{Action, ThreadId};
 
 /// With more cached changes, all are written without a sync.
 const MOST_CACHED: usize = 64;
-
-/// Decides a fault. Returns its parameters if it happens.
-pub(crate) type Fires<'a> = dyn FnMut(&Point) -> Option<[u64; 4]> + 'a;
 
 /// A call that decides which changes are durable.
 #[derive(Clone, Copy)]

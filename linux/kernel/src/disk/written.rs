@@ -2,10 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use crate::files::tree::Serial;
 use crate::files::{Change, Edit, Files, Ino};
-
-/// Number of a change in the order of the program. 0 for those of earlier processes.
-pub(super) type Serial = u64;
 
 /// The changes that the disk has got.
 #[derive(Default)]

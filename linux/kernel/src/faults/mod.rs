@@ -2,6 +2,8 @@
 //!
 //! The page *Programs* of the manual's reference lists the setting of `Faults` that each needs without its switch.
 
+mod asking;
+pub(crate) mod families;
 pub(crate) mod loopback;
 pub(crate) mod row;
 pub(crate) mod subjects;

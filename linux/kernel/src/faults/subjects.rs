@@ -1,16 +1,17 @@
-//! Asks the simulation for faults, each under the name of its subject.
+//! The subjects of faults, and their names in logs.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::sync::OnceLock;
-use std::time::Duration;
 
 use stormglass_machine::internal::Point;
 
-use crate::disk::write_back::Fires;
-use crate::internal::{Families, Family};
+use crate::StreamFaults;
+use crate::internal::Family;
 use crate::network::kinds::port_in;
-use crate::{Kernel, StreamFaults};
+
+/// Decides a fault. Returns its parameters if it happens.
+pub(crate) type Fires<'a> = dyn FnMut(&Point) -> Option<[u64; 4]> + 'a;
 
 /// Most subjects with descriptions of their own. Further ones share those of the families.
 const MOST_SUBJECTS: usize = 8192;
@@ -60,8 +61,8 @@ fn without_values(description: &str) -> impl Iterator<Item = &str> {
 pub(crate) struct Subject {
     /// `None` if its faults have the descriptions of their families.
     pub(crate) name: Option<&'static str>,
-    points: [OnceLock<Box<Point>>; Family::ALL.len()],
-    of_streams: OnceLock<StreamFaults>,
+    pub(super) points: [OnceLock<Box<Point>>; Family::ALL.len()],
+    pub(super) of_streams: OnceLock<StreamFaults>,
 }
 
 impl Subject {
@@ -111,69 +112,13 @@ impl Subject {
     }
 }
 
-impl Kernel {
-    /// Lets the kernel ask for these families. Threads then wait for [`decide_call`](Kernel::decide_call). The other
-    /// families cost nothing.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn with_faults(mut self, families: Families) -> Self {
-        if families.has(Family::FAILING_SYNC) {
-            self.expect_failing_syncs();
-        }
-        self.families = families;
-        self
-    }
-
-    #[inline]
-    pub(crate) fn allows(&self, family: Family) -> bool {
-        self.families.has(family)
-    }
-
-    /// The subject with a name. Each packet asks, so the kernel knows its subjects by the addresses of their names.
-    #[inline]
-    pub(crate) fn subject(&mut self, name: &'static str) -> &'static Subject {
-        let known = self.subjects.iter().find(|(known, _)| std::ptr::eq(*known, name)).copied();
-        let new = || *self.subjects.push_mut((name, Subject::of(Some(name))));
-        known.unwrap_or_else(new).1
-    }
-
-    /// Asks for a fault of one subject, if the family is [allowed](Kernel::with_faults). Returns its parameters
-    /// if it occurs.
-    #[inline]
-    pub(crate) fn ask(
-        &self,
-        family: Family,
-        subject: &Subject,
-        fires: &mut Fires<'_>,
-    ) -> Option<[u64; 4]> {
-        if self.allows(family) { fires(subject.point(family)) } else { None }
-    }
-
-    /// Asks for a fault of the outside call with this name. Returns its first parameter if it occurs.
-    #[doc(hidden)]
-    pub fn ask_about_call(&self, family: Family, name: &str, fires: &mut Fires<'_>) -> Option<u64> {
-        self.ask(family, Subject::of(Some(name)), fires).map(|[value, ..]| value)
-    }
-
-    /// Asks for [`LATE_WAKE`](super::LATE_WAKE), if the input of this step has woken a thread. `cause` names that input.
-    #[doc(hidden)]
-    #[inline]
-    pub fn decide_wake(&mut self, cause: &'static str, fires: &mut Fires<'_>) {
-        if self.allows(Family::LATE_WAKE)
-            && self.threads.can_run()
-            && let subject = self.subject(cause)
-            && let Some([milliseconds, ..]) = self.ask(Family::LATE_WAKE, subject, fires)
-        {
-            self.threads.late_until = Some(self.time() + Duration::from_millis(milliseconds));
-        }
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use stormglass_machine::{NodeId, Rng};
 
     use super::*;
+    use crate::Kernel;
+    use crate::internal::Families;
 
     #[test]
     fn each_fault_is_read_as_it_is_written() {

@@ -7,13 +7,9 @@ use std::fs;
 use std::ops::Range;
 use std::path::Path;
 
-use super::lower::{Body, Handle, Lower, join, split};
-use super::path::Follow;
+use super::constants::CACHE;
+use super::lower::{Body, join, split};
 use super::times::{MOUNTED, modified, seconds};
-use super::{Files, Ino};
-
-/// The folder beside the sources.
-pub(super) const CACHE: &str = "__pycache__";
 
 /// The fields of the header. Without flags, it has the time of the source, and otherwise a hash.
 const FLAGS: Range<usize> = 4..8;
@@ -36,23 +32,4 @@ pub(super) fn mounted(cached: &Path, source: &Path) -> Option<Body> {
         bytes.get_mut(TIME).filter(|time| **time == real)?.copy_from_slice(&field(MOUNTED));
     }
     Some(Body::Text(bytes[..].into()))
-}
-
-impl Files {
-    /// True for mounted bytecode whose source the node has replaced, possibly by a file of the same second.
-    pub(super) fn is_outdated_bytecode(&self, file: &Lower) -> bool {
-        matches!(file.body, Body::Text(_))
-            && source_of(&file.path).is_some_and(|source| {
-                matches!(self.resolve((&source).into(), Follow::Always), Ok(Handle::Own(_)))
-            })
-    }
-
-    /// True if Python adds a file to its cache during a run by this rename, from `NAME.pyc.NUMBER` to `NAME.pyc`.
-    pub(super) fn caches_bytecode(&self, folder: Ino, name: &[u8], new_name: &[u8]) -> bool {
-        let number = name.strip_prefix(new_name).and_then(|rest| rest.strip_prefix(b"."));
-        new_name.ends_with(b".pyc")
-            && number.is_some_and(|number| number.iter().all(u8::is_ascii_digit))
-            && self.tree.inode(folder).is_ok_and(|folder| *folder.place.1 == *CACHE.as_bytes())
-            && self.real.as_ref().is_some_and(|real| !real.is_preparing)
-    }
 }

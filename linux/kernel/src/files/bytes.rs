@@ -32,7 +32,7 @@ impl From<&[u8]> for Bytes {
 impl fmt::Debug for Bytes {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match str::from_utf8(&stormglass_decoders::secrets::without_secrets(&self.0)) {
-            Ok(text) if text.len() <= super::NAME_MAX => write!(formatter, "{text:?}"),
+            Ok(text) if text.len() <= super::constants::NAME_MAX => write!(formatter, "{text:?}"),
             _ => write!(formatter, "{} bytes", self.0.len()),
         }
     }

@@ -3,10 +3,14 @@
 use std::ops::Range;
 use std::path::Path;
 
+use super::constants::{
+    FALLOC_FL_KEEP_SIZE, FALLOC_FL_PUNCH_HOLE, FALLOC_FL_ZERO_RANGE, O_APPEND, O_DIRECT, SEEK_CUR,
+    SEEK_DATA, SEEK_END, SEEK_HOLE, SEEK_SET,
+};
 use super::lower::{Body, Handle};
-use super::open::*;
 use super::overlay::SDK_LIBRARY;
-use super::{Bytes, Edit, Files, Ino, LENGTH_MAX, S_IFDIR, S_IFREG, WHOLE, watches};
+use super::state::OpenFile;
+use super::{Bytes, Edit, FileId, Files, Ino, LENGTH_MAX, S_IFDIR, S_IFREG, WHOLE, watches};
 use crate::{Errno, Result};
 
 /// Addresses, offsets and lengths of direct reads and writes are multiples of this.

@@ -3,8 +3,8 @@
 //! A folder of the tree shows the entries of the real one at its path. So a new folder at such a path gets a whiteout for
 //! each of them, and a folder takes copies of them along when it moves.
 
+use super::inodes::WHITEOUT;
 use super::lower::{Body, Handle, is_inside};
-use super::overlay::WHITEOUT;
 use super::{Bytes, Change, Edit, Files, Ino, NewNode, S_IFDIR};
 use crate::{Action, Errno, Kernel, Result};
 

@@ -7,9 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{env, fs};
 
 use super::Bytes;
-use super::lower::{Body, Lower, is_inside, split};
-use super::real::mode_of;
-use crate::Kernel;
+use super::lower::{Body, Lower, is_inside, mode_of, split};
 
 /// Largest file whose paths are replaced, in bytes.
 const LARGEST_RECORD: u64 = 64 * 1024;
@@ -93,7 +91,7 @@ impl Installed {
     /// The target of a real link in the node, if that is in a moved folder which its text would miss.
     fn moved_target(&self, link: &Path) -> Option<String> {
         let text = fs::read_link(link).ok()?;
-        let target = super::layout::without_links_on_the_way(&link.parent()?.join(&text))?;
+        let target = without_links_on_the_way(&link.parent()?.join(&text))?;
         let folder_of = |path: &Path| self.moved.iter().find(|(real, _)| path.starts_with(real));
         let stays = Some(folder_of(&target)?) == folder_of(link) && text.is_relative();
         self.in_node(&target).to_str().filter(|_| !stays).map(str::to_owned)
@@ -118,16 +116,7 @@ impl Installed {
     }
 }
 
-impl Kernel {
-    /// The program to which a path in [`Installed::PROGRAMS`] leads. It must start under its own path, from which
-    /// Python finds its venv, and a script its other files.
-    #[doc(hidden)]
-    pub fn installed_program(&self, path: &[u8]) -> Option<Vec<u8>> {
-        is_program_link(path).then(|| Some(self.files.readlink(path.into()).ok()?.to_vec()))?
-    }
-}
-
-fn is_program_link(path: &[u8]) -> bool {
+pub(super) fn is_program_link(path: &[u8]) -> bool {
     path.starts_with(b"/") && split(path).0 == Installed::PROGRAMS.as_bytes()
 }
 
@@ -145,4 +134,13 @@ fn records_paths(real: &Path) -> bool {
 
 fn bytes(path: &Path) -> &[u8] {
     path.as_os_str().as_encoded_bytes()
+}
+
+/// The path of an existing file with no symbolic link before its last part.
+pub(super) fn without_links_on_the_way(path: &Path) -> Option<PathBuf> {
+    fs::symlink_metadata(path).ok()?;
+    match path.parent().zip(path.file_name()) {
+        Some((folder, name)) => Some(fs::canonicalize(folder).ok()?.join(name)),
+        None => fs::canonicalize(path).ok(),
+    }
 }

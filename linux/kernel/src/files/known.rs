@@ -1,10 +1,10 @@
 //! Remembers the lookups of real files, since each real system call ends a visit of the simulator.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::{BuildHasherDefault, DefaultHasher};
-use std::path::Path;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use super::Bytes;
 use super::lower::{Body, Lower};
@@ -82,4 +82,32 @@ impl Known {
 fn names_in(folder: &Path) -> Option<BTreeSet<Vec<u8>>> {
     let entries = fs::read_dir(folder).ok()?;
     entries.map(|it| Some(it.ok()?.file_name().as_encoded_bytes().to_ascii_lowercase())).collect()
+}
+
+/// The real paths outside of all mounts that nodes have looked up, each with the file to which it leads.
+#[derive(Debug, Default)]
+pub(super) struct Unmounted(Mutex<BTreeMap<PathBuf, Option<PathBuf>>>);
+
+impl Unmounted {
+    fn targets(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Option<PathBuf>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(super) fn resolve(&self, real: PathBuf) -> Option<PathBuf> {
+        self.targets().entry(real).or_insert_with_key(|real| fs::canonicalize(real).ok()).clone()
+    }
+
+    pub(super) fn consulted(&self) -> Vec<PathBuf> {
+        let targets = self.targets();
+        targets.keys().chain(targets.values().flatten()).cloned().collect()
+    }
+}
+
+#[derive(Debug, Default)]
+pub(super) struct Missed(Mutex<BTreeSet<Vec<u8>>>);
+
+impl Missed {
+    pub(super) fn paths(&self) -> MutexGuard<'_, BTreeSet<Vec<u8>>> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
 }

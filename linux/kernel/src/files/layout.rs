@@ -7,11 +7,11 @@ use std::{env, fs};
 
 use stormglass_machine::internal::hash_of;
 
-use super::installed::Installed;
+use super::ids::SHM;
+use super::installed::{Installed, without_links_on_the_way};
 use super::lower::{is_inside, split};
 use super::path::Follow;
 use super::real::{Mount, RealDisk};
-use super::tree::SHM;
 use super::{Bytes, FileOrder, Files, O_CREAT, O_TRUNC, O_WRONLY, PathAt, Tree};
 use crate::{Errno, Result};
 
@@ -279,6 +279,14 @@ impl Layout {
     pub fn files(&self) -> Files {
         Files { real: Some(self.real.clone()), ..Files::with_tree(self.tree.clone(), &[]) }
     }
+
+    /// Shows each real bundle of root certificates with this further one, which is in PEM.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn further_root(mut self, certificate: &'static str) -> Layout {
+        self.real_mut().further_root = Some(certificate);
+        self
+    }
 }
 
 impl Files {
@@ -310,15 +318,6 @@ impl Files {
             }
         }
         Ok(())
-    }
-}
-
-/// The path of an existing file with no symbolic link before its last part.
-pub(super) fn without_links_on_the_way(path: &Path) -> Option<PathBuf> {
-    fs::symlink_metadata(path).ok()?;
-    match path.parent().zip(path.file_name()) {
-        Some((folder, name)) => Some(fs::canonicalize(folder).ok()?.join(name)),
-        None => fs::canonicalize(path).ok(),
     }
 }
 

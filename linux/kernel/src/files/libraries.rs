@@ -4,48 +4,20 @@
 //! all decide that. So no library is looked for in advance. Instead, a lookup of the loader continues on the computer
 //! at the place where its path leaves the files of the node.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use super::installed::is_program_link;
 use super::lower::{Body, Handle, is_inside, join, split};
 use super::open::Opening;
 use super::path::{LINKS_MAX, next_part};
 use super::real::{self, RealDisk};
+use super::state::Libraries;
 use super::times::MOUNTED;
 use super::{Files, Image, PathAt, S_IFDIR};
 use crate::descriptors::Object;
 use crate::{Errno, Kernel, Result};
-
-/// The libraries of the computer that lie outside of a node's files, and that its programs have looked for.
-#[derive(Default)]
-pub(crate) struct Libraries {
-    /// Those that a loader has found, by their real paths. Each has one inode, so that no loader maps it twice.
-    found: BTreeMap<PathBuf, Handle>,
-    /// Those that other code has missed.
-    missed: BTreeSet<PathBuf>,
-}
-
-/// The real paths outside of all mounts that nodes have looked up, each with the file to which it leads.
-#[derive(Debug, Default)]
-pub(super) struct Unmounted(Mutex<BTreeMap<PathBuf, Option<PathBuf>>>);
-
-impl Unmounted {
-    fn targets(&self) -> MutexGuard<'_, BTreeMap<PathBuf, Option<PathBuf>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn resolve(&self, real: PathBuf) -> Option<PathBuf> {
-        self.targets().entry(real).or_insert_with_key(|real| fs::canonicalize(real).ok()).clone()
-    }
-
-    pub(super) fn consulted(&self) -> Vec<PathBuf> {
-        let targets = self.targets();
-        targets.keys().chain(targets.values().flatten()).cloned().collect()
-    }
-}
 
 /// A path that leaves the files of a node.
 struct Exit {
@@ -186,6 +158,13 @@ impl Kernel {
     pub fn missed_libraries(&self) -> impl Iterator<Item = &Path> {
         let Libraries { found, missed } = &self.libraries;
         missed.iter().filter(|real| !found.contains_key(*real)).map(PathBuf::as_path)
+    }
+
+    /// The program to which a path in [`Installed::PROGRAMS`](super::installed::Installed::PROGRAMS) leads. It must start under its own path, from which
+    /// Python finds its venv, and a script its other files.
+    #[doc(hidden)]
+    pub fn installed_program(&self, path: &[u8]) -> Option<Vec<u8>> {
+        is_program_link(path).then(|| Some(self.files.readlink(path.into()).ok()?.to_vec()))?
     }
 }
 

@@ -4,22 +4,11 @@ use std::collections::BTreeMap;
 
 use stormglass_machine::internal::hash_of;
 
-use super::lower::{Body, Handle, join};
+use super::ids::ROOT;
+use super::lower::{Body, Entry, Handle, join};
 use super::path::{Follow, Generate};
-use super::tree::ROOT;
-use super::{Bytes, FileId, Files, Ino, S_IFDIR, Stat};
+use super::{FileId, Files, S_IFDIR, Stat};
 use crate::{Errno, Result};
-
-/// An entry of a folder.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Entry {
-    /// The name.
-    pub name: Bytes,
-    /// Number of the inode.
-    pub inode: Ino,
-    /// The type, such as [`S_IFREG`](super::S_IFREG), [`S_IFDIR`] or [`S_IFLNK`](super::S_IFLNK).
-    pub file_type: u32,
-}
 
 impl Files {
     /// The entries of an open folder in the order of their names, after `.` and `..`.

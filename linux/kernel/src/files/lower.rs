@@ -2,13 +2,14 @@
 //!
 //! A name in the tree hides the one below it, as in an overlay file system.
 
+use std::fs::Metadata;
 use std::path::PathBuf;
 use std::sync::{Arc, OnceLock};
 
 use stormglass_machine::Time;
 use stormglass_machine::internal::hash_of;
 
-use super::{Attributes, Bytes, Entry, Ino, S_IFCHR, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, Stat};
+use super::{Attributes, Bytes, Ino, S_IFCHR, S_IFDIR, S_IFLNK, S_IFMT, S_IFREG, Stat};
 use crate::PAGE;
 use crate::descriptors::ObjectId;
 use crate::descriptors::terminals::TerminalFile;
@@ -161,4 +162,25 @@ pub(super) fn split(path: &[u8]) -> (&[u8], &[u8]) {
 pub(super) fn is_inside(path: &[u8], folder: &[u8]) -> bool {
     let rest = path.strip_prefix(folder);
     rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(b"/") || folder == b"/")
+}
+
+#[cfg(unix)]
+pub(super) fn mode_of(metadata: &Metadata) -> u32 {
+    std::os::unix::fs::MetadataExt::mode(metadata) & 0o7777
+}
+
+#[cfg(not(unix))]
+pub(super) fn mode_of(_: &Metadata) -> u32 {
+    0o755
+}
+
+/// An entry of a folder.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Entry {
+    /// The name.
+    pub name: Bytes,
+    /// Number of the inode.
+    pub inode: Ino,
+    /// The type, such as [`S_IFREG`](super::S_IFREG), [`S_IFDIR`] or [`S_IFLNK`](super::S_IFLNK).
+    pub file_type: u32,
 }

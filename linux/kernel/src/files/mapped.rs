@@ -3,35 +3,16 @@
 //! A change of the tree also changes the pages. Stores of programs go the other way when they are collected:
 //! each page that differs from the tree becomes a write.
 
-use std::fmt::Debug;
 use std::ops::Range;
-use std::panic::RefUnwindSafe;
 use std::sync::Arc;
 
+use super::page::{Pages, WHOLE};
+use super::state::Mapped;
 use super::{Edit, Files, Ino, Tree};
 use crate::PAGE;
 
-/// All positions in a file.
-pub(crate) const WHOLE: Range<u64> = 0..1 << 44;
 /// Most bytes that are compared or copied at a time, and that become one write.
 const CHUNK: u64 = 64 * PAGE;
-
-/// The memory that programs map for one file. It begins with zeros.
-pub(crate) trait Pages: Debug + Send + Sync + RefUnwindSafe {
-    fn read(&self, at: u64, into: &mut [u8]);
-    fn write(&self, at: u64, data: &[u8]);
-    /// Replaces a range by zeros.
-    fn clear(&self, range: Range<u64>);
-    /// The first position from `at` on that may have other bytes than zeros.
-    fn next_used(&self, at: u64) -> Option<u64>;
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Mapped {
-    pages: Arc<dyn Pages>,
-    /// A program may have stored to the pages.
-    takes_stores: bool,
-}
 
 impl Files {
     /// Copies a file to its pages, and keeps both alike until [`unmap`](Files::unmap).

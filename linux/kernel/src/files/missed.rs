@@ -1,8 +1,6 @@
 //! The paths that the programs of a node have not found. Errors name those that exist on the computer.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use super::Files;
 use super::lower::{Body, Handle, join};
@@ -11,15 +9,6 @@ use crate::Kernel;
 
 /// Most paths that are kept for one start of a node.
 const MOST: usize = 1024;
-
-#[derive(Debug, Default)]
-pub(super) struct Missed(Mutex<BTreeSet<Vec<u8>>>);
-
-impl Missed {
-    fn paths(&self) -> MutexGuard<'_, BTreeSet<Vec<u8>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-}
 
 impl Files {
     /// Notes a path from a folder that lacks its first part.

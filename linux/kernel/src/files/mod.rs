@@ -16,23 +16,25 @@ use std::sync::Arc;
 
 use stormglass_machine::Time;
 
-use crate::disk::cache::Left;
-use crate::process::USER;
 use crate::{Errno, PAGE};
 
 mod attributes;
 mod bytecode;
 mod bytes;
 mod change;
+mod constants;
 mod content;
 mod data;
 pub(crate) mod dated;
+mod edit;
 mod encoding;
 mod extents;
 mod folders;
 #[cfg(system_calls)]
 pub(crate) mod generated;
 mod hints;
+mod ids;
+mod inodes;
 pub(crate) mod installed;
 mod known;
 mod layout;
@@ -55,53 +57,47 @@ pub(crate) mod real;
 mod roots;
 mod shared;
 pub(crate) mod sharing;
+mod stat;
+pub(crate) mod state;
 mod system;
 pub(crate) mod times;
-mod tree;
+pub(crate) mod tree;
 pub(crate) mod users;
 pub(crate) mod watches;
 
 pub use attributes::{
     Attributes, S_IFCHR, S_IFDIR, S_IFIFO, S_IFLNK, S_IFMT, S_IFREG, S_IFSOCK, Stat,
 };
+pub(crate) use attributes::{EXECUTE, S_ISGID, S_ISUID, S_IXGRP, WRITE};
 pub use bytes::Bytes;
-pub use change::{Change, Edit, NewNode};
+pub use constants::*;
 pub(crate) use data::{DIRECT_ALIGNMENT, Mappable};
+pub use edit::{Edit, NewNode};
 pub(crate) use hints::Hints;
+pub use ids::{FileId, Ino};
 pub use layout::Layout;
-pub use listing::Entry;
 pub use locks::{LockKind, LockOwner, RangeLock};
+pub use lower::Entry;
 pub(crate) use lower::Handle;
-pub(crate) use mapped::{Pages, WHOLE};
 pub use names::{RENAME_EXCHANGE, RENAME_NOREPLACE};
-pub use open::*;
+pub(crate) use page::{Pages, WHOLE};
 pub use path::PathAt;
-pub(crate) use permissions::{EXECUTE, S_ISGID, S_ISUID, S_IXGRP, WRITE};
 pub use system::{Image, ImageContent};
 pub(crate) use system::{Mounted, Status};
 pub use times::FileOrder;
-pub use tree::{Ino, Tree};
+pub use tree::{Change, Tree};
 
-use encoding::Record;
+use change::Record;
+use ids::{ROOT, SHM};
 use locks::Locks;
-use mapped::Mapped;
-use processes::Process;
 use real::RealDisk;
 use sharing::{Operation, Sharing};
-use tree::{ROOT, SHM};
+use state::{Mapped, OpenFile, Process};
+use tree::Left;
 use watches::Watches;
 
-/// The user and the group of new files in a node without users.
-const OWNER: (u32, u32) = (USER, USER);
 /// Number of pages that fit into `/dev/shm` and the other volatile files.
 const VOLATILE_PAGES: u64 = (4 << 30) / PAGE;
-
-/// Maximum length of a name in bytes.
-pub const NAME_MAX: usize = 255;
-/// Length in bytes from which on a path is too long.
-pub const PATH_MAX: usize = 4096;
-/// Maximum length of a file in bytes.
-pub const LENGTH_MAX: u64 = (1 << 44) - PAGE;
 
 /// A checkpoint is due when the changes since the last one are this many times larger than the
 /// tree …

@@ -2,9 +2,9 @@
 
 use std::iter;
 
+use super::inodes::Node;
 use super::lower::{Handle, join};
 use super::path::{Follow, Located, check_length};
-use super::tree::Node;
 use super::{Bytes, Edit, Files, Ino, NewNode, PathAt, S_IFDIR, S_IFSOCK, WRITE};
 use crate::{Errno, Result};
 

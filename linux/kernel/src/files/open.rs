@@ -2,84 +2,22 @@
 
 use std::sync::Arc;
 
+use super::constants::{
+    O_ACCMODE, O_APPEND, O_CREAT, O_DIRECT, O_DIRECTORY, O_EXCL, O_NOATIME, O_NOFOLLOW, O_NONBLOCK,
+    O_PATH, O_RDONLY, O_RDWR, O_TMPFILE, O_TRUNC,
+};
+use super::ids::{FileId, SHM};
 use super::lower::{Body, Handle};
 use super::path::{Follow, Generate, Located};
 use super::real::RealFile;
-use super::tree::SHM;
+use super::state::OpenFile;
 use super::{
-    EXECUTE, Edit, Entry, Files, LockOwner, NewNode, PathAt, S_IFDIR, S_IFLNK, S_IFSOCK, WRITE,
-    watches,
+    EXECUTE, Edit, Files, LockOwner, NewNode, PathAt, S_IFDIR, S_IFLNK, S_IFSOCK, WRITE, watches,
 };
-use crate::{Errno, Result, processor};
-
-macro_rules! constants {
-    ($($name:ident = $value:expr, $text:literal;)*) => {
-        $(#[doc = $text] pub const $name: i32 = $value;)*
-    };
-}
-
-// Flags and numbers of Linux.
-constants! {
-    O_ACCMODE = 0o3, "Mask of the access mode in the flags of `open`.";
-    O_RDONLY = 0o0, "Opens a file for reading.";
-    O_WRONLY = 0o1, "Opens a file for writing.";
-    O_RDWR = 0o2, "Opens a file for reading and writing.";
-    O_CREAT = 0o100, "Creates the file if it does not exist.";
-    O_EXCL = 0o200, "With `O_CREAT`: fails if the file exists.";
-    O_TRUNC = 0o1000, "Removes the content.";
-    O_APPEND = 0o2000, "Writes to the end of the file only.";
-    O_NONBLOCK = 0o4000, "Has no effect on files.";
-    O_DSYNC = 0o10_000, "Makes each write durable.";
-    O_DIRECT = processor::O_DIRECT, "Offsets and lengths must be multiples of 512.";
-    O_DIRECTORY = processor::O_DIRECTORY, "Opens folders only.";
-    O_NOFOLLOW = processor::O_NOFOLLOW, "Does not open the target of a symbolic link.";
-    O_NOATIME = 0o1_000_000, "Has no effect, since reading never changes the access time.";
-    O_PATH = 0o10_000_000, "Opens a file only to refer to it.";
-    O_TMPFILE = 0o20_000_000, "Creates a file without a name. In C the constant includes `O_DIRECTORY`.";
-    SEEK_SET = 0, "Offset from the start of the file.";
-    SEEK_CUR = 1, "Offset from the position of the open file.";
-    SEEK_END = 2, "Offset from the end of the file.";
-    SEEK_DATA = 3, "The next place with data.";
-    SEEK_HOLE = 4, "The next hole.";
-    FALLOC_FL_KEEP_SIZE = 1, "Does not change the length.";
-    FALLOC_FL_PUNCH_HOLE = 2, "Replaces the range by a hole.";
-    FALLOC_FL_ZERO_RANGE = 16, "Replaces the range by zeros.";
-}
+use crate::{Errno, Result};
 
 /// The flags that `F_SETFL` can change.
 const CHANGEABLE: i32 = O_APPEND | O_NONBLOCK | O_DIRECT | O_NOATIME;
-
-/// An open file. Descriptors made by `dup` share one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct FileId(pub(super) u64);
-
-#[derive(Clone, Debug)]
-pub(crate) struct OpenFile {
-    pub(super) handle: Handle,
-    pub(super) flags: i32,
-    pub(super) position: u64,
-    /// Number of descriptors.
-    descriptors: u32,
-    /// The real file, if it is one.
-    pub(super) real: Option<Arc<RealFile>>,
-    /// The entries of a folder, as they were when the program began to read them.
-    pub(super) entries: Option<Vec<Entry>>,
-}
-
-impl OpenFile {
-    pub(super) fn is_readable(&self) -> bool {
-        matches!(self.flags & (O_ACCMODE | O_PATH), O_RDONLY | O_RDWR)
-    }
-
-    pub(super) fn is_writable(&self) -> bool {
-        matches!(self.flags & O_ACCMODE, O_WRONLY | O_RDWR)
-    }
-
-    /// The file, unless it was opened with [`O_PATH`].
-    pub(crate) fn usable(&self) -> Result<&Handle> {
-        if self.flags & O_PATH == 0 { Ok(&self.handle) } else { Err(Errno::EBADF) }
-    }
-}
 
 /// The file that `open` is about to open.
 pub(super) enum Opening<'a> {

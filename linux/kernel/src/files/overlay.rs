@@ -2,10 +2,13 @@
 
 use std::sync::Arc;
 
+use super::bytecode::source_of;
+use super::constants::{CACHE, SHM_PATH};
+use super::ids::{ROOT, SHM};
+use super::inodes::{Node, WHITEOUT};
 use super::lower::{Body, Handle, Lower, is_inside, join, split};
-use super::path::Generate;
-use super::tree::{Node, ROOT, SHM};
-use super::{Bytes, Edit, Files, Ino, NAME_MAX, NewNode, S_IFCHR, S_IFDIR, S_IFMT, real};
+use super::path::{Follow, Generate};
+use super::{Bytes, Edit, Files, Ino, NAME_MAX, NewNode, S_IFDIR, S_IFMT, real};
 use crate::{Errno, Result};
 
 /// The folders that contain only generated files, except for [`SHM_PATH`].
@@ -26,10 +29,6 @@ pub(super) const SETTINGS: [&str; 11] = [
 ];
 /// The place at which the SDKs of Antithesis look for their native library.
 pub(super) const SDK_LIBRARY: &[u8] = b"/usr/lib/libvoidstar.so";
-/// The folder whose files are only in memory.
-pub(super) const SHM_PATH: &[u8] = b"/dev/shm";
-/// The mode of an entry of the tree that says that the file below it was removed.
-pub(super) const WHITEOUT: u32 = S_IFCHR;
 
 impl Files {
     /// The entry of a folder.
@@ -224,5 +223,22 @@ impl Files {
                 _ => None,
             },
         }
+    }
+
+    /// True for mounted bytecode whose source the node has replaced, possibly by a file of the same second.
+    pub(super) fn is_outdated_bytecode(&self, file: &Lower) -> bool {
+        matches!(file.body, Body::Text(_))
+            && source_of(&file.path).is_some_and(|source| {
+                matches!(self.resolve((&source).into(), Follow::Always), Ok(Handle::Own(_)))
+            })
+    }
+
+    /// True if Python adds a file to its cache during a run by this rename, from `NAME.pyc.NUMBER` to `NAME.pyc`.
+    pub(super) fn caches_bytecode(&self, folder: Ino, name: &[u8], new_name: &[u8]) -> bool {
+        let number = name.strip_prefix(new_name).and_then(|rest| rest.strip_prefix(b"."));
+        new_name.ends_with(b".pyc")
+            && number.is_some_and(|number| number.iter().all(u8::is_ascii_digit))
+            && self.tree.inode(folder).is_ok_and(|folder| *folder.place.1 == *CACHE.as_bytes())
+            && self.real.as_ref().is_some_and(|real| !real.is_preparing)
     }
 }

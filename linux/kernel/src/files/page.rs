@@ -2,8 +2,10 @@
 //!
 //! The disk keeps the data of each write in a record. Pages refer to that data, so a file costs its size once.
 
+use std::fmt::Debug;
 use std::hash::{Hash, Hasher};
 use std::ops::Range;
+use std::panic::RefUnwindSafe;
 
 use super::Bytes;
 use crate::PAGE;
@@ -84,4 +86,17 @@ impl Hash for Page {
     fn hash<H: Hasher>(&self, hasher: &mut H) {
         self.bytes().hash(hasher);
     }
+}
+
+/// All positions in a file.
+pub(crate) const WHOLE: Range<u64> = 0..1 << 44;
+
+/// The memory that programs map for one file. It begins with zeros.
+pub(crate) trait Pages: Debug + Send + Sync + RefUnwindSafe {
+    fn read(&self, at: u64, into: &mut [u8]);
+    fn write(&self, at: u64, data: &[u8]);
+    /// Replaces a range by zeros.
+    fn clear(&self, range: Range<u64>);
+    /// The first position from `at` on that may have other bytes than zeros.
+    fn next_used(&self, at: u64) -> Option<u64>;
 }

@@ -3,8 +3,8 @@
 use std::borrow::Cow;
 use std::ops::Range;
 
+use super::ids::ROOT;
 use super::lower::{Body, Handle, is_inside, join, split};
-use super::tree::ROOT;
 use super::{Bytes, FileId, Files, PATH_MAX, S_IFDIR};
 use crate::{Errno, Result};
 

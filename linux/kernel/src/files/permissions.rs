@@ -2,27 +2,18 @@
 
 use std::sync::Arc;
 
+use super::attributes::{ANYONE, EXECUTE, READ, S_ISGID, S_ISUID, S_IXGRP, WRITE};
+use super::constants::OWNER;
 use super::lower::Handle;
 use super::path::Located;
 use super::{
-    Attributes, Files, Ino, NewNode, O_ACCMODE, O_NOATIME, O_RDONLY, O_TRUNC, O_WRONLY, OWNER,
-    S_IFDIR, S_IFMT,
+    Attributes, Files, Ino, NewNode, O_ACCMODE, O_NOATIME, O_RDONLY, O_TRUNC, O_WRONLY, S_IFDIR,
+    S_IFMT,
 };
 use crate::process::credentials::{Capability, Credentials, SAME, permit};
 use crate::{Errno, Result};
 
-pub(crate) const S_ISUID: u32 = 0o4000;
-pub(crate) const S_ISGID: u32 = 0o2000;
 const S_ISVTX: u32 = 0o1000;
-pub(crate) const S_IXGRP: u32 = 0o010;
-
-/// The kinds of access. For a folder, `EXECUTE` is the right to look up its names.
-pub(crate) const READ: u32 = 4;
-pub(crate) const WRITE: u32 = 2;
-pub(crate) const EXECUTE: u32 = 1;
-
-/// The user and the group of a mounted file, whose real ones differ between computers. Each process sees its own.
-pub(super) const ANYONE: u32 = u32::MAX;
 
 impl Credentials {
     /// The attributes of a file as a process with these credentials sees them.

@@ -1,44 +1,13 @@
-//! The state that the file system has for each process.
+//! The working folder, the root and the limits of each process.
 
 use std::mem;
-use std::sync::Arc;
 
+use super::ids::ROOT;
 use super::lower::{Handle, is_inside};
 use super::path::Follow;
-use super::tree::ROOT;
+use super::state::Process;
 use super::{Files, PathAt};
 use crate::Result;
-use crate::process::FIRST_PID;
-use crate::process::credentials::Credentials;
-
-#[derive(Clone, Debug)]
-pub(super) struct Process {
-    /// It owns record locks.
-    pub(super) pid: i32,
-    has_ended: bool,
-    pub(super) working_folder: Handle,
-    /// The folder of `chroot(2)`.
-    pub(super) root: Option<Handle>,
-    /// `None` if no permission is checked.
-    pub(super) credentials: Option<Arc<Credentials>>,
-    pub(super) umask: u32,
-    /// The soft limit of `RLIMIT_FSIZE`.
-    pub(super) size_limit: u64,
-}
-
-impl Default for Process {
-    fn default() -> Process {
-        Process {
-            pid: FIRST_PID,
-            has_ended: false,
-            working_folder: Handle::Own(ROOT),
-            root: None,
-            credentials: None,
-            umask: 0o022,
-            size_limit: u64::MAX,
-        }
-    }
-}
 
 impl Files {
     /// Gives a new process the working folder and the umask of the running one.

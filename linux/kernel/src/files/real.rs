@@ -1,28 +1,24 @@
 //! The visible parts of the real disk. They are only read.
 
-use std::fs::{self, File, Metadata};
+use std::fs::{self, File};
 use std::hash::{Hash, Hasher};
 use std::io::{self, Read as _};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
-use super::bytecode::{self, CACHE};
+use super::attributes::ANYONE;
+use super::bytecode;
+use super::constants::{CACHE, LOGS, OWNER};
 use super::installed::Installed;
-use super::known::{Known, is_listed};
-use super::libraries::Unmounted;
-use super::lower::{Body, Lower, is_inside, join, split};
-use super::missed::Missed;
-use super::permissions::ANYONE;
+use super::known::{Known, Missed, Unmounted, is_listed};
+use super::lower::{Body, Lower, is_inside, join, mode_of, split};
 use super::times::{FileOrder, MOUNTED, modified};
 use super::users::Users;
-use super::{Bytes, Entry, OWNER, S_IFREG};
+use super::{Bytes, Entry, S_IFREG};
 use crate::{Errno, PAGE, Result};
 
 /// The folders that the real kernel generates. They are never visible.
 pub(super) const OF_THE_KERNEL: [&str; 3] = ["/dev", "/proc", "/sys"];
-
-/// The usual folder of a campaign's logs. It changes while seeds run, so mounts hide it.
-pub(super) const LOGS: &str = "stormglass-logs";
 
 /// The folders that no listing of a mount shows.
 pub const UNLISTED: [&str; 2] = [LOGS, CACHE];
@@ -308,16 +304,6 @@ pub(super) fn describe(path: &[u8], real: PathBuf, is_writable: bool) -> Option<
         (stat.length, stat.blocks) = (metadata.len(), metadata.len().div_ceil(PAGE) * (PAGE / 512));
     }
     Some(lower)
-}
-
-#[cfg(unix)]
-pub(super) fn mode_of(metadata: &Metadata) -> u32 {
-    std::os::unix::fs::MetadataExt::mode(metadata) & 0o7777
-}
-
-#[cfg(not(unix))]
-pub(super) fn mode_of(_: &Metadata) -> u32 {
-    0o755
 }
 
 /// A real file that is open for reading.

@@ -7,7 +7,6 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::ops::RangeInclusive;
 use std::path::Path;
 
-use super::Layout;
 use super::lower::{Body, Lower};
 
 const END: &[u8] = b"-----END CERTIFICATE-----";
@@ -17,16 +16,6 @@ const FEWEST_ROOTS: usize = 8;
 
 /// The lengths that a bundle can have.
 const LENGTHS: RangeInclusive<u64> = 4 << 10..=4 << 20;
-
-impl Layout {
-    /// Shows each real bundle of root certificates with this further one, which is in PEM.
-    #[doc(hidden)]
-    #[must_use]
-    pub fn further_root(mut self, certificate: &'static str) -> Layout {
-        self.real_mut().further_root = Some(certificate);
-        self
-    }
-}
 
 /// Appends a certificate to a real file, if that is a bundle.
 pub(super) fn extend(file: &mut Lower, certificate: &str) {

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use super::dated::{CERTIFICATE, Dated, DatedFile, LONGEST};
 use super::lower::{Body, Device, Handle, Lower, is_inside, split};
 use super::open::{Opening, effective};
 use super::path::Follow;
@@ -9,7 +10,7 @@ use super::*;
 use crate::descriptors::lines::{Channel, LineWriter};
 use crate::descriptors::terminals::TerminalFile;
 use crate::descriptors::{Object, ObjectId};
-use crate::internal::Reason;
+use crate::internal::{Family, Reason};
 use crate::{Errno, Kernel, Result};
 
 pub(super) const RANDOM_UUID: &str = "/proc/sys/kernel/random/uuid";
@@ -191,7 +192,7 @@ impl Kernel {
         let inode = match mounted {
             Mounted::Disk | Mounted::Real => ROOT,
             Mounted::Memory if file.is_volatile() => file,
-            Mounted::Memory => tree::SHM,
+            Mounted::Memory => ids::SHM,
             Mounted::Proc | Mounted::Sys | Mounted::Objects => return [0; 2],
         };
         [self.files.total_pages(inode), self.files.free_pages(inode)]
@@ -348,5 +349,44 @@ impl Handle {
     /// True for devices and for objects without a name.
     pub(crate) fn is_special(&self) -> bool {
         matches!(self.body(), Some(Body::Device(_) | Body::Terminal(_) | Body::Object(_)))
+    }
+}
+
+#[doc(hidden)]
+impl Kernel {
+    /// Notes these files from now on.
+    pub fn note_dated_files(&mut self) {
+        self.dated_files.get_or_insert_default();
+    }
+
+    /// Takes those that programs have opened since the last call.
+    pub fn take_dated_files(&mut self) -> Vec<DatedFile> {
+        self.dated_files.as_mut().map(std::mem::take).unwrap_or_default()
+    }
+
+    /// Notes a file that a program has just opened. No program can observe that.
+    #[inline]
+    pub(crate) fn note_if_dated(&mut self, descriptor: i32) {
+        if self.dated_files.is_some()
+            && let Some(file) = self.dated_file(descriptor)
+        {
+            self.dated_files.get_or_insert_default().push(file);
+        }
+    }
+
+    #[cold]
+    fn dated_file(&self, descriptor: i32) -> Option<DatedFile> {
+        let Ok(&Object::File(file)) = self.descriptors.object(descriptor) else { return None };
+        let length = Some(self.files.fstat(file).ok()?.length).filter(|it| *it <= LONGEST)?;
+        let mut bytes = vec![0; length as usize];
+        self.files.pread(file, &mut bytes, 0).ok()?;
+        let content = match bytes.starts_with(b"TZif") {
+            true => self.allows(Family::CALENDAR).then_some(Dated::Zone(bytes))?,
+            false => Dated::Certificates(
+                String::from_utf8(bytes).ok().filter(|text| text.contains(CERTIFICATE))?,
+            ),
+        };
+        let path = self.files.path_of(self.files.handle(file).ok()?).ok()?;
+        Some(DatedFile { path: String::from_utf8_lossy(&path).into_owned(), content })
     }
 }

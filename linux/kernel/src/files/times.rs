@@ -12,8 +12,7 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use stormglass_machine::Time;
 
-use super::bytecode::CACHE;
-use super::real::LOGS;
+use super::constants::{CACHE, LOGS};
 
 const SECOND: u64 = 1_000_000_000;
 

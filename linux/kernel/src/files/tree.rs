@@ -1,40 +1,25 @@
-//! The durable state of a file system.
+//! The durable state of a file system, and the records in which a disk keeps it.
+//!
+//! These types contain each other: a checkpoint is a [`Change`] with a [`Tree`], and an empty tree carries the pending changes
+//! of a killed process.
 
 use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use stormglass_machine::Time;
 
+use super::constants::SHM_PATH;
 use super::content::Content;
 use super::encoding::Renaming;
-use super::mounts::{Mounts, VolumeId};
-use super::overlay::{SHM_PATH, WHITEOUT};
+use super::ids::{Ino, ROOT, SHM, VolumeId};
+use super::inodes::{Folder, Inode, Inodes, Node, WHITEOUT};
 use super::shared::Shared;
-use super::{Attributes, Bytes, Edit, NewNode};
-use crate::disk::cache::Left;
+use super::{Bytes, Edit, NewNode};
 use crate::{Errno, PAGE, Result};
-
-/// Number of an inode. It is not used again after the inode is removed.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub struct Ino(pub u64);
-
-/// The root folder. The number is that of ext4.
-pub(super) const ROOT: Ino = Ino(2);
-/// The folder `/dev/shm`. The inodes from this one on are volatile.
-pub(super) const SHM: Ino = Ino(1 << 48);
-
-impl Ino {
-    /// No inode has this number.
-    pub(crate) const NONE: Ino = Ino(0);
-
-    /// True if the inode is only in memory, so that no change of it is recorded.
-    pub(crate) fn is_volatile(self) -> bool {
-        self >= SHM && !self.is_lower()
-    }
-}
 
 /// All inodes of a file system.
 #[derive(Clone, PartialEq, Eq)]
@@ -51,97 +36,6 @@ impl Hash for Tree {
     fn hash<H: Hasher>(&self, into: &mut H) {
         (&self.durable, &self.volatile).hash(into);
         self.volumes.values().for_each(|volume| volume.hash(into));
-    }
-}
-
-/// The inodes of one device.
-#[derive(Clone, PartialEq, Eq)]
-pub(super) struct Inodes {
-    all: Shared<BTreeMap<Ino, Shared<Inode>>>,
-    next: Ino,
-    /// Number of pages that they occupy.
-    pages: u64,
-    /// Number of those that have no data yet.
-    reserved: u64,
-    /// In a volume: the copies of real files, by their real paths.
-    pub(super) copies: Shared<BTreeMap<PathBuf, Ino>>,
-}
-
-impl Hash for Inodes {
-    fn hash<H: Hasher>(&self, into: &mut H) {
-        (&self.all, self.next, self.pages).hash(into);
-    }
-}
-
-impl Inodes {
-    /// Creates a device with an empty folder.
-    pub(super) fn new(root: Ino, mode: u32) -> Inodes {
-        let folder = Inode { names: 1, ..Inode::new(root, &NewNode::Folder, mode, Time::ZERO) };
-        let all = Shared::new(BTreeMap::from([(root, Shared::new(folder))]));
-        Inodes { all, next: Ino(root.0 + 1), pages: 1, reserved: 0, copies: Shared::default() }
-    }
-}
-
-#[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Inode {
-    pub(super) node: Node,
-    pub(super) attributes: Attributes,
-    pub(super) changed: Time,
-    pub(super) created: Time,
-    /// Number of names.
-    pub(super) names: u32,
-    /// The folder and the name that it got last.
-    pub(super) place: (Ino, Bytes),
-}
-
-#[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) enum Node {
-    File(Content),
-    Folder(Folder),
-    Symlink(Bytes),
-}
-
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
-pub(super) struct Folder {
-    pub(super) entries: BTreeMap<Bytes, Ino>,
-    /// Number of entries that are folders.
-    pub(super) folders: u32,
-}
-
-impl Inode {
-    fn new(number: Ino, node: &NewNode, mode: u32, time: Time) -> Inode {
-        let (node, (uid, gid)) = node.decode();
-        Inode {
-            node: Node::new(&node),
-            attributes: Attributes { mode, uid, gid, accessed: time, modified: time },
-            changed: time,
-            created: time,
-            names: 0,
-            place: (number, Bytes::from(&b""[..])),
-        }
-    }
-}
-
-impl Node {
-    fn new(new: &NewNode) -> Node {
-        match new {
-            NewNode::File => Node::File(Content::default()),
-            NewNode::Folder => Node::Folder(Folder::default()),
-            NewNode::Symlink(target) => Node::Symlink(target.clone()),
-        }
-    }
-
-    pub(super) fn is_folder(&self) -> bool {
-        matches!(self, Node::Folder(_))
-    }
-
-    /// Number of pages that it occupies.
-    pub(super) fn pages(&self) -> u64 {
-        match self {
-            Node::File(content) => content.pages(),
-            Node::Folder(_) => 1,
-            Node::Symlink(_) => 0,
-        }
     }
 }
 
@@ -392,3 +286,75 @@ impl fmt::Debug for Tree {
         write!(formatter, "{} inodes with {} pages", self.durable.all.len(), self.durable.pages)
     }
 }
+
+/// The mounts of a node. They never change in a run.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub(super) struct Mounts {
+    /// A mount comes after those in which it lies.
+    pub(super) all: Vec<Mount>,
+    pub(super) is_root_read_only: bool,
+    /// The content of each tmpfs after a start.
+    pub(super) fresh: BTreeMap<VolumeId, Inodes>,
+}
+
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(super) struct Mount {
+    /// The path of `root`. If another mount of the node shows that inode, too, both have the path in the wider one.
+    pub(super) at: Bytes,
+    pub(super) point: Ino,
+    pub(super) volume: VolumeId,
+    /// `None` for a real file that never changes.
+    pub(super) root: Option<Ino>,
+    /// The real file or folder below it.
+    pub(super) real: Option<PathBuf>,
+    pub(super) is_read_only: bool,
+    /// Number of pages that fit into a tmpfs.
+    pub(super) capacity: Option<u64>,
+}
+
+/// A record of the node's disk. It takes effect completely or not at all.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub enum Change {
+    /// One change of the tree.
+    Edit {
+        /// Reading of the wall clock.
+        time: Time,
+        /// The change.
+        edit: Edit,
+    },
+    /// The whole tree. Replaces all earlier changes.
+    Checkpoint(Arc<Tree>),
+}
+
+/// Number of a change in the order of the program. 0 for those of earlier processes.
+pub(crate) type Serial = u64;
+
+/// The reason for which a change stays in the page cache until a sync.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Hold {
+    /// It only waits for earlier changes.
+    None,
+    Late,
+    /// Like `Late`, and a power failure may keep all later changes.
+    Overtaken,
+}
+
+/// A change of the program on its way to the disk.
+#[derive(Clone, Debug, PartialEq, Eq, Hash)]
+pub(crate) struct Pending {
+    pub(crate) change: Change,
+    pub(crate) serial: Serial,
+    /// The [time](crate::disk::ages::DiskTime) at which the program has made it.
+    pub(crate) made: Duration,
+    pub(crate) hold: Hold,
+    /// It is a part of a write with `O_DIRECT`.
+    pub(crate) is_direct: bool,
+    /// It makes its file shorter.
+    pub(crate) shortens: bool,
+    /// Its file was synced since, so it only waits for the name of that file.
+    pub(crate) is_synced: bool,
+}
+
+/// The page cache of a killed process.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
+pub(crate) struct Left(pub(crate) Vec<Pending>);

@@ -5,91 +5,20 @@
 
 mod memory_file;
 pub(crate) mod segments;
+mod state;
 
-use std::collections::BTreeMap;
-use std::fs::File;
 use std::ops::Range;
 use std::os::fd::{AsFd, BorrowedFd};
-use std::os::unix::fs::MetadataExt as _;
 use std::sync::Arc;
 
+use self::memory_file::MOST_REGIONS;
 pub(crate) use self::memory_file::REGION;
-use self::memory_file::{Content, MOST_REGIONS, Window};
-use self::segments::Segments;
-use crate::disk::syncs::Target;
+use self::segments::Segment;
+use self::state::Region;
+pub(crate) use self::state::{Mapping, Maps};
+use crate::disk::state::Target;
 use crate::files::{Ino, Pages as _};
 use crate::{Errno, Kernel, ProcessId, Result};
-
-/// A range of addresses that shows a part of a region.
-#[derive(Clone, Copy)]
-pub(crate) struct Mapping {
-    pub(crate) length: u64,
-    /// Its position in the memory file.
-    pub(crate) offset: u64,
-    /// Other processes and the file see its stores.
-    pub(crate) is_shared: bool,
-    /// False if it is shared, and its file or segment is open for reading only.
-    pub(crate) may_write: bool,
-    pub(crate) file: Option<Target>,
-}
-
-impl Mapping {
-    pub(crate) fn region(&self) -> usize {
-        (self.offset / REGION) as usize
-    }
-
-    /// The part of a file that it shows.
-    pub(crate) fn target(&self) -> Option<Target> {
-        let start = self.offset % REGION;
-        Some(Target { start, end: start + self.length, ..self.file? })
-    }
-
-    /// The part at these addresses, if the mapping begins at `start`.
-    fn part(self, start: u64, addresses: Range<u64>) -> Option<(u64, Mapping)> {
-        let (first, end) = (addresses.start.max(start), addresses.end.min(start + self.length));
-        let part =
-            || Mapping { length: end - first, offset: self.offset + (first - start), ..self };
-        (first < end).then(|| (first, part()))
-    }
-}
-
-#[derive(Clone, Copy, Default)]
-struct Region {
-    /// Number of its mappings and other users. It is free without any.
-    references: u32,
-    inode: Option<Ino>,
-    /// The highest end of its mappings so far.
-    extent: u64,
-}
-
-/// The mappings of a node.
-#[derive(Default)]
-pub(crate) struct Maps {
-    file: Option<Arc<File>>,
-    /// The content of the file at the latest snapshot.
-    saved: Content,
-    regions: Vec<Region>,
-    /// By process and first address.
-    mappings: BTreeMap<(ProcessId, u64), Mapping>,
-    pub(crate) segments: Segments,
-}
-
-impl Maps {
-    /// Bytes of real memory that the regions occupy.
-    #[inline]
-    pub(crate) fn size(&self) -> u64 {
-        let file = self.file.as_ref().filter(|_| !self.regions.is_empty());
-        file.and_then(|file| file.metadata().ok()).map_or(0, |metadata| 512 * metadata.blocks())
-    }
-
-    fn file(&mut self) -> &Arc<File> {
-        self.file.get_or_insert_with(memory_file::create)
-    }
-
-    fn window(&mut self, region: usize) -> Window {
-        Window { file: self.file().clone(), start: region as u64 * REGION }
-    }
-}
 
 impl Kernel {
     /// The sparse file that holds the shared memory and the mapped files of this node.
@@ -257,5 +186,31 @@ impl Kernel {
             self.retain_region(mapping.region());
             self.maps.mappings.insert((child, start), mapping);
         }
+    }
+
+    /// Creates a segment. Returns its id.
+    pub(crate) fn create_segment(&mut self, key: i32, size: u64, mode: u32) -> Result<i32> {
+        let (region, creator) = (self.take_region(None)?, self.pid());
+        let segments = &mut self.maps.segments;
+        segments.created += 1;
+        let id = segments.created;
+        segments.all.push(Segment { id, key, size, mode, is_removed: false, creator, region });
+        Ok(id)
+    }
+
+    /// Lets a segment end with its last mapping.
+    pub(crate) fn remove_segment(&mut self, id: i32) -> Result<()> {
+        let segment = self.maps.segments.get(id)?;
+        let region = segment.region;
+        segment.key = 0;
+        if !std::mem::replace(&mut segment.is_removed, true) {
+            self.release_region(region);
+        }
+        Ok(())
+    }
+
+    /// Number of the mappings of a segment.
+    pub(crate) fn attachments(&self, segment: Segment) -> u64 {
+        u64::from(self.maps.regions[segment.region].references - u32::from(!segment.is_removed))
     }
 }

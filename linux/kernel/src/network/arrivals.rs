@@ -7,22 +7,15 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 
+use super::Rest;
 use super::options::TCP_BUFFER;
 use crate::descriptors::{Object, ObjectId};
-use crate::disk::write_back::Fires;
+use crate::faults::subjects::Fires;
 use crate::internal::Family;
 use crate::{Kernel, Packet, Readiness, Segment};
 
 /// Most parts of one segment. The last one has the remaining bytes.
 const MOST_PARTS: usize = 64;
-
-/// The parts of a segment that arrive later in the same step.
-pub(super) struct Rest {
-    id: ObjectId,
-    connection: u32,
-    /// The last part first.
-    parts: Vec<Vec<u8>>,
-}
 
 impl Kernel {
     /// Like [`deliver`](Kernel::deliver), with the faults of connections. `fires` returns the parameters of a

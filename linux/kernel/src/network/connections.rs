@@ -2,8 +2,7 @@
 
 use std::net::SocketAddr;
 
-use stormglass_machine::Time;
-
+use super::Connection;
 use super::address::Route;
 use super::kinds::names_of;
 use super::options::{LINGER, RECEIVE_BUFFER, SEND_BUFFER, URGENT_INLINE};
@@ -13,17 +12,6 @@ use super::timers::Limits;
 use super::wire::{self, Content, Notice};
 use crate::descriptors::{Object, ObjectId};
 use crate::{Action, Errno, Kernel, Result, Segment};
-
-/// A connection that packets may still name.
-#[derive(Clone, Copy)]
-pub(super) enum Connection {
-    Open(ObjectId),
-    /// Closed by this side in an orderly way, so its data may still be on the way. It answers probes until a time.
-    Closed {
-        number: u32,
-        until: Time,
-    },
-}
 
 impl Kernel {
     /// Begins to connect, or returns the result of the attempt that was begun.

@@ -2,16 +2,15 @@
 //!
 //! As in Docker, it lives on the node's loopback interface. So no partition cuts it off, and it has only the faults of lookups.
 
-use std::collections::VecDeque;
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr, SocketAddr};
 use std::time::Duration;
 
-use stormglass_machine::{NodeId, Time};
+use stormglass_machine::NodeId;
 
 use super::address::{Route, loopback};
 use super::wire::Datagram;
 use crate::Kernel;
-use crate::disk::write_back::Fires;
+use crate::faults::subjects::Fires;
 
 /// It answers here, unless a program has bound this address.
 pub(super) const ADDRESS: SocketAddr = SocketAddr::new(IpAddr::V4(Ipv4Addr::LOCALHOST), 53);
@@ -33,21 +32,6 @@ const OPT: u8 = 41;
 // The codes of answers.
 const SERVER_FAILURE: u8 = 2;
 const NO_SUCH_NAME: u8 = 3;
-
-#[derive(Default)]
-pub(super) struct Server {
-    /// The queries that wait for a decision on their faults.
-    pub(super) queries: VecDeque<(Route, Vec<u8>)>,
-    /// The answers that are not due yet, the earliest first.
-    answers: VecDeque<(Time, Route, Vec<u8>)>,
-}
-
-impl Server {
-    #[inline]
-    pub(super) fn deadline(&self) -> Option<Time> {
-        self.answers.front().map(|(due, ..)| *due)
-    }
-}
 
 struct Query<'q> {
     /// The header and the question, which the answer repeats.

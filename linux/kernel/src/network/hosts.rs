@@ -1,37 +1,14 @@
 //! Names of hosts.
 
-use std::collections::{BTreeMap, BTreeSet};
-use std::net::{IpAddr, Ipv4Addr};
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use stormglass_machine::NodeId;
 
+use super::Zone;
 use super::address::{loopback, node_at, resolve};
 use crate::Kernel;
 use crate::internal::Family;
-
-/// The records of a cluster besides the names of single nodes.
-#[derive(Clone, Debug, Default, Hash)]
-pub struct Zone {
-    /// The name of each group of several nodes and each alias, once for each member.
-    pub members: Vec<(String, NodeId)>,
-    /// Further names that only lookups find, and that `/etc/hosts` lacks.
-    pub unlisted: Vec<(String, NodeId)>,
-    /// The nodes to which the names that they share with others do not lead, such as a standby.
-    pub withdrawn: Vec<NodeId>,
-    /// Number of changes of those nodes.
-    pub changes: usize,
-    /// The names of services, each with a node that offers it and the port.
-    pub services: Vec<(String, NodeId, u16)>,
-    /// The nodes with fixed addresses.
-    pub addresses: Vec<(NodeId, Ipv4Addr)>,
-    /// The networks of the nodes that are not on all.
-    pub networks: BTreeMap<NodeId, BTreeSet<String>>,
-    /// The names that only one node knows.
-    pub extra_hosts: BTreeMap<NodeId, Vec<(String, IpAddr)>>,
-    /// The node that has all other names.
-    pub outside: Option<NodeId>,
-}
 
 /// The fault families of lookups. The last one needs a node whose address has changed.
 pub(super) const LOOKUP_FAULTS: [Family; 3] =

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 
-use super::connections::Connection;
+use super::Connection;
 use super::streams::Phase;
 use super::wire::{self, Content, Notice};
-use crate::disk::write_back::Fires;
+use crate::faults::subjects::Fires;
 use crate::internal::Family;
 use crate::{Kernel, Packet, Segment};
 

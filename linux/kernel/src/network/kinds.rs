@@ -3,46 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use crate::Kernel;
-use crate::descriptors::{Object, ObjectId};
-
 /// Names a datagram, or the bytes of one write to a connection. `None` leaves the usual name.
 pub type Classifier = fn(&[u8]) -> Option<&'static str>;
-
-impl Kernel {
-    /// Names the data to and from these ports.
-    #[must_use]
-    pub fn with_classifiers(mut self, classifiers: Vec<(u16, Classifier)>) -> Self {
-        self.classifiers = classifiers;
-        self
-    }
-
-    /// Names the service of a TCP socket, as in `port 80`.
-    pub(crate) fn service_of(&self, id: ObjectId) -> &'static str {
-        match &self.descriptors.get(id).object {
-            Object::Stream(stream) => stream.names.plane,
-            Object::Listener(listener) => names_of(listener.local.port()).plane,
-            _ => unreachable!("the object is a TCP socket"),
-        }
-    }
-
-    /// The name of the next bytes that a socket writes.
-    pub(super) fn name_data(&mut self, id: ObjectId, bytes: &[u8]) -> &'static str {
-        let stream = self.stream(id);
-        let names = stream.names;
-        let known = match stream.is_service {
-            true => stream.dialogue.name_response(bytes).unwrap_or(names.from.data),
-            false => stream.dialogue.name_request(bytes).unwrap_or(names.to.data),
-        };
-        self.classify(names, bytes).unwrap_or(known)
-    }
-
-    /// The name that the user gives to data of a service.
-    pub(crate) fn classify(&self, names: &Names, bytes: &[u8]) -> Option<&'static str> {
-        let mut of_port = self.classifiers.iter().filter(|(port, _)| *port == names.port);
-        of_port.find_map(|(_, classifier)| classifier(bytes))
-    }
-}
 
 /// The plane of the packets to and from the port of a service.
 pub fn plane_of(port: u16) -> &'static str {
@@ -52,7 +14,7 @@ pub fn plane_of(port: u16) -> &'static str {
 
 /// The names of the packets of a service.
 pub(crate) struct Names {
-    port: u16,
+    pub(super) port: u16,
     pub(crate) connect: &'static str,
     pub(crate) connect_again: &'static str,
     pub(crate) probe: &'static str,

@@ -3,39 +3,16 @@
 use std::collections::VecDeque;
 use std::net::{IpAddr, SocketAddr, SocketAddrV4};
 
+use super::Connection;
 use super::address::{Route, wildcard};
-use super::connections::Connection;
 use super::kinds::names_of;
 use super::sockets::as_v4;
-use super::streams::{Phase, Stream};
+use super::streams::{Listener, Phase, Stream};
 use crate::descriptors::{Object, ObjectId};
 use crate::{Errno, Kernel, Result, Segment};
 
 /// The longest backlog, as on Linux.
 pub(crate) const MOST_BACKLOG: usize = 4096;
-
-/// A TCP socket that listens.
-pub(crate) struct Listener {
-    pub(crate) local: SocketAddr,
-    /// Connections that the program has not accepted yet, the oldest first.
-    pub(crate) waiting: VecDeque<ObjectId>,
-    /// If more connections than this wait, further ones get no answer.
-    backlog: usize,
-}
-
-impl Listener {
-    /// Names the event for which a thread waits at it.
-    pub(crate) fn describe(&self) -> String {
-        let event = format!("a new connection on port {}", self.local.port());
-        match self.waiting.len() {
-            0 => event,
-            count if count > self.backlog => {
-                format!("{event} (but its backlog is full: it has not accepted {count})")
-            }
-            count => format!("{event} (but it has not accepted {count})"),
-        }
-    }
-}
 
 impl Kernel {
     /// Lets a TCP socket accept connections.

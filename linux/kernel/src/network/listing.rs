@@ -2,7 +2,8 @@
 
 use stormglass_machine::NodeId;
 
-use super::streams::Phase;
+use super::address::Route;
+use super::streams::{Phase, Stream};
 use crate::Kernel;
 use crate::descriptors::Object;
 use crate::internal::Reason;
@@ -52,5 +53,29 @@ impl Kernel {
             })
         });
         listed.collect()
+    }
+}
+
+impl Stream {
+    /// Names the connection by its other side and the port of its service.
+    pub(crate) fn describe(&self, kernel: &crate::Kernel) -> String {
+        let Some(Route { remote, local }) = self.route else {
+            return "a socket without a connection".to_owned();
+        };
+        let peer = match kernel.node_of(remote.ip()) {
+            Some(node) => kernel.name_of_node(node),
+            None => remote.ip().to_string(),
+        };
+        let state = match self.phase {
+            Phase::Connecting => " (not accepted yet)",
+            Phase::Broken => " (broken)",
+            _ if self.is_forgotten => " (forgotten by the network)",
+            _ if self.input.is_ended => " (closed by the other side)",
+            _ => "",
+        };
+        match self.is_service {
+            true => format!("the connection from {peer} on port {}{state}", local.port()),
+            false => format!("the connection to {peer} port {}{state}", remote.port()),
+        }
     }
 }

@@ -4,72 +4,16 @@
 //! before the call returns, and tests rely on that. So no fault holds back the beginning of a write: a delay of a small
 //! write is a delay of its call.
 
-use std::time::Duration;
-
-use super::connections::Connection;
+use super::Connection;
+use super::division::{Division, LoopbackWrite};
 use super::local::LocalKind;
 use super::options::TCP_BUFFER;
-use super::streams::{PART_INTERVAL, Phase};
+use super::streams::Phase;
 use crate::descriptors::{Object, ObjectId};
-use crate::disk::write_back::Fires;
 use crate::faults::loopback::{self, UNDIVIDED, UNDIVIDED_OF_UNIX, Variant};
+use crate::faults::subjects::Fires;
 use crate::process::thread::Answer;
 use crate::{Kernel, Segment};
-
-/// A write that may meet these faults.
-#[derive(Clone, Copy)]
-pub(crate) struct LoopbackWrite {
-    pub(crate) id: ObjectId,
-    pub(crate) length: usize,
-    /// The call blocks until all is written.
-    pub(crate) waits: bool,
-}
-
-/// The way in which a fault divides the bytes of a write.
-#[derive(Clone, Copy)]
-pub(super) enum Division {
-    Halves,
-    Parts { size: u32 },
-    SlowEnd { percent: u8, milliseconds: u8 },
-}
-
-impl Division {
-    fn slow_end([percent, milliseconds, ..]: [u64; 4]) -> Division {
-        Division::SlowEnd { percent: percent as u8, milliseconds: milliseconds as u8 }
-    }
-
-    /// Number of the bytes that arrive at once, if Linux could divide them anywhere.
-    fn first_part(self, length: usize) -> usize {
-        match self {
-            Division::Halves => length / 2,
-            Division::Parts { size } => size as usize,
-            Division::SlowEnd { percent, .. } => length * usize::from(100 - percent) / 100,
-        }
-    }
-
-    /// Cuts the later parts off the bytes of a TCP write, and returns them, the last part first. At least `undivided` bytes stay.
-    fn cut(self, bytes: &mut Vec<u8>, undivided: usize) -> Option<Vec<Vec<u8>>> {
-        let first = self.first_part(bytes.len()).max(undivided);
-        let rest = (first < bytes.len()).then(|| bytes.split_off(first))?;
-        Some(match self {
-            Division::Parts { .. } => rest.chunks(first).rev().map(<[u8]>::to_vec).collect(),
-            Division::Halves | Division::SlowEnd { .. } => vec![rest],
-        })
-    }
-
-    /// The time until the second part arrives.
-    fn delay(self) -> Duration {
-        match self {
-            Division::SlowEnd { milliseconds, .. } => Duration::from_millis(milliseconds.into()),
-            Division::Halves | Division::Parts { .. } => PART_INTERVAL,
-        }
-    }
-
-    /// Lets the writer itself wait between the parts.
-    fn as_pause(self, after: usize) -> Answer {
-        Answer::Pauses { after: after as u32, microseconds: self.delay().as_micros() as u32 }
-    }
-}
 
 impl Kernel {
     /// Lets faults split and delay the data of connections within the node.

@@ -2,9 +2,11 @@
 
 pub(crate) mod address;
 mod arrivals;
+mod claims;
 mod connections;
 pub(crate) mod datagrams;
 pub(crate) mod dialed;
+pub(crate) mod division;
 mod dns;
 pub(crate) mod hosts;
 mod idle;
@@ -28,17 +30,15 @@ mod topology;
 mod urgent;
 mod wire;
 
-use std::collections::{BTreeMap, VecDeque};
-use std::net::SocketAddr;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
-use self::address::RouteKey;
-use self::arrivals::Rest;
-use self::connections::Connection;
-use self::ports::{Claim, FIRST_FREE};
+use self::address::{Route, RouteKey};
+use self::claims::{Claim, FIRST_FREE};
 use crate::descriptors::ObjectId;
 
 /// The state that all sockets of a node share.
@@ -47,12 +47,12 @@ pub(crate) struct Network {
     now: Time,
     /// Further names of nodes.
     names: Arc<Vec<(String, NodeId)>>,
-    zone: Arc<hosts::Zone>,
+    zone: Arc<Zone>,
     /// Number of new addresses that each node has got. Empty if none can get one.
     moves: Vec<u8>,
     /// The latest lookup of this step gets a stale answer.
     pub(crate) is_stale: bool,
-    dns: dns::Server,
+    dns: NameServer,
     connections: BTreeMap<RouteKey, Connection>,
     /// The next timer of each TCP socket that has one, the earliest first.
     timers: VecDeque<(Time, ObjectId)>,
@@ -84,7 +84,7 @@ impl Network {
             zone: Arc::default(),
             moves: Vec::new(),
             is_stale: false,
-            dns: dns::Server::default(),
+            dns: NameServer::default(),
             connections: BTreeMap::new(),
             timers: VecDeque::new(),
             next_port: FIRST_FREE,
@@ -114,4 +114,62 @@ impl Network {
             ..Network::new()
         }
     }
+}
+
+/// The parts of a segment that arrive later in the same step.
+struct Rest {
+    id: ObjectId,
+    connection: u32,
+    /// The last part first.
+    parts: Vec<Vec<u8>>,
+}
+
+/// A connection that packets may still name.
+#[derive(Clone, Copy)]
+enum Connection {
+    Open(ObjectId),
+    /// Closed by this side in an orderly way, so its data may still be on the way. It answers probes until a time.
+    Closed {
+        number: u32,
+        until: Time,
+    },
+}
+
+/// The state of the node's [name server](dns).
+#[derive(Default)]
+struct NameServer {
+    /// The queries that wait for a decision on their faults.
+    queries: VecDeque<(Route, Vec<u8>)>,
+    /// The answers that are not due yet, the earliest first.
+    answers: VecDeque<(Time, Route, Vec<u8>)>,
+}
+
+impl NameServer {
+    #[inline]
+    fn deadline(&self) -> Option<Time> {
+        self.answers.front().map(|(due, ..)| *due)
+    }
+}
+
+/// The records of a cluster besides the names of single nodes.
+#[derive(Clone, Debug, Default, Hash)]
+pub struct Zone {
+    /// The name of each group of several nodes and each alias, once for each member.
+    pub members: Vec<(String, NodeId)>,
+    /// Further names that only lookups find, and that `/etc/hosts` lacks.
+    pub unlisted: Vec<(String, NodeId)>,
+    /// The nodes to which the names that they share with others do not lead, such as a standby.
+    pub withdrawn: Vec<NodeId>,
+    /// Number of changes of those nodes.
+    pub changes: usize,
+    /// The names of services, each with a node that offers it and the port.
+    pub services: Vec<(String, NodeId, u16)>,
+    /// The nodes with fixed addresses.
+    pub addresses: Vec<(NodeId, Ipv4Addr)>,
+    /// The networks of the nodes that are not on all.
+    pub networks: BTreeMap<NodeId, BTreeSet<String>>,
+    /// The names that only one node knows.
+    pub extra_hosts: BTreeMap<NodeId, Vec<(String, IpAddr)>>,
+    /// The node that has all other names.
+    pub outside: Option<NodeId>,
 }

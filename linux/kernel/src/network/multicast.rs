@@ -8,8 +8,9 @@ use std::net::{IpAddr, Ipv4Addr, SocketAddr};
 use stormglass_machine::NodeId;
 
 use super::address::{ETHERNET_INDEX, LOOPBACK_INDEX, Route, index_of, is_interface, loopback};
+use super::claims::listens_at;
+use super::datagrams::state::Membership;
 use super::options::{MULTICAST_ALL, MULTICAST_INTERFACE, MULTICAST_LOOP};
-use super::ports::listens_at;
 use super::wire::{self, Content, Datagram};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::{Action, Errno, Kernel, Result};
@@ -19,20 +20,6 @@ const MOST_GROUPS: usize = 20;
 
 /// The scope of the IPv6 groups whose datagrams stay in their node.
 const INTERFACE_LOCAL: u8 = 1;
-
-/// A socket's membership in a group, at the interface with this index.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Membership {
-    pub(crate) group: IpAddr,
-    pub(crate) interface: i32,
-}
-
-impl Membership {
-    /// True if this is the wanted one. The index 0 stands for any interface.
-    fn is(self, wanted: Membership) -> bool {
-        self.group == wanted.group && [0, self.interface].contains(&wanted.interface)
-    }
-}
 
 /// True for the groups of all hosts, which each interface has joined.
 fn has_all_hosts(group: IpAddr) -> bool {

@@ -1,7 +1,5 @@
 //! The options of sockets that have an effect, by their levels and names on Linux.
 
-use crate::descriptors::Open;
-
 pub(crate) type Name = (i32, i32);
 
 pub(crate) const RECEIVE_ERRORS: Name = (0, 11);
@@ -35,7 +33,7 @@ pub(super) const MULTICAST_LOOP: [Name; 2] = [(0, 34), (41, 19)];
 pub(super) const MULTICAST_ALL: [Name; 2] = [(0, 49), (41, 29)];
 
 /// The [`FAMILY`] of IPv6.
-const V6: i32 = 10;
+pub(super) const V6: i32 = 10;
 
 /// Default size of the buffers of UDP and Unix sockets.
 pub(crate) const BUFFER: u32 = 212_992;
@@ -52,32 +50,5 @@ pub(crate) fn default_of(name: Name) -> Option<u32> {
         KEEP_COUNT => Some(9),
         SYN_COUNT => Some(6),
         _ => None,
-    }
-}
-
-impl Open {
-    /// The value of an option, unless it is off or unset.
-    pub(crate) fn option(&self, name: Name) -> Option<u32> {
-        let set = self.options.get(&name).and_then(|value| u32::try_from(*value).ok());
-        set.filter(|value| *value > 0).or_else(|| default_of(name))
-    }
-
-    pub(crate) fn is_on(&self, name: Name) -> bool {
-        self.option(name).is_some()
-    }
-
-    /// True for a socket of IPv6.
-    pub(crate) fn is_v6(&self) -> bool {
-        self.options.get(&FAMILY) == Some(&V6)
-    }
-
-    /// True if it queues the errors of the datagrams of a family.
-    pub(super) fn queues_errors(&self, is_v6: bool) -> bool {
-        self.is_on(if is_v6 { RECEIVE_ERRORS_V6 } else { RECEIVE_ERRORS })
-    }
-
-    /// The size of a buffer of a UDP or Unix socket.
-    pub(super) fn buffer(&self, name: Name) -> usize {
-        self.option(name).unwrap_or(BUFFER) as usize
     }
 }

@@ -8,7 +8,6 @@ use stormglass_machine::Kind;
 
 use crate::faults::subjects::Subject;
 use crate::network::kinds::StreamFaults;
-use crate::network::wire::{self, Content, Notice};
 
 /// A packet on the network between two nodes, whose addresses it lacks.
 ///
@@ -88,32 +87,6 @@ impl Packet {
         matches!(self.segment, Segment::Data { .. })
             .then(|| Subject::of(Some(self.kind)).stream_faults())
     }
-
-    /// True if TCP only asks whether the other side is alive or has room, or answers that.
-    #[doc(hidden)]
-    pub fn is_probe(&self) -> bool {
-        matches!(wire::head(self).2, Some(Content::Notice(_, Notice::Probe | Notice::Alive)))
-    }
-
-    /// The answer of an operating system without a process that uses the port.
-    pub fn refusal(&self) -> Option<Packet> {
-        if self.is_letter() {
-            return None;
-        }
-        let (from, is_v6, content) = wire::head(self);
-        let reset = |connection| (Content::Segment(Segment::Reset(connection)), "reset");
-        let (answer, kind) = match content {
-            Some(Content::Notice(connection, Notice::Connect | Notice::Probe)) => reset(connection),
-            Some(Content::Datagram(datagram)) if datagram.wants_refusal => {
-                (Content::Unreachable, "unreachable")
-            }
-            None if !matches!(self.segment, Segment::Reset(_) | Segment::Read { .. }) => {
-                reset(self.segment.connection()?)
-            }
-            _ => return None,
-        };
-        Some(wire::pack((self.to, from), is_v6, answer, kind, self.plane))
-    }
 }
 
 impl Kind for Packet {
@@ -141,20 +114,6 @@ const PRINTED: usize = 200;
 /// For stories and summaries.
 #[doc(hidden)]
 impl Packet {
-    /// The bytes that a program has sent with it.
-    fn data(&self) -> Option<&[u8]> {
-        match &self.segment {
-            _ if self.is_letter() => self.data_of_letter(),
-            Segment::Data { bytes, .. } => Some(bytes),
-            Segment::Datagram(bytes) => match wire::head(self).2 {
-                None => Some(bytes),
-                Some(Content::Datagram(it)) => Some(&bytes[..bytes.len() - it.overhead()]),
-                Some(_) => None,
-            },
-            _ => None,
-        }
-    }
-
     /// True unless it goes to the port of its service.
     pub fn is_reply(&self) -> bool {
         self.plane.strip_prefix("port ").and_then(|it| it.parse().ok()) != Some(self.to)

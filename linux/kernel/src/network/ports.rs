@@ -6,80 +6,13 @@ use std::time::Duration;
 use stormglass_machine::Rng;
 
 use super::address::{Route, is_broadcast, is_group, loopback};
-use super::options::{FREE_BIND, REUSE_ADDRESS, REUSE_PORT, V6_ONLY};
+use super::claims::{Claim, FIRST_FREE, local_address};
+use super::options::{FREE_BIND, V6_ONLY};
 use crate::descriptors::{Object, ObjectId, Open};
 use crate::{Errno, Kernel, Result};
 
-/// The first port that sockets get without asking for one, as on Linux.
-pub(super) const FIRST_FREE: u16 = 32_768;
-
 /// Time for which the kernel remembers a connection that it has closed first.
 pub(super) const TIME_WAIT: Duration = Duration::from_secs(60);
-
-/// The use of an address by a socket.
-#[derive(Clone, Copy)]
-pub(super) struct Claim {
-    address: SocketAddr,
-    is_udp: bool,
-    /// If the address is `[::]`, it includes those of IPv4.
-    is_dual: bool,
-    reuses_address: bool,
-    reuses_port: bool,
-    listens: bool,
-}
-
-impl Claim {
-    fn new(open: &Open, address: SocketAddr) -> Claim {
-        Claim {
-            address,
-            is_udp: matches!(open.object, Object::Datagrams(_)),
-            is_dual: address.is_ipv6() && !open.is_on(V6_ONLY),
-            reuses_address: open.is_on(REUSE_ADDRESS),
-            reuses_port: open.is_on(REUSE_PORT),
-            listens: matches!(open.object, Object::Listener(_)),
-        }
-    }
-
-    /// The claim of a socket, if it has this port.
-    fn on(open: &Open, port: u16) -> Option<Claim> {
-        let address = local_address(&open.object).filter(|address| address.port() == port)?;
-        Some(Claim::new(open, address))
-    }
-
-    fn covers(self, ip: IpAddr) -> bool {
-        let own = self.address.ip();
-        own == ip || own.is_unspecified() && (own.is_ipv6() == ip.is_ipv6() || self.is_dual)
-    }
-
-    /// True if this claim is impossible beside an earlier one.
-    fn conflicts_with(self, earlier: Claim) -> bool {
-        let overlaps = self.is_udp == earlier.is_udp
-            && self.address.port() == earlier.address.port()
-            && (self.covers(earlier.address.ip()) || earlier.covers(self.address.ip()));
-        let shares = self.reuses_port && earlier.reuses_port
-            || self.reuses_address && earlier.reuses_address && !earlier.listens;
-        overlaps && !shares
-    }
-}
-
-/// The address of a TCP or UDP socket, if it has one.
-pub(super) fn local_address(object: &Object) -> Option<SocketAddr> {
-    match object {
-        Object::Stream(stream) => stream.route.map(|route| route.local).or(stream.bound),
-        Object::Listener(listener) => Some(listener.local),
-        Object::Datagrams(socket) => match socket.bound {
-            // It sends from the address of an interface, and still receives only for its group.
-            Some(bound) if is_group(bound.ip()) => Some(bound),
-            bound => socket.route.map(|route| route.local).or(bound),
-        },
-        _ => None,
-    }
-}
-
-/// True if a socket has this address, or a wildcard that includes it.
-pub(super) fn listens_at(open: &Open, address: SocketAddr) -> bool {
-    Claim::on(open, address.port()).is_some_and(|claim| claim.covers(address.ip()))
-}
 
 impl Kernel {
     /// Gives a socket an address. Port 0 stands for a free one.

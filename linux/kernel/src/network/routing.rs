@@ -4,10 +4,11 @@ use std::net::SocketAddr;
 
 use stormglass_machine::NodeId;
 
+use super::Connection;
 use super::address::Route;
-use super::connections::Connection;
+use super::kinds::{Classifier, Names, names_of};
 use super::wire::{self, Content};
-use crate::descriptors::ObjectId;
+use crate::descriptors::{Object, ObjectId};
 use crate::{Action, Kernel, Packet, Segment};
 
 impl Kernel {
@@ -112,5 +113,38 @@ impl Kernel {
         let ports = (route.local.port(), route.remote.port());
         let packet = wire::pack(ports, route.remote.is_ipv6(), content, kind, plane);
         self.actions.push(Action::Send { to, packet });
+    }
+
+    /// Names the data to and from these ports.
+    #[must_use]
+    pub fn with_classifiers(mut self, classifiers: Vec<(u16, Classifier)>) -> Self {
+        self.classifiers = classifiers;
+        self
+    }
+
+    /// Names the service of a TCP socket, as in `port 80`.
+    pub(crate) fn service_of(&self, id: ObjectId) -> &'static str {
+        match &self.descriptors.get(id).object {
+            Object::Stream(stream) => stream.names.plane,
+            Object::Listener(listener) => names_of(listener.local.port()).plane,
+            _ => unreachable!("the object is a TCP socket"),
+        }
+    }
+
+    /// The name of the next bytes that a socket writes.
+    pub(super) fn name_data(&mut self, id: ObjectId, bytes: &[u8]) -> &'static str {
+        let stream = self.stream(id);
+        let names = stream.names;
+        let known = match stream.is_service {
+            true => stream.dialogue.name_response(bytes).unwrap_or(names.from.data),
+            false => stream.dialogue.name_request(bytes).unwrap_or(names.to.data),
+        };
+        self.classify(names, bytes).unwrap_or(known)
+    }
+
+    /// The name that the user gives to data of a service.
+    pub(crate) fn classify(&self, names: &Names, bytes: &[u8]) -> Option<&'static str> {
+        let mut of_port = self.classifiers.iter().filter(|(port, _)| *port == names.port);
+        of_port.find_map(|(_, classifier)| classifier(bytes))
     }
 }

@@ -1,7 +1,7 @@
 //! Handles the segments and notices that arrive for TCP connections.
 
+use super::Connection;
 use super::address::Route;
-use super::connections::Connection;
 use super::kinds::names_of;
 use super::streams::Phase;
 use super::wire::{Content, Notice};

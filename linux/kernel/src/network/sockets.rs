@@ -4,9 +4,10 @@ use std::net::{SocketAddr, SocketAddrV4};
 use std::time::Duration;
 
 use super::address::wildcard;
+use super::claims::local_address;
 use super::datagrams::{Datagrams, Sending};
-use super::ports::local_address;
-use crate::descriptors::{Object, ObjectId};
+use super::options::{BUFFER, FAMILY, Name, RECEIVE_ERRORS, RECEIVE_ERRORS_V6, V6, default_of};
+use crate::descriptors::{Object, ObjectId, Open};
 use crate::{Errno, Kernel, Result};
 
 impl Object {
@@ -180,5 +181,32 @@ impl Kernel {
             Object::Local(socket) => socket.unread(),
             _ => Err(Errno::EINVAL),
         }
+    }
+}
+
+impl Open {
+    /// The value of an option, unless it is off or unset.
+    pub(crate) fn option(&self, name: Name) -> Option<u32> {
+        let set = self.options.get(&name).and_then(|value| u32::try_from(*value).ok());
+        set.filter(|value| *value > 0).or_else(|| default_of(name))
+    }
+
+    pub(crate) fn is_on(&self, name: Name) -> bool {
+        self.option(name).is_some()
+    }
+
+    /// True for a socket of IPv6.
+    pub(crate) fn is_v6(&self) -> bool {
+        self.options.get(&FAMILY) == Some(&V6)
+    }
+
+    /// True if it queues the errors of the datagrams of a family.
+    pub(super) fn queues_errors(&self, is_v6: bool) -> bool {
+        self.is_on(if is_v6 { RECEIVE_ERRORS_V6 } else { RECEIVE_ERRORS })
+    }
+
+    /// The size of a buffer of a UDP or Unix socket.
+    pub(super) fn buffer(&self, name: Name) -> usize {
+        self.option(name).unwrap_or(BUFFER) as usize
     }
 }

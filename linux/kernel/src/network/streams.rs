@@ -1,18 +1,17 @@
 //! The state of a TCP socket that does not listen.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::net::SocketAddr;
-use std::time::Duration;
 
 use stormglass_decoders::protocols::Dialogue;
 use stormglass_machine::Time;
 
 use super::address::Route;
+use super::division::{Division, PART_INTERVAL};
 use super::kinds::{Names, names_of};
-use super::loopback::Division;
 use super::options::TCP_BUFFER;
 use super::timers::Timers;
-use super::urgent::Urgent;
+use crate::descriptors::ObjectId;
 use crate::descriptors::buffer::Buffer;
 use crate::descriptors::epoll::Readiness;
 use crate::{Errno, Result};
@@ -21,8 +20,6 @@ use crate::{Errno, Result};
 const GROWN_AFTER: u64 = 256 * 1024;
 /// Number of unacknowledged bytes that the smallest send buffer of Linux takes.
 const ALWAYS_TAKEN: u64 = 2048;
-/// The time between two late parts of a segment. Each part needs a step of its own.
-pub(super) const PART_INTERVAL: Duration = Duration::from_micros(10);
 
 /// A TCP socket.
 pub(crate) struct Stream {
@@ -160,28 +157,6 @@ impl Stream {
         (self.route, self.connection, self.phase, self.names) = (Some(route), number, phase, names);
         self.is_service = phase == Phase::Accepting;
         self.is_reported = self.is_service;
-    }
-
-    /// Names the connection by its other side and the port of its service.
-    pub(crate) fn describe(&self, kernel: &crate::Kernel) -> String {
-        let Some(Route { remote, local }) = self.route else {
-            return "a socket without a connection".to_owned();
-        };
-        let peer = match kernel.node_of(remote.ip()) {
-            Some(node) => kernel.name_of_node(node),
-            None => remote.ip().to_string(),
-        };
-        let state = match self.phase {
-            Phase::Connecting => " (not accepted yet)",
-            Phase::Broken => " (broken)",
-            _ if self.is_forgotten => " (forgotten by the network)",
-            _ if self.input.is_ended => " (closed by the other side)",
-            _ => "",
-        };
-        match self.is_service {
-            true => format!("the connection from {peer} on port {}{state}", local.port()),
-            false => format!("the connection to {peer} port {}{state}", remote.port()),
-        }
     }
 
     pub(super) fn route(&self) -> Route {
@@ -437,6 +412,40 @@ impl Stream {
             }
         }
     }
+}
+
+/// A TCP socket that listens.
+pub(crate) struct Listener {
+    pub(crate) local: SocketAddr,
+    /// Connections that the program has not accepted yet, the oldest first.
+    pub(crate) waiting: VecDeque<ObjectId>,
+    /// If more connections than this wait, further ones get no answer.
+    pub(super) backlog: usize,
+}
+
+impl Listener {
+    /// Names the event for which a thread waits at it.
+    pub(crate) fn describe(&self) -> String {
+        let event = format!("a new connection on port {}", self.local.port());
+        match self.waiting.len() {
+            0 => event,
+            count if count > self.backlog => {
+                format!("{event} (but its backlog is full: it has not accepted {count})")
+            }
+            count => format!("{event} (but it has not accepted {count})"),
+        }
+    }
+}
+
+/// The latest urgent byte of a connection, until the program has read past its place, the *mark*.
+#[derive(Clone, Copy)]
+pub(super) struct Urgent {
+    /// Number of the bytes before it, since the beginning.
+    pub(super) mark: u64,
+    /// `None` once the program has received it with `MSG_OOB`.
+    pub(super) byte: Option<u8>,
+    /// The owner of the socket still has to get `SIGURG`.
+    pub(super) is_new: bool,
 }
 
 #[cfg(test)]

@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use stormglass_machine::NodeId;
 
+use super::Zone;
 use super::address::{ip_after, node_of};
-use super::hosts::Zone;
 use crate::Kernel;
 
 impl Zone {

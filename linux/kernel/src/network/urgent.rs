@@ -2,20 +2,9 @@
 //!
 //! [`Segment`](crate::Segment) has no urgent pointer. Instead, a segment without bytes says that the next byte is urgent.
 
-use super::streams::{Input, Stream};
+use super::streams::{Input, Stream, Urgent};
 use crate::descriptors::{Object, ObjectId};
 use crate::{Errno, Kernel, Result};
-
-/// The latest urgent byte of a connection, until the program has read past its place, the *mark*.
-#[derive(Clone, Copy)]
-pub(super) struct Urgent {
-    /// Number of the bytes before it, since the beginning.
-    mark: u64,
-    /// `None` once the program has received it with `MSG_OOB`.
-    byte: Option<u8>,
-    /// The owner of the socket still has to get `SIGURG`.
-    is_new: bool,
-}
 
 impl Input {
     /// Takes a segment without bytes, or the bytes after one, before they join the buffer.

@@ -8,6 +8,7 @@ use std::net::{IpAddr, Ipv6Addr};
 
 use super::address::mapped;
 use super::packet::{Packet, Segment};
+use super::wire;
 
 /// Length of the trailer.
 const TRAILER: usize = 12;
@@ -147,5 +148,47 @@ pub(super) fn unpack(packet: Packet) -> Content {
             Content::Datagram(Datagram { bytes, ..Datagram::default() })
         }
         (None, segment) => Content::Segment(segment),
+    }
+}
+
+impl Packet {
+    /// True if TCP only asks whether the other side is alive or has room, or answers that.
+    #[doc(hidden)]
+    pub fn is_probe(&self) -> bool {
+        matches!(wire::head(self).2, Some(Content::Notice(_, Notice::Probe | Notice::Alive)))
+    }
+
+    /// The answer of an operating system without a process that uses the port.
+    pub fn refusal(&self) -> Option<Packet> {
+        if self.is_letter() {
+            return None;
+        }
+        let (from, is_v6, content) = wire::head(self);
+        let reset = |connection| (Content::Segment(Segment::Reset(connection)), "reset");
+        let (answer, kind) = match content {
+            Some(Content::Notice(connection, Notice::Connect | Notice::Probe)) => reset(connection),
+            Some(Content::Datagram(datagram)) if datagram.wants_refusal => {
+                (Content::Unreachable, "unreachable")
+            }
+            None if !matches!(self.segment, Segment::Reset(_) | Segment::Read { .. }) => {
+                reset(self.segment.connection()?)
+            }
+            _ => return None,
+        };
+        Some(wire::pack((self.to, from), is_v6, answer, kind, self.plane))
+    }
+
+    /// The bytes that a program has sent with it.
+    pub(super) fn data(&self) -> Option<&[u8]> {
+        match &self.segment {
+            _ if self.is_letter() => self.data_of_letter(),
+            Segment::Data { bytes, .. } => Some(bytes),
+            Segment::Datagram(bytes) => match wire::head(self).2 {
+                None => Some(bytes),
+                Some(Content::Datagram(it)) => Some(&bytes[..bytes.len() - it.overhead()]),
+                Some(_) => None,
+            },
+            _ => None,
+        }
     }
 }

@@ -2,11 +2,9 @@
 //!
 //! Linux keeps them for each thread, and C libraries repeat a change in all threads. Here the threads share them.
 
-use std::sync::Arc;
-
-use super::{ProcessId, USER};
+use super::USER;
 use crate::files::{Attributes, S_ISGID, S_ISUID, S_IXGRP};
-use crate::{Errno, Kernel, Result};
+use crate::{Errno, Result};
 
 /// The argument that leaves an id as it is.
 pub(crate) const SAME: u32 = u32::MAX;
@@ -165,12 +163,12 @@ impl Credentials {
         real
     }
 
-    fn is_set_id(&self) -> bool {
+    pub(super) fn is_set_id(&self) -> bool {
         self.user.effective != self.user.real || self.group.effective != self.group.real
     }
 
     /// The credentials after `execve(2)` of a file.
-    fn executing(&self, file: Option<Attributes>) -> Credentials {
+    pub(super) fn executing(&self, file: Option<Attributes>) -> Credentials {
         let (mut new, file) = (self.clone(), file.filter(|_| !self.no_new_privileges));
         let with = |bits| file.filter(|file| file.mode & bits == bits);
         let user = with(S_ISUID).map_or(self.user.effective, |file| file.uid);
@@ -193,58 +191,3 @@ impl Credentials {
 
 /// A pid with a user and a group: `struct ucred`.
 pub(crate) type Peer = (i32, u32, u32);
-
-impl Kernel {
-    /// The credentials of the running process.
-    pub(crate) fn credentials(&self) -> &Credentials {
-        &self.process().inherited.credentials
-    }
-
-    pub(crate) fn set_credentials(&mut self, new: Credentials) {
-        let acting = |it: &Credentials| (it.user.effective, it.group.effective, it.owner());
-        if acting(&new) != acting(self.credentials()) {
-            self.process_mut().death_signal = 0;
-        }
-        let new = Arc::new(new);
-        self.files.act_as(&new);
-        self.process_mut().inherited.credentials = new;
-    }
-
-    /// The effective user and group of the running process.
-    pub fn user(&self) -> (u32, u32) {
-        (self.credentials().user.effective, self.credentials().group.effective)
-    }
-
-    /// The running process, as the other end of its connections sees it.
-    pub(crate) fn as_peer(&self) -> Peer {
-        let (user, group) = self.user();
-        (self.pid(), user, group)
-    }
-
-    /// A process, as the receivers of its signals and messages see it.
-    pub(crate) fn as_sender(&self, id: ProcessId) -> Peer {
-        let credentials = &self.processes[id].inherited.credentials;
-        (self.processes[id].pid, credentials.user.real, credentials.group.real)
-    }
-
-    /// True if the running process may send a signal to a process.
-    pub(crate) fn may_signal(&self, receiver: ProcessId, signal: i32) -> bool {
-        let (own, other) = (self.credentials(), &self.processes[receiver].inherited);
-        let Ids { real, saved, .. } = other.credentials.user;
-        own.has(Capability::Kill)
-            || [own.user.real, own.user.effective].iter().any(|id| [real, saved].contains(id))
-            || signal == libc::SIGCONT && other.session == self.process().inherited.session
-    }
-
-    /// Gives the running process the credentials for the program at the path of an [`Image`](crate::files::Image).
-    /// Returns the values of `AT_UID`, `AT_EUID`, `AT_GID`, `AT_EGID` and `AT_SECURE`.
-    #[doc(hidden)]
-    pub fn take_credentials_of(&mut self, program: &[u8]) -> [u64; 5] {
-        let new = self.credentials().executing(self.files.enforced_attributes(program));
-        let Credentials { user, group, .. } = new;
-        let values =
-            [user.real, user.effective, group.real, group.effective, new.is_set_id().into()];
-        self.set_credentials(new);
-        values.map(u64::from)
-    }
-}

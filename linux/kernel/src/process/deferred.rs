@@ -3,15 +3,8 @@
 //! A signal may end a process and close its objects. So these wait for the end of the call or of the packet's delivery.
 
 use super::signals::Info;
+use super::signals::state::Recipient;
 use crate::{Kernel, ProcessId, ThreadId};
-
-/// The receivers of a signal, by the number that programs know.
-#[derive(Clone, Copy)]
-pub(crate) enum Recipient {
-    Thread(i32),
-    Process(i32),
-    Group(i32),
-}
 
 impl Kernel {
     /// Raises a signal without a sender.

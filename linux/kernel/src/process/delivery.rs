@@ -2,27 +2,11 @@
 
 use super::ProcessId;
 use super::signals::{Effect, FORCED, Info, Pending, SignalAction, bit};
+use super::thread::AlternateStack;
 use crate::{Kernel, ThreadId};
 
 const SA_NODEFER: u64 = 0x4000_0000;
 const SA_RESETHAND: u64 = 0x8000_0000;
-
-/// The stack of `sigaltstack(2)`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-#[non_exhaustive]
-pub struct AlternateStack {
-    /// Its lowest address.
-    pub address: u64,
-    /// Size in bytes. 0 if the thread has no such stack.
-    pub size: u64,
-}
-
-impl AlternateStack {
-    /// True if a thread with this stack pointer runs on this stack.
-    pub fn contains(&self, pointer: u64) -> bool {
-        pointer > self.address && pointer - self.address <= self.size
-    }
-}
 
 /// A handler of a signal that a thread must run before it continues.
 #[derive(Clone, Copy, Debug)]

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::deferred::Recipient;
+use super::signals::state::Recipient;
 use super::signals::{Info, SA_NOCLDSTOP, SA_NOCLDWAIT, SIGCHLD};
 use super::thread::Thread;
 use super::timers::Owner;

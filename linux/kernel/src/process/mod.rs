@@ -6,11 +6,13 @@ mod deadlock;
 pub(crate) mod deferred;
 pub(crate) mod delivery;
 pub mod endings;
+pub(crate) mod ids;
 mod lifetime;
 pub(crate) mod pace;
 pub mod preemption;
 pub(crate) mod reasons;
 mod reports;
+mod running;
 pub(crate) mod signals;
 pub(crate) mod thread;
 pub mod thread_notes;
@@ -25,28 +27,16 @@ use std::ops::{Index, IndexMut, Range};
 use std::sync::Arc;
 use std::time::Duration;
 
+use stormglass_decoders::sanitizers::Report;
 use stormglass_machine::{NodeId, Time};
 
 use self::endings::{Ending, Origins};
+pub use self::ids::ProcessId;
+pub(crate) use self::ids::{FIRST_PID, INIT, USER};
 use self::signals::Signals;
+use crate::ThreadId;
+use crate::calls::state::Contexts;
 use crate::descriptors::tables::Table;
-use crate::{Kernel, ThreadId};
-
-/// The pid of the first process of a node. Programs treat 1 as special.
-pub(crate) const FIRST_PID: i32 = 100;
-/// The pid of the parent of the first process and of orphans. It runs no program.
-pub(crate) const INIT: i32 = 1;
-/// The user and the group of all processes in a node without users.
-pub(crate) const USER: u32 = 1000;
-
-/// A process of a node, by the order of creation. Its pid is another number.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ProcessId(u32);
-
-impl ProcessId {
-    /// The process with which a node starts.
-    pub const FIRST: ProcessId = ProcessId(0);
-}
 
 /// The program of a process, and its surroundings at the start.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
@@ -86,7 +76,7 @@ pub(crate) struct Inherited {
     pub(crate) stack: Range<u64>,
     pub(crate) group: i32,
     pub(crate) session: i32,
-    /// The [command](Kernel::create_command) to which it belongs.
+    /// The [command](crate::Kernel::create_command) to which it belongs.
     pub(crate) command: Option<ProcessId>,
     /// The soft and hard limits that it has changed, by resource.
     pub(crate) limits: BTreeMap<u32, [u64; 2]>,
@@ -132,7 +122,7 @@ pub(crate) struct Process {
     pub(crate) used: Duration,
     pub(crate) used_by_children: Duration,
     #[cfg(system_calls)]
-    pub(crate) aio: crate::calls::aio::Contexts,
+    pub(crate) aio: Contexts,
 }
 
 pub(crate) struct Processes {
@@ -142,14 +132,14 @@ pub(crate) struct Processes {
     pub(crate) running: ProcessId,
     /// The thread that runs or has run last.
     pub(crate) thread: Option<ThreadId>,
-    /// The ends that the caller has not [taken](Kernel::take_ended).
+    /// The ends that the caller has not [taken](crate::Kernel::take_ended).
     ended: VecDeque<(ProcessId, i32)>,
-    /// The killed threads that may still [hold robust mutexes](Kernel::next_killed).
+    /// The killed threads that may still [hold robust mutexes](crate::Kernel::next_killed).
     pub(crate) killed: Vec<ThreadId>,
-    /// `None` unless the caller [collects](Kernel::collect_endings) them.
+    /// `None` unless the caller [collects](crate::Kernel::collect_endings) them.
     endings: Option<VecDeque<Ending>>,
-    reports: reports::Reports,
-    /// The service manager has [sent](Kernel::signal_node) `SIGTERM`.
+    reports: Reports,
+    /// The service manager has [sent](crate::Kernel::signal_node) `SIGTERM`.
     is_stopping: bool,
     /// The worker that a fault kills in this step.
     victim: Option<ProcessId>,
@@ -177,7 +167,7 @@ impl Processes {
             ended: VecDeque::new(),
             killed: Vec::new(),
             endings: None,
-            reports: reports::Reports::default(),
+            reports: Reports::default(),
             is_stopping: false,
             victim: None,
             lost_worker: None,
@@ -218,121 +208,8 @@ impl IndexMut<ProcessId> for Processes {
     }
 }
 
-impl Kernel {
-    /// Sets the program of the first process.
-    #[must_use]
-    pub fn with_launch(mut self, mut launch: Launch) -> Self {
-        if launch.host_name.is_empty() {
-            launch.host_name.clone_from(&self.launch().host_name);
-        }
-        self.processes.first_launch = Arc::new(launch);
-        self.process_mut().inherited.launch = self.processes.first_launch.clone();
-        self.enter_files();
-        self
-    }
-
-    /// The program of the running process.
-    pub fn launch(&self) -> &Launch {
-        &self.process().inherited.launch
-    }
-
-    /// Notes whether the program of the running process has a dynamic loader.
-    #[doc(hidden)]
-    pub fn set_dynamic(&mut self, is_dynamic: bool) {
-        self.process_mut().inherited.is_dynamic = is_dynamic;
-    }
-
-    /// The process to which a thread belongs.
-    pub fn process_of(&self, thread: ThreadId) -> ProcessId {
-        self.threads[thread].process
-    }
-
-    /// The pid of the running process.
-    pub fn pid(&self) -> i32 {
-        self.process().pid
-    }
-
-    /// The pid of the parent of the running process.
-    pub(crate) fn parent_pid(&self) -> i32 {
-        self.process().parent.map_or(INIT, |parent| self.processes[parent].pid)
-    }
-
-    /// The pid of a thread's process.
-    #[doc(hidden)]
-    pub fn pid_of_thread(&self, thread: ThreadId) -> i32 {
-        self.processes[self.process_of(thread)].pid
-    }
-
-    /// The number by which programs know a thread. That of the first thread of a process is its pid.
-    pub fn tid(&self, thread: ThreadId) -> i32 {
-        self.threads[thread].tid
-    }
-
-    /// The living thread with a tid.
-    pub(crate) fn find_thread(&self, tid: i32) -> Option<ThreadId> {
-        let mut threads = self.processes.listed.iter().flat_map(|id| &self.processes[*id].threads);
-        threads.find(|thread| self.tid(**thread) == tid).copied()
-    }
-
-    /// The running process.
-    pub(crate) fn process(&self) -> &Process {
-        &self.processes[self.processes.running]
-    }
-
-    /// The descriptors of any process.
-    pub(crate) fn descriptors_of(&self, id: ProcessId) -> &Table {
-        if id == self.processes.running {
-            &self.descriptors.table
-        } else {
-            &self.processes[id].table
-        }
-    }
-
-    pub(crate) fn process_mut(&mut self) -> &mut Process {
-        let running = self.processes.running;
-        &mut self.processes[running]
-    }
-
-    /// Makes a thread and its process the running ones.
-    #[inline]
-    pub(crate) fn switch_to_thread(&mut self, thread: ThreadId) {
-        self.processes.thread = Some(thread);
-        self.switch_to(self.process_of(thread));
-    }
-
-    #[inline]
-    fn switch_to(&mut self, next: ProcessId) {
-        if self.processes.running != next {
-            self.change_process(next);
-        }
-    }
-
-    #[inline(never)]
-    fn change_process(&mut self, next: ProcessId) {
-        let last = std::mem::replace(&mut self.processes.running, next);
-        // The first exchange stores the state of the last process, and the second loads the next one.
-        self.exchange_state(last);
-        self.exchange_state(next);
-        self.files.switch_to(self.processes[next].pid);
-    }
-
-    /// Exchanges the state that other parts of the kernel hold for the running process with a stored one.
-    fn exchange_state(&mut self, process: ProcessId) {
-        let process = &mut self.processes[process];
-        std::mem::swap(&mut self.descriptors.table, &mut process.table);
-    }
-
-    /// Does some work as another process, and as one of its threads if one is given.
-    pub(crate) fn within<T>(
-        &mut self,
-        (process, thread): (ProcessId, Option<ThreadId>),
-        work: impl FnOnce(&mut Kernel) -> T,
-    ) -> T {
-        let last = (self.processes.running, std::mem::replace(&mut self.processes.thread, thread));
-        self.switch_to(process);
-        let result = work(self);
-        self.switch_to(last.0);
-        self.processes.thread = last.1;
-        result
-    }
+#[derive(Default)]
+pub(crate) struct Reports {
+    begun: BTreeMap<ThreadId, (i32, Report)>,
+    complete: VecDeque<Report>,
 }

@@ -3,17 +3,10 @@
 //! Most sanitizers let the process go on, and a server never reaches the exit whose status would show their findings. So
 //! a report is taken from the writes of a process that has their runtime, also from those to a file or a pipe.
 
-use std::collections::{BTreeMap, VecDeque};
-
 use stormglass_decoders::sanitizers::Report;
 
+use crate::process::Reports;
 use crate::{Kernel, ThreadId};
-
-#[derive(Default)]
-pub(crate) struct Reports {
-    begun: BTreeMap<ThreadId, (i32, Report)>,
-    complete: VecDeque<Report>,
-}
 
 impl Kernel {
     /// Notes whether the program of the running process has the runtime of a sanitizer.

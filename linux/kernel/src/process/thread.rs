@@ -5,14 +5,10 @@ use super::endings::LastOutput;
 use super::pace::Pace;
 use super::preemption::Priority;
 use super::reasons::Reason;
+use crate::Errno;
 use crate::descriptors::ObjectId;
-use crate::{AlternateStack, Errno};
 use std::time::Duration;
 use stormglass_machine::Time;
-
-/// A thread of a node, by the order of creation.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct ThreadId(pub u32);
 
 /// The reason for which a thread runs again.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -148,5 +144,22 @@ impl Thread {
     /// True if it is in a wait that a signal can end.
     pub(crate) fn is_interruptible(&self) -> bool {
         self.progress.is_some() && self.waits.is_some_and(|(on, _)| !matches!(on, Reason::Disk(_)))
+    }
+}
+
+/// The stack of `sigaltstack(2)`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct AlternateStack {
+    /// Its lowest address.
+    pub address: u64,
+    /// Size in bytes. 0 if the thread has no such stack.
+    pub size: u64,
+}
+
+impl AlternateStack {
+    /// True if a thread with this stack pointer runs on this stack.
+    pub fn contains(&self, pointer: u64) -> bool {
+        pointer > self.address && pointer - self.address <= self.size
     }
 }

@@ -5,12 +5,18 @@ use std::ops::{Index, IndexMut};
 
 use stormglass_machine::Time;
 
+use super::ids::ThreadId;
 use super::preemption::Priority;
 use super::reasons::{KIND, Key, Reason, key_of};
-use super::thread::{Thread, ThreadId, Woken};
+use super::thread::{Thread, Woken};
 use super::{FIRST_PID, ProcessId};
 use crate::DiskCall;
-use crate::kernel::earlier;
+
+/// The earlier of two deadlines.
+#[inline]
+pub fn earlier(one: Option<Time>, other: Option<Time>) -> Option<Time> {
+    one.zip(other).map_or(one.or(other), |(one, other)| Some(one.min(other)))
+}
 
 /// Threads in the order of a key. Those with equal keys are in the order of their arrival.
 #[derive(Default)]

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
+use super::ids::Consumer;
 use super::pace::PAUSE;
 use crate::internal::Reason;
-use crate::{Errno, Kernel, ProcessId, Result, ThreadId};
+use crate::{Errno, Kernel, Result, ThreadId};
 
 /// Nanoseconds of the first readings of a step, if work takes time. So a duration in whole microseconds is not zero.
 const FIRST_READING: u64 = 1_000;
@@ -17,13 +18,6 @@ const FIRST_READINGS: u64 = 250_000;
 /// Nanoseconds of each later reading. All free calls of a [period](super::pace) must fit into it, or a function that polls a
 /// clock would never pause.
 const LATER_READING: u64 = 50;
-
-/// The owner of a clock of processor time.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Consumer {
-    Process(ProcessId),
-    Thread(ThreadId),
-}
 
 impl Kernel {
     /// Lets work take time: no two readings of a clock are equal, and the threads of executables have time slices.

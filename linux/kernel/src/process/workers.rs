@@ -5,7 +5,7 @@ use std::time::Duration;
 use super::{Process, ProcessId};
 use crate::Kernel;
 use crate::descriptors::Object;
-use crate::disk::write_back::Fires;
+use crate::faults::subjects::Fires;
 use crate::internal::Family;
 
 const SIGKILL: i32 = 9;

@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use libc::{AF_INET, AF_INET6, AF_NETLINK, AF_UNIX, AF_UNSPEC};
 
-use super::Socket;
+use super::socket::Socket;
 use crate::calls::Call;
 use crate::network::address::mapped;
 use crate::network::options::V6_ONLY;

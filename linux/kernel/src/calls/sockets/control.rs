@@ -4,8 +4,8 @@ use std::net::IpAddr;
 
 use libc::{AF_INET6, AF_UNIX, IPPROTO_IP, IPPROTO_IPV6, SOL_SOCKET};
 
-use super::Socket;
 use super::options::{SOL_UDP, UDP_SEGMENT};
+use super::socket::Socket;
 use crate::calls::{Call, Done, Value};
 use crate::descriptors::ObjectId;
 use crate::network::address::{is_group, loopback, mapped};

@@ -4,7 +4,7 @@ use std::net::IpAddr;
 
 use libc::{AF_INET, AF_INET6, AF_UNSPEC};
 
-use crate::calls::controls::fail_ioctl;
+use crate::calls::operations::fail_ioctl;
 use crate::calls::{Call, Done, Value};
 use crate::descriptors::ObjectId;
 use crate::network::address::{ETHERNET_INDEX, LOOPBACK_INDEX, loopback, mapped};

@@ -6,7 +6,8 @@ use libc::{
 
 use super::addresses::Address;
 use super::control::{Choices, Room};
-use super::{Socket, interfaces};
+use super::interfaces;
+use super::socket::Socket;
 use crate::calls::io::{Buffers, CHUNK, read_into, write_from};
 use crate::calls::{Call, Done, Stop, Value, refuse};
 use crate::descriptors::Object;

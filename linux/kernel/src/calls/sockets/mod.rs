@@ -7,6 +7,7 @@ pub(super) mod messages;
 mod multicast;
 pub(super) mod option_table;
 pub(super) mod options;
+mod socket;
 
 use std::net::SocketAddr;
 
@@ -14,10 +15,11 @@ use libc::{AF_INET, AF_INET6, AF_NETLINK, AF_UNIX, SOCK_CLOEXEC, SOCK_NONBLOCK};
 use libc::{SOCK_DGRAM, SOCK_RAW, SOCK_SEQPACKET, SOCK_STREAM};
 
 use self::addresses::Address;
+use self::socket::Socket;
 use super::descriptors::check_flags;
-use super::faults::About;
+use super::state::About;
 use super::{Call, Done};
-use crate::descriptors::{Object, ObjectId};
+use crate::descriptors::Object;
 use crate::internal::Family;
 use crate::network::listeners::MOST_BACKLOG;
 use crate::network::local::{Local, LocalKind};
@@ -27,31 +29,6 @@ use crate::{Errno, Result};
 
 /// The bits of the second argument of `socket` that are the type, and no flags.
 const TYPE: i32 = 0xf;
-
-/// The socket of a call.
-#[derive(Clone, Copy)]
-struct Socket {
-    descriptor: i32,
-    id: ObjectId,
-    /// One of the `AF_` constants.
-    family: i32,
-    /// One of the `SOCK_` constants.
-    kind: i32,
-}
-
-impl Socket {
-    fn is_ip(self) -> bool {
-        matches!(self.family, AF_INET | AF_INET6)
-    }
-
-    fn is_tcp(self) -> bool {
-        self.is_ip() && self.kind == SOCK_STREAM
-    }
-
-    fn is_udp(self) -> bool {
-        self.is_ip() && self.kind == SOCK_DGRAM
-    }
-}
 
 impl Call<'_> {
     fn socket(&self, descriptor: i32) -> Result<Socket> {

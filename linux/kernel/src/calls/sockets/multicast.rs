@@ -4,10 +4,10 @@ use std::net::IpAddr;
 
 use libc::{AF_INET, AF_INET6, IPPROTO_IP, IPPROTO_IPV6};
 
-use super::Socket;
+use super::socket::Socket;
 use crate::calls::{Call, Value};
 use crate::network::address::{index_of, is_interface};
-use crate::network::multicast::Membership;
+use crate::network::datagrams::state::Membership;
 use crate::network::options::{MULTICAST_INTERFACE, Name};
 use crate::{Errno, Result};
 

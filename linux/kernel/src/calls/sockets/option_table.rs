@@ -3,8 +3,8 @@
 //! A switch or a number only reads back, unless [`crate::network::options`] names it or it asks for a control message.
 
 use crate::Errno;
-use crate::calls::operations::Support::{Empty, Missing, Number, Off, Simulated, Switch};
-use crate::calls::operations::{Operation, operations};
+use crate::calls::support::Support::{Empty, Missing, Number, Off, Simulated, Switch};
+use crate::calls::support::{Operation, operations};
 
 pub(crate) const SOCKET: &[Operation] = operations! {
     Simulated => SO_TYPE 3, SO_ERROR 4, SO_SNDBUF 7, SO_RCVBUF 8, SO_LINGER 13, SO_PEERCRED 17, SO_SNDLOWAT 19,

@@ -5,8 +5,9 @@ use std::time::Duration;
 use libc::{AF_INET6, AF_UNIX, IPPROTO_IP, IPPROTO_IPV6, IPPROTO_TCP, SOL_SOCKET};
 
 use super::interfaces::MTU;
-use super::{Socket, option_table};
-use crate::calls::operations::{Operation, Support};
+use super::option_table;
+use super::socket::Socket;
+use crate::calls::support::{Operation, Support};
 use crate::calls::{Call, Done, Value, refuse};
 use crate::descriptors::Object;
 use crate::network::options::{

@@ -1,59 +1,16 @@
 //! Pipes with and without a name: pipe(7) and fifo(7).
 
 mod shared;
+mod state;
 
-use self::shared::FOREIGN;
-pub(crate) use self::shared::SharedPipe;
-use super::buffer::Buffer;
+use self::state::{ATOMIC, FOREIGN};
+pub(crate) use self::state::{LARGEST, Pipe, PipeEnd, Pipes, SharedPipe};
 use super::{Object, ObjectId};
 use crate::files::{Ino, O_ACCMODE, O_NONBLOCK, O_RDONLY, O_RDWR, O_WRONLY};
 use crate::{Errno, Kernel, Readiness, Result};
 
 /// The size of a new pipe, and the largest one that needs no privilege.
 const SIZE: usize = 64 * 1024;
-pub(crate) const LARGEST: usize = 1 << 20;
-
-/// Most bytes that are written whole or not at all.
-const ATOMIC: usize = 4096;
-
-/// The pipes of a node. One without ends is free.
-pub(crate) type Pipes = Vec<Pipe>;
-
-#[derive(Default)]
-pub(crate) struct Pipe {
-    buffer: Buffer,
-    /// Most bytes in the buffer.
-    size: usize,
-    /// The open ends. One with `O_RDWR` is in both lists.
-    pub(super) readers: Vec<ObjectId>,
-    writers: Vec<ObjectId>,
-    /// Number of readers and of writers that it has ever had.
-    opened: [u64; 2],
-    /// The file of a named pipe.
-    pub(crate) inode: Option<Ino>,
-}
-
-/// An open end of a pipe.
-#[derive(Clone, Copy)]
-pub(crate) struct PipeEnd {
-    /// The place of its pipe.
-    pub(crate) pipe: usize,
-    /// The access mode.
-    pub(crate) access: i32,
-    /// Number of ends of the other kind that were closed before this one was opened.
-    former_partners: u64,
-}
-
-impl Pipe {
-    /// The lowest of its open ends.
-    pub(crate) fn first_end(&self) -> Option<ObjectId> {
-        self.readers.iter().chain(&self.writers).copied().min()
-    }
-
-    fn has_room(&self) -> bool {
-        self.buffer.len() + ATOMIC <= self.size
-    }
-}
 
 impl Kernel {
     /// Creates a pipe. Returns the ends for reading and for writing.

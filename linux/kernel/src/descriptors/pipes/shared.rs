@@ -3,21 +3,12 @@
 use std::collections::BTreeMap;
 use std::iter;
 
-use super::{Buffer, Pipe};
+use super::Pipe;
+use super::state::{FOREIGN, SharedPipe};
 use crate::Kernel;
 use crate::descriptors::ObjectId;
+use crate::descriptors::buffer::Buffer;
 use crate::files::Ino;
-
-/// Stands for an end that another node has open.
-pub(super) const FOREIGN: ObjectId = ObjectId::MAX;
-
-/// A pipe without its ends.
-#[derive(PartialEq)]
-pub(crate) struct SharedPipe {
-    bytes: Vec<u8>,
-    size: usize,
-    opened: [u64; 2],
-}
 
 impl Pipe {
     fn to_shared(&self) -> SharedPipe {

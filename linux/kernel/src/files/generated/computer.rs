@@ -1,6 +1,6 @@
 //! The files of `/proc` and `/sys` that describe the computer. It has two processors, and is idle.
 
-use super::{Generator, network};
+use super::network;
 use crate::Kernel;
 use crate::calls::aio::MOST_REQUESTS;
 use crate::calls::identity::RELEASE;
@@ -10,6 +10,9 @@ use crate::files::system::RANDOM_UUID;
 use crate::files::watches::MOST_EVENTS;
 use crate::process::credentials::LAST_CAPABILITY;
 use crate::processor::{self, CLOCK_SOURCE};
+
+/// Generates the content of a file.
+type Generator = fn(&Kernel) -> String;
 
 /// The unit of times in `/proc`, in ticks for each second.
 const TICKS: u128 = 100;

@@ -9,6 +9,7 @@ use std::path::Path;
 use super::computer::sizes;
 use super::text;
 use crate::files::lower::{Handle, Lower};
+use crate::files::state::OpenedMaps;
 use crate::files::{FileId, Status};
 use crate::maps::REGION;
 use crate::processor::SHOWS_DIRTY_PAGE;
@@ -42,15 +43,6 @@ pub enum RegionContent<'a> {
     Copied(&'a [u8], u64),
 }
 
-/// A file that waits for the regions of its process.
-#[derive(Clone, Copy)]
-pub(crate) struct OpenedMaps {
-    file: FileId,
-    process: ProcessId,
-    /// It is `smaps`.
-    has_sizes: bool,
-}
-
 /// The last columns of a line.
 #[derive(Default)]
 struct Origin {
@@ -69,7 +61,7 @@ impl Origin {
 
 impl Kernel {
     /// Notes a file that a program has just opened, if it lists the regions of a process.
-    pub(in crate::files) fn note_if_maps(&mut self, file: FileId) -> Option<()> {
+    pub(crate) fn note_if_maps(&mut self, file: FileId) -> Option<()> {
         let Ok(Handle::Lower(lower)) = self.files.handle(file) else { return None };
         let path = str::from_utf8(lower.path.strip_prefix(b"/proc/")?).ok()?;
         let has_sizes = path.ends_with("/smaps");

@@ -27,9 +27,6 @@ const DEVICE_LINKS: [(&str, &str); 4] = [
     ("stdout", "/proc/self/fd/1"),
 ];
 
-/// Generates the content of a file.
-type Generator = fn(&Kernel) -> String;
-
 fn text(text: impl AsRef<[u8]>) -> Body {
     Body::Text(text.as_ref().into())
 }

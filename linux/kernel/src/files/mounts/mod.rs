@@ -5,75 +5,13 @@
 
 mod setup;
 
-use std::collections::BTreeMap;
-use std::path::PathBuf;
-
 pub use self::setup::{Mounting, Origin};
+use super::ids::{ROOT, VolumeId};
 use super::lower::{Body, Handle, is_inside, join};
 use super::path::Located;
-use super::tree::{Inodes, ROOT, SHM};
-use super::{Bytes, Files, Ino, Layout, Tree};
+use super::tree::Mount;
+use super::{Files, Ino, Layout, Tree};
 use crate::{Errno, Kernel, Result};
-
-/// A volume. It is the high part of the numbers of its inodes.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub(crate) struct VolumeId(u64);
-
-impl VolumeId {
-    /// Number of the low bits of an inode's number.
-    const SHIFT: u32 = 36;
-    /// The flag of a volume that several nodes mount. The number of a volume is below it.
-    const SHARED: u64 = 1 << 11;
-    const VOLATILE: u64 = SHM.0 >> VolumeId::SHIFT;
-
-    pub(crate) fn root(self) -> Ino {
-        Ino(self.0 << VolumeId::SHIFT | ROOT.0)
-    }
-
-    /// Its minor device number. Those of the other file systems are lower.
-    pub(super) fn minor(self) -> u32 {
-        (self.0 % VolumeId::SHARED) as u32 + 15
-    }
-}
-
-impl Ino {
-    #[inline]
-    pub(crate) fn volume(self) -> Option<VolumeId> {
-        let high = self.0 >> VolumeId::SHIFT;
-        (!high.is_multiple_of(VolumeId::SHARED) && !self.is_lower()).then_some(VolumeId(high))
-    }
-
-    /// True if it is in a volume that several nodes mount.
-    #[inline]
-    pub(crate) fn is_shared(self) -> bool {
-        self.volume().is_some_and(|volume| volume.0 & VolumeId::SHARED != 0)
-    }
-}
-
-/// The mounts of a node. They never change in a run.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
-pub(super) struct Mounts {
-    /// A mount comes after those in which it lies.
-    all: Vec<Mount>,
-    is_root_read_only: bool,
-    /// The content of each tmpfs after a start.
-    pub(super) fresh: BTreeMap<VolumeId, Inodes>,
-}
-
-#[derive(Clone, PartialEq, Eq, Hash)]
-pub(super) struct Mount {
-    /// The path of `root`. If another mount of the node shows that inode, too, both have the path in the wider one.
-    pub(super) at: Bytes,
-    point: Ino,
-    pub(super) volume: VolumeId,
-    /// `None` for a real file that never changes.
-    root: Option<Ino>,
-    /// The real file or folder below it.
-    real: Option<PathBuf>,
-    pub(super) is_read_only: bool,
-    /// Number of pages that fit into a tmpfs.
-    pub(super) capacity: Option<u64>,
-}
 
 impl Tree {
     #[inline]

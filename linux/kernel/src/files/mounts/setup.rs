@@ -3,10 +3,11 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use super::{Mount, Mounts, VolumeId};
+use crate::files::ids::VolumeId;
+use crate::files::inodes::Inodes;
 use crate::files::lower::{Body, Handle, join, split};
 use crate::files::path::Follow;
-use crate::files::tree::Inodes;
+use crate::files::tree::{Mount, Mounts};
 use crate::files::{
     Attributes, Edit, Files, Ino, Layout, NewNode, S_IFDIR, S_IFMT, S_IFREG, Stat, Tree,
 };

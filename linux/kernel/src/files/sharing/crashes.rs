@@ -7,7 +7,7 @@
 //! Otherwise the crash comes after the step, since the node's other effects must fit those operations.
 
 use super::{Operation, SharedVolumes, State, Volume};
-use crate::files::mounts::VolumeId;
+use crate::files::ids::VolumeId;
 use crate::files::{Change, Tree};
 use crate::{Action, Kernel};
 

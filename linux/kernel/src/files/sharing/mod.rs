@@ -9,6 +9,7 @@
 
 mod claims;
 mod crashes;
+mod state;
 
 use std::collections::BTreeMap;
 use std::mem;
@@ -17,14 +18,16 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use stormglass_machine::{NodeId, Time};
 
 pub(crate) use self::claims::Claims;
-use super::mounts::VolumeId;
-use super::tree::Inodes;
+pub(crate) use self::state::{Operation, Sharing};
+use super::ids::VolumeId;
+use super::inodes::Inodes;
 use super::watches::Notice;
 use super::{Change, Edit, Files, Ino, Tree};
 use crate::descriptors::pipes::SharedPipe;
 use crate::disk::order::Scope;
 use crate::disk::shared::SharedDisk;
-use crate::disk::write_back::Fires;
+use crate::faults::subjects::Fires;
+use crate::internal::Reason;
 use crate::network::local::Letter;
 use crate::{Action, CrashModel, Kernel};
 
@@ -61,32 +64,6 @@ struct Member {
     claims: Arc<Claims>,
     /// The events for its watches that it has not taken yet.
     notices: Vec<Notice>,
-}
-
-/// An operation on a shared volume.
-#[derive(Clone, Debug)]
-pub(crate) enum Operation {
-    Change(Change),
-    Sync(Scope),
-    /// No kill can cut the step, for example since it has stored to a mapping, used a pipe or met a watch.
-    Irrevocable,
-}
-
-/// The part of the shared state that a node has during its step.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Sharing {
-    neighbours: Vec<Arc<Claims>>,
-    operations: Vec<(VolumeId, Operation)>,
-    /// The events for the watches of neighbours.
-    pub(super) notices: Vec<Notice>,
-    /// See [`State::connections`].
-    pub(crate) connections: u32,
-}
-
-impl Sharing {
-    pub(super) fn has_operations(&self) -> bool {
-        !self.operations.is_empty()
-    }
 }
 
 impl SharedVolumes {
@@ -133,6 +110,11 @@ impl State {
             .neighbours
             .extend(self.members.values().map(|it| &it.claims).filter(is_neighbour).cloned());
         sharing.connections = self.connections;
+    }
+
+    fn forget_closed_pipes(&mut self) {
+        let members = self.members.values();
+        self.pipes.retain(|inode, _| members.clone().any(|it| it.claims.pipes.contains_key(inode)));
     }
 }
 
@@ -325,5 +307,26 @@ impl Kernel {
             }
         }
         has_woken
+    }
+}
+
+impl Kernel {
+    fn claims(&self) -> Claims {
+        let files = &self.files;
+        let open = files.open.values().map(|open| &open.handle);
+        let handles = open.chain(files.processes().map(|process| &process.working_folder));
+        let used = handles.map(|handle| handle.inode()).chain(files.held.iter().copied());
+        let locks = files.locks.iter().filter(|(inode, _)| inode.is_shared());
+        Claims {
+            node: self.node(),
+            volumes: files.tree.shared_volumes().collect(),
+            used: used.filter(|inode| inode.is_shared()).collect(),
+            locks: locks.map(|(inode, locks)| (*inode, locks.clone())).collect(),
+            waits_for_lock: self.threads.waiting_for(Reason::FileLock).next().is_some(),
+            watches: files.watches.lend(self.node()),
+            mapped: files.mapped.keys().copied().filter(|inode| inode.is_shared()).collect(),
+            sockets: self.shared_sockets(),
+            pipes: self.ends_of_shared_pipes(),
+        }
     }
 }

@@ -2,17 +2,15 @@
 
 use std::time::Duration;
 
-use stormglass_machine::NodeId;
-
 use super::Message;
 use crate::files::Ino;
 use crate::process::credentials::Peer;
-use crate::{Action, Kernel, Packet, Segment};
+use crate::{Packet, Segment};
 
 /// The plane of all letters. Their port is 0.
-const PLANE: &str = "shared volume";
-const DATA: &str = "Unix socket";
-const UNLOCKED: &str = "lock released";
+pub(super) const PLANE: &str = "shared volume";
+pub(super) const DATA: &str = "Unix socket";
+pub(super) const UNLOCKED: &str = "lock released";
 
 /// A real computer is faster, but then a loop of requests would fill the run with events.
 const LATENCY: Duration = Duration::from_micros(500);
@@ -43,34 +41,6 @@ pub(crate) enum Letter {
     Changed,
 }
 
-impl Kernel {
-    pub(crate) fn post(&mut self, to: NodeId, connection: u32, letter: Letter) {
-        let none = Vec::new();
-        let (tag, kind, value, bytes) = match letter {
-            Letter::Connect(inode, name, process) => {
-                (0, "Unix connect", 8, with_sender(&inode.0.to_le_bytes(), &name, process))
-            }
-            Letter::Data(Message { bytes, from, process, .. }) => {
-                (1, DATA, bytes.len() as u32, with_sender(&bytes, &from, process))
-            }
-            Letter::Full(size) => (2, "Unix buffer full", size, none),
-            Letter::Drained(size) => (3, "Unix buffer read", size, none),
-            Letter::Shut { reading, writing } => {
-                (4, "Unix shutdown", u32::from(reading) | u32::from(writing) << 1, none)
-            }
-            Letter::Close { is_reset } => (5, "Unix close", is_reset.into(), none),
-            Letter::Gone => (6, "shared files closed", 0, none),
-            Letter::Unlocked => (7, UNLOCKED, 0, none),
-            Letter::Changed => (8, "shared file changed", 0, none),
-        };
-        let segment = Segment::Data { connection, nth: value, bytes };
-        let packet = Packet { from: tag, to: 0, segment, kind, plane: PLANE };
-        self.actions.push(Action::Send { to, packet });
-        // Later data must not join a segment from before.
-        self.step += 1;
-    }
-}
-
 impl Packet {
     /// True if it passes between nodes that share a volume, and not through the network.
     #[doc(hidden)]
@@ -79,12 +49,12 @@ impl Packet {
         self.to == 0 && self.plane == PLANE
     }
 
-    pub(in crate::network) fn latency_of_letter(&self) -> Duration {
+    pub(crate) fn latency_of_letter(&self) -> Duration {
         if self.kind == UNLOCKED { LATENCY_OF_LOCKS } else { LATENCY }
     }
 
     /// The bytes that a program has sent with a letter.
-    pub(in crate::network) fn data_of_letter(&self) -> Option<&[u8]> {
+    pub(crate) fn data_of_letter(&self) -> Option<&[u8]> {
         let Segment::Data { nth: length, bytes, .. } = &self.segment else { return None };
         bytes.get(..*length as usize).filter(|_| self.kind == DATA)
     }
@@ -114,7 +84,7 @@ pub(super) fn foreign((user, group): (u32, u32)) -> Peer {
     (0, user, group)
 }
 
-fn with_sender(bytes: &[u8], name: &[u8], (_, user, group): Peer) -> Vec<u8> {
+pub(super) fn with_sender(bytes: &[u8], name: &[u8], (_, user, group): Peer) -> Vec<u8> {
     [bytes, &user.to_le_bytes(), &group.to_le_bytes(), name].concat()
 }
 

@@ -1,26 +1,13 @@
 //! The data and the descriptors that Unix sockets pass.
 
-use super::{Letter, Link, Local, LocalKind};
+use super::state::{Link, Message};
+use super::{Letter, Local, LocalKind};
 use crate::descriptors::{Object, ObjectId};
 use crate::network::options::{OVERHEAD, SEND_BUFFER};
-use crate::process::credentials::Peer;
 use crate::{Errno, Kernel, Readiness, Result};
 
 /// A socket takes datagrams of strangers until more than so many wait, as on Linux.
 const MOST_DATAGRAMS: usize = 10;
-
-/// The data of one write.
-#[derive(Default)]
-pub(crate) struct Message {
-    pub(crate) bytes: Vec<u8>,
-    /// Number of its bytes that were read.
-    pub(crate) taken: usize,
-    /// The name of the sender of a datagram.
-    pub(crate) from: Vec<u8>,
-    pub(crate) process: Peer,
-    /// The objects that it passes. It holds a reference to each.
-    pub(crate) rights: Vec<ObjectId>,
-}
 
 impl Local {
     /// Number of bytes that wait, or the length of the next datagram.

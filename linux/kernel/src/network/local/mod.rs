@@ -3,99 +3,18 @@
 mod letters;
 mod messages;
 mod proxies;
+mod state;
 
 use std::collections::VecDeque;
 
 pub(crate) use self::letters::Letter;
-pub(crate) use self::messages::Message;
-pub(crate) use self::proxies::Bound;
-use self::proxies::Remote;
+pub(crate) use self::state::{Bound, Local, LocalKind, Message};
+use self::state::{BoundName, Link};
 use super::options::SEND_BUFFER;
 use crate::descriptors::{Object, ObjectId};
-use crate::files::{Ino, PathAt};
+use crate::files::PathAt;
 use crate::process::credentials::Peer;
 use crate::{Errno, Kernel, Result};
-
-/// A socket whose messages stay on the computer.
-pub(crate) struct Local {
-    pub(crate) kind: LocalKind,
-    /// A path, or an abstract name with its leading zero. Empty if the socket has none.
-    pub(crate) name: Vec<u8>,
-    /// The place at which other sockets find it.
-    place: Option<BoundName>,
-    link: Link,
-    pub(crate) peer_name: Vec<u8>,
-    /// The process of the other side. For a listener, its own.
-    pub(crate) peer_process: Option<Peer>,
-    pub(super) error: Option<Errno>,
-    is_read_shut: bool,
-    is_write_shut: bool,
-    queue: VecDeque<Message>,
-    /// The part of the senders' buffers that the queue occupies.
-    size: usize,
-    /// The sockets that wait for room in its queue or its backlog.
-    blocked: Vec<ObjectId>,
-    /// The socket of another node for which this one stands.
-    remote: Option<Remote>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum LocalKind {
-    Stream,
-    Datagrams,
-    /// A connection that keeps the borders of messages.
-    Packets,
-}
-
-#[derive(PartialEq, Eq)]
-enum BoundName {
-    File(Ino),
-    Abstract(Vec<u8>),
-}
-
-enum Link {
-    None,
-    Listening {
-        waiting: VecDeque<ObjectId>,
-        backlog: usize,
-    },
-    To(ObjectId),
-    /// The other side is closed.
-    Gone,
-}
-
-impl Local {
-    pub(crate) fn new(kind: LocalKind) -> Box<Local> {
-        Box::new(Local {
-            kind,
-            name: Vec::new(),
-            place: None,
-            link: Link::None,
-            peer_name: Vec::new(),
-            peer_process: None,
-            error: None,
-            is_read_shut: false,
-            is_write_shut: false,
-            queue: VecDeque::new(),
-            size: 0,
-            blocked: Vec::new(),
-            remote: None,
-        })
-    }
-
-    pub(crate) fn is_listening(&self) -> bool {
-        matches!(self.link, Link::Listening { .. })
-    }
-
-    /// True if the socket is connected, or was until the other side closed.
-    pub(crate) fn has_peer(&self) -> bool {
-        matches!(self.link, Link::To(_) | Link::Gone)
-    }
-
-    fn peer(&self) -> Option<ObjectId> {
-        if let Link::To(peer) = self.link { Some(peer) } else { None }
-    }
-}
 
 impl Kernel {
     /// Creates two connected ends, each of which can write to the other.

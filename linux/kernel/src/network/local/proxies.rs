@@ -5,31 +5,14 @@
 
 use stormglass_machine::NodeId;
 
-use super::letters::foreign;
-use super::{BoundName, Letter, Link, Local, LocalKind};
+use super::letters::{DATA, PLANE, UNLOCKED, foreign, with_sender};
+use super::state::{Bound, BoundName, Link, Remote};
+use super::{Letter, Local, LocalKind, Message};
 use crate::descriptors::{Object, ObjectId};
 use crate::files::Ino;
 use crate::internal::Reason;
 use crate::process::credentials::Peer;
-use crate::{Errno, Kernel, Packet, Result};
-
-/// The other side of a proxy.
-#[derive(Clone, Copy)]
-pub(super) struct Remote {
-    node: NodeId,
-    connection: u32,
-    /// The size in its [`Letter::Full`], until that is answered.
-    full: Option<u32>,
-}
-
-/// A socket that takes connections or datagrams at a file of a shared volume.
-#[derive(Clone, Debug)]
-pub(crate) struct Bound {
-    inode: Ino,
-    kind: LocalKind,
-    name: Vec<u8>,
-    process: Option<Peer>,
-}
+use crate::{Action, Errno, Kernel, Packet, Result, Segment};
 
 impl Kernel {
     pub(crate) fn shared_sockets(&self) -> Vec<Bound> {
@@ -218,5 +201,31 @@ impl Kernel {
         for nth in 0..self.files.neighbours().len() {
             self.post(self.files.neighbours()[nth].node, connections, Letter::Gone);
         }
+    }
+
+    pub(crate) fn post(&mut self, to: NodeId, connection: u32, letter: Letter) {
+        let none = Vec::new();
+        let (tag, kind, value, bytes) = match letter {
+            Letter::Connect(inode, name, process) => {
+                (0, "Unix connect", 8, with_sender(&inode.0.to_le_bytes(), &name, process))
+            }
+            Letter::Data(Message { bytes, from, process, .. }) => {
+                (1, DATA, bytes.len() as u32, with_sender(&bytes, &from, process))
+            }
+            Letter::Full(size) => (2, "Unix buffer full", size, none),
+            Letter::Drained(size) => (3, "Unix buffer read", size, none),
+            Letter::Shut { reading, writing } => {
+                (4, "Unix shutdown", u32::from(reading) | u32::from(writing) << 1, none)
+            }
+            Letter::Close { is_reset } => (5, "Unix close", is_reset.into(), none),
+            Letter::Gone => (6, "shared files closed", 0, none),
+            Letter::Unlocked => (7, UNLOCKED, 0, none),
+            Letter::Changed => (8, "shared file changed", 0, none),
+        };
+        let segment = Segment::Data { connection, nth: value, bytes };
+        let packet = Packet { from: tag, to: 0, segment, kind, plane: PLANE };
+        self.actions.push(Action::Send { to, packet });
+        // Later data must not join a segment from before.
+        self.step += 1;
     }
 }

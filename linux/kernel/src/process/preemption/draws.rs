@@ -1,11 +1,13 @@
 //! The random choice of preemptions in a search. A replay lists them instead.
 
-use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::internal::mix;
 
-use super::{MOST, PreemptionPoint};
+use super::PreemptionPoint;
+use super::plan::{Odds, Rule};
+use super::priorities::{HIGHEST_PRIORITY, MOST_DRAWN, Priorities, Prioritized, Priority, USUAL};
+use super::state::MOST;
 use crate::calls::Sysno;
 use crate::descriptors::Object;
 use crate::files::Handle;
@@ -13,35 +15,6 @@ use crate::{Kernel, ThreadId};
 
 /// The sum of the holds that a seed draws between two starts of a node.
 const MOST_HELD: Duration = Duration::from_secs(4);
-
-/// The random preemptions of a seed at one kind of place.
-#[derive(Clone, Copy, Debug)]
-pub struct Odds {
-    /// The seed of the choices.
-    pub seed: u64,
-    /// One in so many passes is preempted.
-    pub one_in: u32,
-    /// Number of holds in ten preemptions. In the others, the thread gives way.
-    pub holds: u32,
-}
-
-/// A way to choose holds at system calls. Only the first one holds just one thread at a time.
-#[derive(Clone, Debug)]
-pub enum Rule {
-    /// A thread is held once at one in so many callers, however frequent they are.
-    ByCaller(Odds),
-    /// The nth pass of a caller is held in one of n times so many cases.
-    AtRareCallers {
-        /// The odds of a first pass.
-        odds: Odds,
-        /// The numbers of the only calls with holds.
-        calls: Option<Vec<u64>>,
-    },
-    /// One in so many threads is held at its first call.
-    AtStarts(Odds),
-    /// Each sync that begins in this interval of the true time is held until the interval ends.
-    AtSyncs(Range<Duration>),
-}
 
 /// A thread passes a place.
 #[derive(Clone, Copy)]
@@ -159,5 +132,57 @@ impl Kernel {
         // Otherwise the many callers in the start of a program would use up all holds.
         state.rests_until = now + Duration::from_millis(2 * milliseconds);
         Some(milliseconds)
+    }
+
+    /// Gives a new thread the priority that the plan has for it.
+    pub(crate) fn prioritize(&mut self, thread: ThreadId) {
+        let state = &mut self.preemptions;
+        let Some(priorities) = state.plan.as_ref().and_then(|it| it.priorities.as_ref()) else {
+            return;
+        };
+        let count = state.passes.entry(PreemptionPoint::CREATION.0).or_default();
+        let nth = std::mem::replace(count, *count + 1);
+        let priority = match priorities {
+            Priorities::Listed(all) => all.get(&nth).copied(),
+            Priorities::Drawn(seed) => (nth < MOST_DRAWN).then(|| {
+                (mix(mix(*seed) ^ u64::from(nth)) % u64::from(HIGHEST_PRIORITY + 1)) as u8
+            }),
+        };
+        if let Some(priority) = priority.filter(|it| *it != USUAL) {
+            state.prioritized.push(Prioritized { tid: self.threads[thread].tid, nth, priority });
+            self.threads.set_priority(thread, Priority(priority));
+        }
+    }
+
+    /// Lets the running thread wait after a call, if a thread with a higher priority can run. It also stops until the
+    /// simulation has [taken](Kernel::take_prioritized) a new priority, so that a step which never ends has that in its log.
+    #[doc(hidden)]
+    #[inline]
+    pub fn yields_to_priority(&mut self, thread: ThreadId) -> bool {
+        if !self.threads.has_priorities || self.has_ended(thread) {
+            return false;
+        }
+        let is_unreported = !self.preemptions.prioritized.is_empty();
+        let is_higher =
+            |next: ThreadId| self.threads[next].priority > self.threads[thread].priority;
+        let yields = is_unreported || self.threads.next().is_some_and(is_higher);
+        if yields {
+            self.threads.continue_before_equals(thread);
+            self.threads.is_held |= is_unreported;
+            self.preemptions.awaits_report |= is_unreported;
+        }
+        yields
+    }
+
+    /// Returns a priority that was just given. After the last one, threads can run.
+    #[doc(hidden)]
+    pub fn take_prioritized(&mut self) -> Option<Prioritized> {
+        let prioritized = self.preemptions.prioritized.pop()?;
+        if self.preemptions.prioritized.is_empty()
+            && std::mem::take(&mut self.preemptions.awaits_report)
+        {
+            self.threads.is_held = false;
+        }
+        Some(prioritized)
     }
 }

@@ -10,6 +10,7 @@ mod lines;
 mod places;
 mod plan;
 mod priorities;
+mod state;
 mod survey;
 mod switches;
 
@@ -20,94 +21,24 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
-use self::budget::Budgets;
 use self::draws::Pass;
-pub use self::draws::{Odds, Rule};
 pub use self::lines::WaitAtLine;
 pub use self::places::{Breakpoint, INVALID, PreemptionPoint};
-pub use self::plan::{Breakpoints, Plan};
+pub use self::plan::{Breakpoints, Odds, Plan, Rule, Switch};
 pub(crate) use self::priorities::Priority;
 pub use self::priorities::{HIGHEST_PRIORITY, Priorities, Prioritized};
-pub use self::survey::Access;
-use self::survey::Survey;
-pub use self::switches::Switch;
+use self::state::MOST;
+pub(crate) use self::state::Preemptions;
+pub use self::state::{Access, Callers, Preempted, Preemption};
 use crate::internal::Reason;
 use crate::{Kernel, ThreadId};
 
 /// The count of an instruction whose breakpoint is gone, so that its passes are unknown.
 const RETIRED: u32 = u32::MAX;
-
-/// Most preemptions that a seed draws between two starts of a node.
-const MOST: u32 = 64;
 /// Number of calls of `sched_yield` that end a hold: the others probably wait for that thread.
 const MOST_YIELDS: u32 = 200;
 /// Most passes of an instruction that a plan [notes](Plan::notes_callers). A hold at a later pass would cost too many traps.
 const MOST_NOTED: u32 = 10_000;
-
-/// For each instruction and caller, the number of the instruction's passes before the first one from that caller.
-pub type Callers = BTreeMap<(PreemptionPoint, u64), u32>;
-
-/// One preemption.
-#[derive(Clone, Copy, Debug)]
-pub struct Preemption {
-    /// The preempted thread.
-    pub thread: ThreadId,
-    /// Its place.
-    pub place: PreemptionPoint,
-    /// Number of earlier passes of the place by the node.
-    pub nth: u32,
-    /// The milliseconds of a hold.
-    pub hold: Option<u64>,
-}
-
-/// A preemption that has begun, with the facts for its story.
-#[derive(Debug)]
-pub struct Preempted {
-    /// The preemption.
-    pub preemption: Preemption,
-    /// The name of the thread.
-    pub name: String,
-    /// The name of the thread that runs next.
-    pub next: Option<String>,
-    /// The addresses of its calls in the executable file, the innermost first. Empty if they are unknown.
-    pub stack: Vec<u64>,
-}
-
-#[derive(Default)]
-pub(crate) struct Preemptions {
-    /// Only during a step of the fault phase.
-    plan: Option<Arc<Plan>>,
-    passes: BTreeMap<u64, u32>,
-    /// Number of passes in this step, at calls and at instructions.
-    passed: [u64; 2],
-    /// The end of the fault phase, and of all holds.
-    until: Time,
-    count: u32,
-    held: Duration,
-    budgets: Budgets,
-    yields: u32,
-    /// The earliest time of the next hold [by its caller](Rule::ByCaller).
-    rests_until: Time,
-    /// No thread stays held after this step.
-    ends_holds: bool,
-    /// The last threads that have given way and that were held, if that was at an instruction.
-    in_code: [Option<ThreadId>; 2],
-    unreported: Option<Preempted>,
-    callers: Callers,
-    /// Number of the preemptions by each of the [switches](Plan::switches).
-    switched: BTreeMap<PreemptionPoint, u32>,
-    survey: Survey,
-    /// The priorities that the simulation has not taken yet, and true if all threads wait for that.
-    prioritized: Vec<Prioritized>,
-    awaits_report: bool,
-}
-
-impl Preemptions {
-    /// True in a step in which threads can be preempted.
-    pub(crate) fn is_active(&self) -> bool {
-        self.plan.is_some()
-    }
-}
 
 impl Kernel {
     /// Lets threads be preempted in this step. Takes the counts of passes until the

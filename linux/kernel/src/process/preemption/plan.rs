@@ -1,11 +1,13 @@
 //! The preemptions that a seed, a sweep or a list wants for a node.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::panic::RefUnwindSafe;
 use std::path::Path;
 use std::time::Duration;
 
-use super::{Breakpoint, Odds, PreemptionPoint, Priorities, Rule, Switch};
+use super::{Breakpoint, PreemptionPoint, Priorities};
+use crate::ThreadId;
 
 /// Chooses the breakpoints of an executable file or a shared library.
 pub type Breakpoints = Box<dyn Fn(&Path) -> Vec<Breakpoint> + Send + Sync + RefUnwindSafe>;
@@ -58,4 +60,50 @@ impl Plan {
             || !self.switches.is_empty()
             || self.surveys
     }
+}
+
+/// The random preemptions of a seed at one kind of place.
+#[derive(Clone, Copy, Debug)]
+pub struct Odds {
+    /// The seed of the choices.
+    pub seed: u64,
+    /// One in so many passes is preempted.
+    pub one_in: u32,
+    /// Number of holds in ten preemptions. In the others, the thread gives way.
+    pub holds: u32,
+}
+
+/// A way to choose holds at system calls. Only the first one holds just one thread at a time.
+#[derive(Clone, Debug)]
+pub enum Rule {
+    /// A thread is held once at one in so many callers, however frequent they are.
+    ByCaller(Odds),
+    /// The nth pass of a caller is held in one of n times so many cases.
+    AtRareCallers {
+        /// The odds of a first pass.
+        odds: Odds,
+        /// The numbers of the only calls with holds.
+        calls: Option<Vec<u64>>,
+    },
+    /// One in so many threads is held at its first call.
+    AtStarts(Odds),
+    /// Each sync that begins in this interval of the true time is held until the interval ends.
+    AtSyncs(Range<Duration>),
+}
+
+/// Preempts threads at one place. Passes at which no other thread could act do not count.
+#[derive(Clone, Copy, Debug)]
+pub struct Switch {
+    /// The only thread that it preempts.
+    pub thread: Option<ThreadId>,
+    /// The seed that chooses the passes.
+    pub seed: u64,
+    /// One in so many passes is preempted.
+    pub one_in: u32,
+    /// Most preemptions.
+    pub times: u32,
+    /// The milliseconds of a hold. Several holds have random lengths up to that.
+    pub hold: Option<u64>,
+    /// A thread that is not held gives way.
+    pub gives_way: bool,
 }

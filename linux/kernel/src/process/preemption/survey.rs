@@ -2,15 +2,12 @@
 //!
 //! Each pass of an instruction costs a trap, so only the first passes of each thread are examined.
 
-use std::collections::{BTreeMap, BTreeSet};
-
 use stormglass_machine::internal::{Passed, Touch};
 
 use super::PreemptionPoint;
-use crate::{Kernel, ProcessId, ThreadId};
+use super::state::{Access, MOST_PASSES, Survey};
+use crate::{Kernel, ThreadId};
 
-/// Most examined passes of one place.
-const MOST_PASSES: usize = 48;
 /// Of these, so many belong to one thread.
 const PASSES_OF_THREAD: usize = 16;
 /// After so many passes in all, a program counts as large, and a thread gets only two at each place.
@@ -19,72 +16,6 @@ const PASSES_OF_SMALL_PROGRAM: u64 = 10_000;
 const MOST_THREADS: usize = 3;
 /// Most accesses that are kept for one address.
 const MOST_ACCESSES: usize = 32;
-
-/// The use of an address by an instruction, or by the function that it calls.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Access {
-    /// The place of the instruction.
-    pub place: PreemptionPoint,
-    /// Its thread.
-    pub thread: ThreadId,
-    /// The value at the address before the access, and after it.
-    pub values: [u64; 2],
-    /// The address lies on the stack of the thread. A later thread may get the same stack.
-    pub is_local: bool,
-}
-
-impl Access {
-    fn is_write(self) -> bool {
-        self.values[0] != self.values[1]
-    }
-
-    /// True if both differ at most in their values.
-    fn resembles(self, other: Access) -> bool {
-        Access { values: other.values, ..self } == other && self.is_write() == other.is_write()
-    }
-}
-
-#[derive(Default)]
-pub(super) struct Survey {
-    /// Each place with the threads of its examined passes.
-    places: BTreeMap<PreemptionPoint, (Passed, Vec<ThreadId>)>,
-    /// The places with news since the simulation has taken them.
-    changed: BTreeSet<PreemptionPoint>,
-    /// The accesses to each address, each with the number of threads that had been created before.
-    accesses: BTreeMap<(ProcessId, u64), Vec<(Access, usize)>>,
-    /// For each thread, the thread that has passed the first place after its creation. That is its creator.
-    creators: Vec<ThreadId>,
-    passes: u64,
-}
-
-impl Survey {
-    /// False if no further pass of a place is examined.
-    pub(super) fn examines(&self, place: PreemptionPoint) -> bool {
-        self.places.get(&place).is_none_or(|(_, threads)| threads.len() < MOST_PASSES)
-    }
-
-    fn mark_shared(&mut self, place: PreemptionPoint) {
-        if let Some((passed, _)) = self.places.get_mut(&place)
-            && passed.touch > Touch::Shared
-        {
-            passed.touch = Touch::Shared;
-            self.changed.insert(place);
-        }
-    }
-
-    /// True if the order of two accesses to one address matters, and could be the other one.
-    fn conflict(&self, (earlier, created): (Access, usize), later: Access) -> bool {
-        let index = later.thread.0 as usize;
-        let precedes_creation =
-            index >= created && self.creators.get(index) == Some(&earlier.thread);
-        // Code without breakpoints, such as `memcpy`, may have written between two reads.
-        let has_changed = earlier.is_write() || later.is_write() || earlier.values != later.values;
-        earlier.thread != later.thread
-            && has_changed
-            && !(earlier.is_local && later.is_local)
-            && !precedes_creation
-    }
-}
 
 impl Kernel {
     /// True if the plan [lists](super::Plan::surveys) the places that threads pass.

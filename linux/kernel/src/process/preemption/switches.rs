@@ -3,28 +3,12 @@
 use stormglass_machine::internal::mix;
 
 use super::draws::Pass;
+use super::plan::Switch;
 use super::{Preemption, PreemptionPoint};
-use crate::{Kernel, ThreadId};
+use crate::Kernel;
 
 /// Most passes of a place that may be preempted. A later pass would cost too many traps.
 const MOST_PASSES: u32 = 10_000;
-
-/// Preempts threads at one place. Passes at which no other thread could act do not count.
-#[derive(Clone, Copy, Debug)]
-pub struct Switch {
-    /// The only thread that it preempts.
-    pub thread: Option<ThreadId>,
-    /// The seed that chooses the passes.
-    pub seed: u64,
-    /// One in so many passes is preempted.
-    pub one_in: u32,
-    /// Most preemptions.
-    pub times: u32,
-    /// The milliseconds of a hold. Several holds have random lengths up to that.
-    pub hold: Option<u64>,
-    /// A thread that is not held gives way.
-    pub gives_way: bool,
-}
 
 impl Kernel {
     /// The preemption of a pass of a switch's place.

@@ -1,19 +1,16 @@
-//! The actions and the pending signals of processes: signal(7).
+//! The numbers of signals, their actions, and the pending ones.
 
 use std::collections::BTreeMap;
 
 use libc::{SIGBUS, SIGFPE, SIGILL, SIGSEGV, SIGSYS, SIGTRAP};
 
-use super::credentials::Peer;
-use super::{INIT, ProcessId};
-use crate::descriptors::Object;
-use crate::internal::Reason;
-use crate::{Errno, Kernel, Result, ThreadId};
+use crate::ThreadId;
+use crate::process::credentials::Peer;
 
 pub(crate) const SIGKILL: i32 = 9;
 pub(crate) const SIGALRM: i32 = 14;
 pub(crate) const SIGCHLD: i32 = 17;
-const SIGCONT: i32 = 18;
+pub(super) const SIGCONT: i32 = 18;
 const SIGSTOP: i32 = 19;
 const SIGURG: i32 = 23;
 const SIGWINCH: i32 = 28;
@@ -22,15 +19,15 @@ pub(crate) const FIRST_QUEUED: i32 = 32;
 pub(crate) const LAST_SIGNAL: i32 = 64;
 
 /// The signals that stop a process by default: `SIGSTOP`, `SIGTSTP`, `SIGTTIN` and `SIGTTOU`.
-const STOPPING: u64 = 0b1111 * bit(SIGSTOP);
+pub(super) const STOPPING: u64 = 0b1111 * bit(SIGSTOP);
 /// The signals that faulty instructions raise.
 const SYNCHRONOUS: u64 =
     bit(SIGILL) | bit(SIGTRAP) | bit(SIGBUS) | bit(SIGFPE) | bit(SIGSEGV) | bit(SIGSYS);
 /// The signals that no program can block, ignore or handle.
 pub(crate) const FORCED: u64 = bit(SIGKILL) | bit(SIGSTOP);
 
-pub(super) const SA_NOCLDSTOP: u64 = 1;
-pub(super) const SA_NOCLDWAIT: u64 = 2;
+pub(crate) const SA_NOCLDSTOP: u64 = 1;
+pub(crate) const SA_NOCLDWAIT: u64 = 2;
 
 /// The status of `wait4(2)` for a process that has continued.
 pub(crate) const CONTINUED: i32 = 0xffff;
@@ -53,9 +50,9 @@ pub(crate) struct SignalAction {
 
 impl SignalAction {
     const DEFAULT: u64 = 0;
-    const IGNORE: u64 = 1;
+    pub(super) const IGNORE: u64 = 1;
 
-    pub(super) fn ignores(&self) -> bool {
+    pub(crate) fn ignores(&self) -> bool {
         self.handler == SignalAction::IGNORE
     }
 
@@ -65,7 +62,7 @@ impl SignalAction {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Effect {
+pub(crate) enum Effect {
     Nothing,
     Ends,
     Stops,
@@ -113,7 +110,7 @@ impl Info {
     }
 
     /// The bytes of `signalfd_siginfo`.
-    fn encode_for_descriptor(&self) -> [u8; 128] {
+    pub(super) fn encode_for_descriptor(&self) -> [u8; 128] {
         let ([first, second], mut bytes) = (self.fields, [0; 128]);
         let mut put = |at: usize, field: &[u8]| bytes[at..at + field.len()].copy_from_slice(field);
         put(0, &self.signal.to_le_bytes());
@@ -138,13 +135,13 @@ pub(crate) struct Pending {
     /// The thread to which it was sent. `None` if it was sent to the process.
     pub(crate) thread: Option<ThreadId>,
     /// The thread that was chosen to run the handler. `None` if any may.
-    pub(super) taker: Option<ThreadId>,
+    pub(crate) taker: Option<ThreadId>,
 }
 
 impl Pending {
     /// The order of delivery. The signals of a thread precede those of its process. Within each,
     /// [`SYNCHRONOUS`] ones come first, and then low numbers.
-    pub(super) fn rank(&self) -> impl Ord + use<> {
+    pub(crate) fn rank(&self) -> impl Ord + use<> {
         (self.thread.is_none(), bit(self.info.signal) & SYNCHRONOUS == 0, self.info.signal)
     }
 }
@@ -169,11 +166,11 @@ impl Signals {
     }
 
     /// Restores the default action for `SA_RESETHAND`. Unlike a new action, that discards no pending signal.
-    pub(super) fn reset_handler(&mut self, signal: i32) {
+    pub(crate) fn reset_handler(&mut self, signal: i32) {
         self.actions.entry(signal).or_default().handler = SignalAction::DEFAULT;
     }
 
-    pub(super) fn effect(&self, signal: i32) -> Effect {
+    pub(crate) fn effect(&self, signal: i32) -> Effect {
         match self.action(signal).handler {
             SignalAction::DEFAULT => match signal {
                 SIGCHLD | SIGCONT | SIGURG | SIGWINCH => Effect::Nothing,
@@ -185,22 +182,22 @@ impl Signals {
         }
     }
 
-    fn discard(&mut self, set: u64) {
+    pub(super) fn discard(&mut self, set: u64) {
         self.pending.retain(|pending| bit(pending.info.signal) & set == 0);
     }
 
     /// The signals of a child.
-    pub(super) fn inherited(&self) -> Signals {
+    pub(crate) fn inherited(&self) -> Signals {
         Signals { actions: self.actions.clone(), pending: Vec::new() }
     }
 
     /// Keeps only the actions that ignore their signal.
-    pub(super) fn reset_handlers(&mut self) {
+    pub(crate) fn reset_handlers(&mut self) {
         self.actions.retain(|_, action| action.ignores());
     }
 
     /// The place of the first pending signal in a set that a thread can take.
-    pub(super) fn first(
+    pub(crate) fn first(
         &self,
         (thread, set): (Option<ThreadId>, u64),
         is_meant: impl Fn(&Pending) -> bool,
@@ -214,105 +211,10 @@ impl Signals {
     }
 }
 
-impl Kernel {
-    /// Sends a signal to the first process, as the service manager of the node would.
-    ///
-    /// # Panics
-    ///
-    /// If the number is not in `1..=64`.
-    pub fn signal_node(&mut self, signal: i32) {
-        assert!((1..=LAST_SIGNAL).contains(&signal), "{signal} is not the number of a signal");
-        self.processes.is_stopping |= signal == libc::SIGTERM;
-        let (_, user, group) = self.as_sender(ProcessId::FIRST);
-        self.send_signal(ProcessId::FIRST, None, Info::from_process(signal, (INIT, user, group)));
-    }
-
-    /// True if the node has got `SIGTERM` in that way.
-    #[doc(hidden)]
-    pub fn is_stopping(&self) -> bool {
-        self.processes.is_stopping
-    }
-
-    /// Lets the running process ignore a signal, as Rust's runtime does with `SIGPIPE`.
-    ///
-    /// # Panics
-    ///
-    /// If the number is not in `1..=64`, or no program can ignore that signal.
-    pub fn ignore_signal(&mut self, signal: i32) {
-        let can_ignore = (1..=LAST_SIGNAL).contains(&signal) && bit(signal) & FORCED == 0;
-        assert!(can_ignore, "{signal} is not the number of a signal that can be ignored");
-        let action = SignalAction { handler: SignalAction::IGNORE, ..SignalAction::default() };
-        self.process_mut().signals.set_action(signal, action);
-    }
-
-    /// Sends a signal to a process, or to one of its threads.
-    pub(crate) fn send_signal(&mut self, id: ProcessId, thread: Option<ThreadId>, info: Info) {
-        match info.signal {
-            SIGKILL => return self.end_process(id, SIGKILL),
-            SIGCONT => self.continue_process(id),
-            signal if bit(signal) & STOPPING != 0 => {
-                self.processes[id].signals.discard(bit(SIGCONT));
-            }
-            _ => {}
-        }
-        let process = &mut self.processes[id];
-        let is_same = |other: &Pending| other.info.signal == info.signal && other.thread == thread;
-        let pending = &mut process.signals.pending;
-        if process.has_ended || info.signal < FIRST_QUEUED && pending.iter().any(is_same) {
-            return;
-        }
-        pending.push(Pending { info, thread, taker: None });
-        self.route_signals(id);
-        if !self.processes[id].signals.pending.is_empty() {
-            self.threads.wake(id, Reason::Signal, usize::MAX);
-            self.within((id, thread), Kernel::notify_signal_descriptors);
-        }
-    }
-
-    fn notify_signal_descriptors(&mut self) {
-        let objects = self.descriptors.table.entries().map(|(_, entry)| entry.object);
-        let reads_signals = |id: &_| matches!(self.descriptors.get(*id).object, Object::Signals(_));
-        for id in objects.filter(reads_signals).collect::<Vec<_>>() {
-            self.changed(id);
-        }
-    }
-
-    pub(super) fn stop_process(&mut self, id: ProcessId, signal: i32) {
-        self.processes[id].stopped = Some(Vec::new());
-        self.report_to_parent(id, signal << 8 | STOPPED);
-    }
-
-    fn continue_process(&mut self, id: ProcessId) {
-        self.processes[id].signals.discard(STOPPING);
-        if let Some(held) = self.processes[id].stopped.take() {
-            held.into_iter().for_each(|thread| self.threads.give_way(thread));
-            self.report_to_parent(id, CONTINUED);
-            self.route_signals(id);
-        }
-    }
-
-    /// True if a signal of a set is pending for the running thread.
-    pub(crate) fn has_pending(&self, set: u64) -> bool {
-        self.process().signals.first((self.processes.thread, set), |_| true).is_some()
-    }
-
-    /// Takes a pending signal of a set for the running thread, without its action.
-    pub(crate) fn accept_signal(&mut self, set: u64) -> Option<Info> {
-        let place = self.process().signals.first((self.processes.thread, set), |_| true)?;
-        Some(self.process_mut().signals.pending.remove(place).info)
-    }
-
-    /// Reads from a descriptor of `signalfd(2)`.
-    pub(crate) fn read_signals(&mut self, set: u64, into: &mut [u8]) -> Result<usize> {
-        let (records, mut count) = (into.as_chunks_mut().0, 0);
-        if records.is_empty() {
-            return Err(Errno::EINVAL);
-        }
-        for record in records {
-            let Some(info) = self.accept_signal(set) else { break };
-            *record = info.encode_for_descriptor();
-            count += record.len();
-        }
-        if count == 0 { Err(Errno::EAGAIN) } else { Ok(count) }
-    }
+/// The receivers of a signal, by the number that programs know.
+#[derive(Clone, Copy)]
+pub(crate) enum Recipient {
+    Thread(i32),
+    Process(i32),
+    Group(i32),
 }

@@ -1,8 +1,13 @@
 //! Describes the calls on a node's own files, for stories. A search notes none.
 
+mod state;
+
 use stormglass_decoders::secrets::piece_without_secrets;
 use stormglass_decoders::shown::{briefly, shown};
 
+pub use self::state::DescribedFileCall;
+pub(crate) use self::state::FileCall;
+use self::state::{Amount, Verb};
 use super::{Call, Done, Stop, Sysno};
 use crate::descriptors::Object;
 use crate::files::Handle;
@@ -11,64 +16,6 @@ use crate::{Action, Errno, Kernel};
 
 /// Longest data that is shown in place of its size.
 const SHOWN: usize = 40;
-
-/// A call, or several long reads or writes of one file in a row.
-pub(crate) struct FileCall {
-    /// Number of the step's actions before it.
-    position: usize,
-    /// The progress of the step after the first and the last of the calls that it joins.
-    progress: [usize; 2],
-    verb: Verb,
-    subject: String,
-    amount: Option<Amount>,
-    error: Option<Errno>,
-}
-
-/// A call on a file, as a story needs it.
-pub struct DescribedFileCall {
-    /// Number of the step's packets before it. Writes are no such mark, since the page cache adds, moves and drops them.
-    pub sends: usize,
-    /// The progress of the step after its first and its last part.
-    pub progress: [usize; 2],
-    /// Its text in full and in brief.
-    pub texts: [String; 2],
-    /// It only reads.
-    pub is_read: bool,
-    /// The error of the disk.
-    pub error: Option<Errno>,
-}
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Verb {
-    Read,
-    Write,
-    /// The words for a call that transfers no data.
-    Other(&'static str),
-}
-
-enum Amount {
-    Data(Vec<u8>),
-    Bytes(i64),
-}
-
-impl FileCall {
-    fn describe(&self, shown: fn(&[u8]) -> String) -> String {
-        let FileCall { verb, subject, amount, error, .. } = self;
-        let (verb, to) = match *verb {
-            Verb::Read => ("reads", "from"),
-            Verb::Write => ("writes", "to"),
-            Verb::Other(words) => (words, ""),
-        };
-        match (error, amount) {
-            (Some(error), _) => format!("{verb} {subject}, which fails with {error:?}"),
-            (None, None) => format!("{verb} {subject}"),
-            (None, Some(Amount::Data(data))) => {
-                format!("{verb} {} {to} {subject}", shown(data))
-            }
-            (None, Some(Amount::Bytes(bytes))) => format!("{verb} {bytes} bytes {to} {subject}"),
-        }
-    }
-}
 
 impl Kernel {
     /// Notes the calls on files from now on.

@@ -3,40 +3,20 @@
 //! The simulated network retransmits segments itself, so there are no acknowledgements. Any packet of the other side
 //! counts as one. If none arrives, a socket sends probes, which the network may lose, and gives up when Linux would.
 
+mod state;
+
 use std::time::Duration;
 
 use stormglass_machine::Time;
 
+use self::state::{Backoff, DEFAULT_TIMEOUT, Keepalive, LONGEST, SHORTEST};
+pub(crate) use self::state::{Limits, Timers};
 use super::options::{KEEP_ALIVE, KEEP_COUNT, KEEP_IDLE, KEEP_INTERVAL, SYN_COUNT, USER_TIMEOUT};
 use super::streams::{Phase, Stream};
 use super::wire::Notice;
 use crate::descriptors::{ObjectId, Open};
-use crate::kernel::earlier;
+use crate::process::threads::earlier;
 use crate::{Errno, Kernel};
-
-/// Time until the first repetition of a connect.
-const FIRST_CONNECT: Duration = Duration::from_secs(1);
-/// The shortest and the longest retransmission timeout of Linux.
-const SHORTEST: Duration = Duration::from_millis(200);
-const LONGEST: Duration = Duration::from_secs(120);
-/// Time after which Linux gives up data, with its default of 15 retransmissions.
-const DEFAULT_TIMEOUT: Duration = Duration::from_millis(924_600);
-
-/// The options of a socket that concern its timers.
-#[derive(Clone, Copy, Default)]
-pub(super) struct Limits {
-    keepalive: Option<Keepalive>,
-    user_timeout: Option<Duration>,
-    /// Number of repetitions of a connect.
-    repeats: u32,
-}
-
-#[derive(Clone, Copy)]
-struct Keepalive {
-    idle: Duration,
-    interval: Duration,
-    count: u32,
-}
 
 impl Limits {
     pub(super) fn of(open: &Open) -> Limits {
@@ -56,91 +36,6 @@ impl Limits {
     /// The time after which unanswered data ends the connection.
     fn timeout(self) -> Duration {
         self.user_timeout.unwrap_or(DEFAULT_TIMEOUT)
-    }
-}
-
-/// Attempts to get an answer, at intervals that double.
-#[derive(Clone, Copy)]
-struct Backoff {
-    /// The time of the next attempt.
-    next: Time,
-    /// The interval before it.
-    wait: Duration,
-    gives_up: Time,
-    /// The other side has had a chance to answer.
-    has_tried: bool,
-}
-
-impl Backoff {
-    fn new(now: Time, wait: Duration, timeout: Duration) -> Backoff {
-        Backoff { next: now + wait, wait, gives_up: now + timeout, has_tried: false }
-    }
-
-    /// Plans the attempt after the one that is due. False if it is time to give up.
-    fn advance(&mut self, now: Time) -> bool {
-        if self.has_tried && now >= self.gives_up {
-            return false;
-        }
-        // After a pause of the node, the other side still gets time for one answer.
-        let last = if now < self.gives_up { self.gives_up } else { now + SHORTEST };
-        (self.wait, self.has_tried) = ((self.wait * 2).min(LONGEST), true);
-        self.next = (now + self.wait).min(last);
-        true
-    }
-}
-
-#[derive(Default)]
-pub(super) struct Timers {
-    pub(super) limits: Limits,
-    /// Runs while a connect, data or a full window has no answer.
-    backoff: Option<Backoff>,
-    /// Number of steps with a write since the last packet of the other side.
-    writes: u32,
-    /// The arrival of that packet.
-    heard: Time,
-    /// The time of the last packet of this side.
-    pub(super) sent: Time,
-    /// Number of keepalive probes since then, and the time of the last one.
-    probes: u32,
-    probed: Time,
-    /// The entry of the socket among the timers of the node.
-    armed: Option<Time>,
-}
-
-impl Timers {
-    pub(super) fn begin_connect(&mut self, now: Time) {
-        let waits =
-            std::iter::successors(Some(FIRST_CONNECT), |wait| Some((*wait * 2).min(LONGEST)));
-        let total: Duration = waits.take(self.limits.repeats as usize + 1).sum();
-        let timeout = self.limits.user_timeout.map_or(total, |timeout| timeout.min(total));
-        let backoff = Backoff::new(now, FIRST_CONNECT.min(timeout), timeout);
-        self.backoff = Some(Backoff { has_tried: true, ..backoff });
-    }
-
-    /// The time of the last packet in either direction.
-    pub(super) fn last_packet(&self) -> Time {
-        self.heard.max(self.sent)
-    }
-
-    fn next_keepalive(&self) -> Option<Time> {
-        let Keepalive { idle, interval, .. } = self.limits.keepalive?;
-        Some(if self.probes == 0 { self.heard + idle } else { self.probed + interval })
-    }
-
-    /// Handles the timers that are due. True if the socket sends a probe, false if it gives up.
-    fn fire(&mut self, now: Time, is_open: bool) -> bool {
-        if let Some(backoff) = self.backoff.as_mut().filter(|backoff| backoff.next <= now) {
-            return backoff.advance(now);
-        }
-        let Some(Keepalive { count, .. }) = self.limits.keepalive.filter(|_| is_open) else {
-            return false;
-        };
-        let gives_up = match self.limits.user_timeout {
-            Some(timeout) => self.probes > 0 && now >= self.heard + timeout,
-            None => self.probes >= count,
-        };
-        (self.probes, self.probed) = (self.probes + 1, now);
-        !gives_up
     }
 }
 

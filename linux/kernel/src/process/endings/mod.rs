@@ -1,10 +1,14 @@
 //! Reports the processes and threads that end with an error, with their causes and their last output.
 
+mod state;
+
 use std::time::Duration;
 
 use libc::{SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPIPE, SIGSEGV, SIGSYS, SIGTRAP};
-use stormglass_machine::Time;
 
+use self::state::is_stack_trace;
+pub use self::state::{Ending, PANIC_OF_GO, PANIC_OF_RUST};
+pub(crate) use self::state::{LastOutput, Origins};
 use super::ProcessId;
 use super::signals::bit;
 use crate::descriptors::Object;
@@ -13,65 +17,11 @@ use crate::{Kernel, ThreadId};
 /// The signals that can mean a crash. All others end a process on request.
 pub const CRASH_SIGNALS: [i32; 8] =
     [SIGSEGV, SIGABRT, SIGBUS, SIGFPE, SIGILL, SIGPIPE, SIGSYS, SIGTRAP];
-/// The exit status of a Go program that has panicked.
-pub const PANIC_OF_GO: i32 = 2;
-/// The same for Rust.
-pub const PANIC_OF_RUST: i32 = 101;
 
 /// Longest gap in a runtime's report of an error: between its lines, and before the end that follows it.
 const GAP: Duration = Duration::from_millis(20);
 /// Number of bytes that are kept of such a report.
 const MOST_BYTES: usize = 8 * 1024;
-
-/// The end of a process with a status other than 0, or that of a thread by an uncaught exception.
-pub struct Ending {
-    /// The process.
-    pub process: ProcessId,
-    /// The name by which its program was started.
-    pub program: String,
-    /// That program has replaced another one.
-    pub has_executed: bool,
-    /// The status of `wait4(2)`. `None` if only a thread has ended.
-    pub status: Option<i32>,
-    /// The signal of its crash, even if a handler has turned that into an exit or an abort.
-    pub crash: Option<i32>,
-    /// See [`Kernel::stops_for_disk`].
-    pub is_for_disk: bool,
-    /// Its last output.
-    pub output: String,
-}
-
-impl Ending {
-    /// True if its last output has the form of a stack trace.
-    pub fn has_stack_trace(&self) -> bool {
-        is_stack_trace(self.output.as_bytes())
-    }
-}
-
-/// The origins of the last signals of a process.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Origins {
-    /// Another process has sent `SIGABRT`, as a watchdog does.
-    pub(crate) is_abort_requested: bool,
-    /// `SIGPIPE` has come from a TCP connection. That of a pipe is the usual end of a pipeline.
-    has_lost_connection: bool,
-    /// The thread, the signal and the time of a faulty instruction that a handler has got.
-    pub(super) fault: Option<(ThreadId, i32, Time)>,
-}
-
-/// The latest output of a thread to one stream, without a [`GAP`].
-#[derive(Default)]
-pub(crate) struct LastOutput {
-    bytes: Vec<u8>,
-    time: Time,
-    is_standard_error: bool,
-}
-
-/// True for several lines, of which one is indented or empty.
-fn is_stack_trace(output: &[u8]) -> bool {
-    let lines = || output.trim_ascii_end().split(|byte| *byte == b'\n');
-    lines().count() > 1 && lines().any(|line| line.first().is_none_or(u8::is_ascii_whitespace))
-}
 
 impl Kernel {
     /// Collects [endings](Kernel::take_ending) from now on.

@@ -1,133 +1,25 @@
 //! Reports changes of files to the programs that watch them: inotify(7).
 
-use std::collections::VecDeque;
+mod state;
+
 use std::sync::Arc;
 
 use stormglass_machine::NodeId;
 
+use self::state::{
+    Event, IN_ALL_EVENTS, IN_ATTRIB, IN_CREATE, IN_DELETE, IN_DELETE_SELF, IN_EXCL_UNLINK,
+    IN_IGNORED, IN_ISDIR, IN_MASK_ADD, IN_MASK_CREATE, IN_MODIFY, IN_MOVE_SELF, IN_MOVED_FROM,
+    IN_MOVED_TO, IN_ONESHOT,
+};
+pub(crate) use self::state::{
+    IN_ACCESS, IN_CLOSE_NOWRITE, IN_CLOSE_WRITE, IN_OPEN, Inotify, MOST_EVENTS, Notice, Watch,
+    Watches,
+};
 use super::encoding::Renaming;
 use super::sharing::Claims;
 use super::{Bytes, Edit, Files, Ino, NewNode, S_IFCHR};
 use crate::descriptors::{Object, ObjectId};
-use crate::{Errno, Kernel, Readiness, Result};
-
-pub(super) const IN_ACCESS: u32 = 0x1;
-const IN_MODIFY: u32 = 0x2;
-const IN_ATTRIB: u32 = 0x4;
-pub(super) const IN_CLOSE_WRITE: u32 = 0x8;
-pub(super) const IN_CLOSE_NOWRITE: u32 = 0x10;
-pub(super) const IN_OPEN: u32 = 0x20;
-const IN_MOVED_FROM: u32 = 0x40;
-const IN_MOVED_TO: u32 = 0x80;
-const IN_CREATE: u32 = 0x100;
-const IN_DELETE: u32 = 0x200;
-const IN_DELETE_SELF: u32 = 0x400;
-const IN_MOVE_SELF: u32 = 0x800;
-const IN_ALL_EVENTS: u32 = 0xfff;
-const IN_Q_OVERFLOW: u32 = 0x4000;
-const IN_IGNORED: u32 = 0x8000;
-const IN_EXCL_UNLINK: u32 = 0x400_0000;
-const IN_MASK_CREATE: u32 = 0x1000_0000;
-const IN_MASK_ADD: u32 = 0x2000_0000;
-const IN_ISDIR: u32 = 0x4000_0000;
-const IN_ONESHOT: u32 = 0x8000_0000;
-
-/// Most events that wait to be read.
-pub(super) const MOST_EVENTS: usize = 16_384;
-/// Size of an event without its name. Names are padded to a multiple of it.
-const HEADER: usize = 16;
-
-/// The object behind a descriptor of `inotify_init`.
-#[derive(Default)]
-pub(crate) struct Inotify {
-    events: VecDeque<Event>,
-    /// The number of its newest watch.
-    last: i32,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-struct Event {
-    watch: i32,
-    mask: u32,
-    /// The two events of a rename have the same one.
-    cookie: u32,
-    name: Option<Bytes>,
-}
-
-#[derive(Clone, Debug)]
-pub(super) struct Watch {
-    object: Watcher,
-    number: i32,
-    inode: Ino,
-    mask: u32,
-}
-
-/// An [`Inotify`], with its node if that is another one.
-type Watcher = (ObjectId, Option<NodeId>);
-
-/// An event on its way.
-#[derive(Clone, Debug)]
-pub(super) struct Notice(Watcher, Event);
-
-impl Notice {
-    pub(super) fn node(&self) -> Option<NodeId> {
-        self.0.1
-    }
-}
-
-/// The watches of all processes, and those of other nodes on shared volumes.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Watches {
-    all: Vec<Watch>,
-    pending: Vec<Notice>,
-    pub(super) renames: u32,
-}
-
-impl Event {
-    fn size(&self) -> usize {
-        HEADER + self.name.as_ref().map_or(0, |name| (name.len() + 1).next_multiple_of(HEADER))
-    }
-}
-
-impl Inotify {
-    pub(crate) fn readiness(&self) -> Readiness {
-        Readiness::IN.when(!self.events.is_empty())
-    }
-
-    /// Number of bytes that can be read.
-    pub(crate) fn unread(&self) -> usize {
-        self.events.iter().map(Event::size).sum()
-    }
-
-    /// Reads whole events.
-    pub(crate) fn read(&mut self, into: &mut [u8]) -> Result<usize> {
-        let mut done = 0;
-        while let Some(event) = self.events.pop_front_if(|event| done + event.size() <= into.len())
-        {
-            let (header, name) = into[done..done + event.size()].split_at_mut(HEADER);
-            let fields = [event.watch as u32, event.mask, event.cookie, name.len() as u32];
-            header.copy_from_slice(fields.map(u32::to_le_bytes).as_flattened());
-            let text = event.name.as_deref().unwrap_or_default();
-            name.fill(0);
-            name[..text.len()].copy_from_slice(text);
-            done += event.size();
-        }
-        match done {
-            0 if self.events.is_empty() => Err(Errno::EAGAIN),
-            0 => Err(Errno::EINVAL),
-            _ => Ok(done),
-        }
-    }
-
-    fn push(&mut self, mut event: Event) {
-        if self.events.len() >= MOST_EVENTS {
-            event = Event { watch: -1, mask: IN_Q_OVERFLOW, cookie: 0, name: None };
-        }
-        if self.events.back() != Some(&event) {
-            self.events.push_back(event);
-        }
-    }
-}
+use crate::{Errno, Kernel, Result};
 
 impl Watches {
     /// Reports an event of an inode or, with a name, of an entry of this folder.
