@@ -4,11 +4,10 @@
 //! many times without another system call is taken to compute between them, so each further reading takes time. That ends a
 //! loop which doubles its work until it can measure it. The vDSO advances its own clocks, and the kernel follows at the next trap.
 //!
-//! If [work takes time](Kernel::time_work), no reading is free.
+//! If [work takes time](stormglass_kernel::Kernel::time_work), no reading is free.
 
 use std::time::Duration;
 
-use stormglass_kernel::Kernel;
 use stormglass_kernel::calls::Sysno;
 
 use crate::processes::Next;
@@ -21,18 +20,6 @@ use crate::{End, Processes};
 const LONG_POLL: u64 = 10_000;
 /// The nanoseconds that each further reading then takes in addition.
 const LATE_READING: u64 = 8_009;
-
-/// The counter of a node's processors. It counts nanoseconds, and no two readings are equal.
-#[derive(Default)]
-pub(crate) struct Counter(u64);
-
-impl Counter {
-    pub(crate) fn read(&mut self, kernel: &mut Kernel) -> u64 {
-        let [monotonic, _] = kernel.clocks();
-        self.0 = (monotonic.as_nanos() as u64).max(self.0 + 1);
-        self.0
-    }
-}
 
 impl Processes {
     /// Runs the code of a thread until its next trap. `None` if it waits in a loop.

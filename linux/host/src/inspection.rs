@@ -20,12 +20,6 @@ use crate::processor::registers::{DIALECT, DWARF, RETURN_ADDRESS, STACK_POINTER}
 use crate::protocol::Registers;
 use crate::thread::Thread;
 
-/// Gets the id of a real process, the address of its next instruction, and its files with their relocations.
-pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
-
-/// The wanted stacks, by the positions of their actions among those of the current input.
-pub(crate) type Inquiry = BTreeMap<usize, Vec<Vec<Caller>>>;
-
 /// Most threads that are asked in place of a thread without frames, and most stacks that are kept of them.
 const MOST_ASKED: usize = 32;
 const MOST_STACKS: usize = 4;
@@ -34,6 +28,7 @@ const MOST_STACKS: usize = 4;
 pub(crate) const MOST_FRAMES: usize = 24;
 
 pub(crate) type Frame = [u64; DWARF.len()];
+
 pub(crate) const PROGRAM_COUNTER: usize = DWARF.len() - 1;
 
 impl Processes {

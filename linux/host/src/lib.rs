@@ -17,6 +17,7 @@
 
 mod code;
 mod computation;
+mod counter;
 mod end;
 mod forks;
 mod handlers;
@@ -43,6 +44,7 @@ mod thread;
 mod thread_notes;
 mod trace;
 mod traps;
+mod turns;
 
 pub use code::scan::{Scans, reuse_scans, scans};
 pub use end::{End, Error};
@@ -62,7 +64,7 @@ pub mod internal {
     };
     pub use crate::interpreters::has_interpreter;
     pub use crate::interpreters::lines::{Line, LineName};
-    pub use crate::interpreters::tracer::Untraced;
+    pub use crate::interpreters::tracing::Untraced;
     pub use crate::probe::{Interception, probe};
     pub use crate::processor::visits::{allow_visits, can_protect_visits, end_visits};
     pub use crate::real::{

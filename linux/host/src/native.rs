@@ -12,8 +12,8 @@ use stormglass_kernel::internal::{Reason, clone_arguments};
 use stormglass_kernel::{Errno, ThreadId};
 
 use crate::code::loader::{MOST_TEXT, Program};
-use crate::memory::{Space, USABLE};
-use crate::processes::{Next, text};
+use crate::memory::{Space, USABLE, text};
+use crate::processes::Next;
 use crate::processor::frames;
 use crate::protocol::{RESULT, SP};
 use crate::stub::Stub;

@@ -6,26 +6,17 @@ use libc::{SIGILL, SIGSYS};
 use stormglass_kernel::internal::preemption::PreemptionPoint;
 
 use crate::End;
-use crate::interpreters::tracer;
+use crate::interpreters::tracing::is_request;
 use crate::memory::Space;
-use crate::processes::{Next, Processes};
+use crate::processes::{Next, Processes, Stop};
 use crate::processor::steps::Stepper;
 use crate::protocol::{PC, SP, Trap};
-use crate::survey::Watch;
-use crate::thread::Thread;
+use crate::thread::{Thread, Watch};
 
 /// The stacks of threads and goroutines lie at multiples of this, so equal callers have equal remainders.
 const STACK_ALIGNMENT: u64 = 2048;
 /// Number of the readings of clocks between two system calls that count as different callers.
 const READINGS: u64 = 3;
-
-/// The reason for which the code of a thread has stopped.
-pub(crate) enum Stop {
-    Trapped(Trap),
-    /// It waits in a loop.
-    Spins,
-    Preempted,
-}
 
 fn depth_of(thread: &Thread) -> u64 {
     thread.registers.general[SP] % STACK_ALIGNMENT
@@ -73,7 +64,7 @@ impl Processes {
                 argument.conclude(&mut thread.space.borrow_mut(), &mut self.kernel);
             }
             let Some(trap) = trap else { return Ok(Stop::Spins) };
-            if tracer::is_request(&thread.registers) && trap.signal == SIGSYS {
+            if is_request(&thread.registers) && trap.signal == SIGSYS {
                 match self.answer_tracer(thread) {
                     Some(Next::Runs) => continue,
                     Some(Next::Stops) => return Ok(Stop::Preempted),

@@ -7,28 +7,41 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use libc::{SIGALRM, SIGSEGV, SIGSYS, SIGVTALRM};
+use stormglass_decoders::stacks::Caller;
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::internal::Reason;
 use stormglass_kernel::{Kernel, Launch, ProcessId, ThreadId};
 
 use crate::code::loader::Program;
 use crate::code::loops::find_loops;
-use crate::computation::Counter;
+use crate::counter::Counter;
 use crate::forks::Forks;
-use crate::inspection::{Inquiry, Pause};
 use crate::interpreters::Interpreter;
-use crate::interpreters::tracer::Untraced;
-use crate::memory::{NodeMemory, Space};
-use crate::preemption::Stop;
+use crate::interpreters::tracing::Untraced;
+use crate::memory::{NodeMemory, Space, text};
 use crate::processor::{computer, frames};
 use crate::protocol::{END_OF_TURN, NUMBER, PC, Registers, Trap};
 use crate::real::{Channels, Pin};
-use crate::slices::END_OF_SLICE;
 use crate::spins::{self, Finding};
 use crate::stub::TICK;
 use crate::thread::Thread;
 use crate::trace::Trace;
+use crate::turns::END_OF_SLICE;
 use crate::{End, Error};
+
+/// The reason for which the code of a thread has stopped.
+pub(crate) enum Stop {
+    Trapped(Trap),
+    /// It waits in a loop.
+    Spins,
+    Preempted,
+}
+
+/// Gets the id of a real process, the address of its next instruction, and its files with their relocations.
+pub(crate) type Pause = Box<dyn FnOnce(u32, u64, Vec<(PathBuf, u64)>)>;
+
+/// The wanted stacks, by the positions of their actions among those of the current input.
+pub(crate) type Inquiry = BTreeMap<usize, Vec<Vec<Caller>>>;
 
 /// Virtual time for which a thread may wait in a loop without system calls.
 pub(crate) const LONGEST_SPIN: Duration = Duration::from_secs(60);
@@ -72,10 +85,6 @@ pub(crate) enum Next {
     Runs,
     /// It waits, or has ended.
     Stops,
-}
-
-pub(crate) fn text(bytes: &[u8]) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
 }
 
 impl Processes {

@@ -7,59 +7,20 @@
 use std::path::Path;
 use std::time::Duration;
 
-use libc::{SIGILL, SIGXCPU};
-use stormglass_kernel::calls::Sysno;
+use libc::SIGILL;
 
 use crate::processes::{LONGEST_SPIN, Next};
 use crate::protocol::{PC, Trap};
 use crate::thread::Thread;
+use crate::turns::END_OF_SLICE;
 use crate::{End, Processes};
 
-/// The signal of the trap that ends a slice. No real one has it.
-pub(crate) const END_OF_SLICE: i32 = SIGXCPU;
-
-/// Number of passes in a slice, and the time that they take.
-const PASSES: u64 = 5_000;
+/// The time that the passes of a slice take.
 const SLICE: Duration = Duration::from_millis(1);
-/// Slices differ by up to so many passes. Otherwise each might end inside the same lock.
-const SPREAD: u64 = 61;
 /// After long work, a slice takes this fraction of the time so far. That bounds the real time of an endless loop.
 const SLOWDOWN: u32 = 2048;
 /// A call for memory counts as so many passes. It shows a loop that fills a queue, in any language or library.
 const ALLOCATION: u64 = 50;
-
-/// The time slices of a thread.
-pub(crate) struct Slices {
-    /// Number of passes until the current one ends, at least 1.
-    left: u64,
-    ended: u64,
-    /// The time of those since its last system call, apart from calls for memory.
-    worked: Duration,
-    /// Its present call may wake a thread that has waited for a lock since the end of a slice.
-    owes_turn: bool,
-    /// Number of times that the real timer has interrupted it since any system call.
-    pub(crate) interruptions: u64,
-}
-
-impl Slices {
-    pub(crate) const FIRST: Slices = Slices {
-        left: PASSES,
-        ended: 0,
-        worked: Duration::ZERO,
-        owes_turn: false,
-        interruptions: 0,
-    };
-
-    /// Begins a new slice at a system call.
-    pub(crate) fn restart(&mut self, call: Option<Sysno>) {
-        let owes_turn = call == Some(Sysno::futex) && !self.worked.is_zero();
-        *self = Slices { left: self.length(), ended: self.ended, owes_turn, ..Slices::FIRST };
-    }
-
-    fn length(&self) -> u64 {
-        PASSES + self.ended % SPREAD
-    }
-}
 
 impl Processes {
     /// Replaces [`find_loops`](crate::internal::find_loops) by a function that has a cache.

@@ -4,8 +4,6 @@
 //! If it goes twice through the same states, it would repeat them for ever, and it is stopped at the least of
 //! them. That state does not depend on the timer. Any other thread continues as if nothing had happened.
 
-use std::collections::BTreeMap;
-
 use stormglass_kernel::calls::Memory;
 
 use crate::Error;
@@ -18,30 +16,6 @@ pub(crate) const LONGEST: usize = 500;
 
 /// Microseconds after which a thread is examined that probably spins. The ticks of the timer are 40 times as far apart.
 pub(crate) const SOON: u64 = 100;
-
-/// The addresses from which threads of a process have run into a loop, as after each start of a thread in MySQL.
-#[derive(Default)]
-pub(crate) struct Approaches(BTreeMap<u64, Approach>);
-
-struct Approach {
-    /// Number of instructions of the loop.
-    length: usize,
-    /// Number of further predictions, unless one of them comes true.
-    tries: u32,
-}
-
-impl Approaches {
-    pub(crate) fn note(&mut self, address: u64, length: usize) {
-        self.0.insert(address, Approach { length, tries: 8 });
-    }
-
-    /// The length of the loop into which a thread will probably run from an address.
-    pub(crate) fn predict(&mut self, address: u64) -> Option<usize> {
-        let approach = self.0.get_mut(&address)?;
-        approach.tries = approach.tries.checked_sub(1)?;
-        Some(approach.length)
-    }
-}
 
 /// The result of single-stepping a thread.
 pub(crate) enum Finding {

@@ -9,7 +9,7 @@ use std::rc::Rc;
 use stormglass_kernel::calls::Sysno;
 
 use crate::Error;
-use crate::processor::computer::{self, OTHER_COMPUTER, OTHER_DEATHS};
+use crate::processor::computer::{FIRST_CALL, OTHER_COMPUTER, OTHER_DEATHS};
 use crate::processor::visits::Visited;
 use crate::protocol::{self, CHANNEL, Command, DATA, Message, Unit, VDSO};
 use crate::real::{Channel, Channels, RealProcess};
@@ -52,7 +52,8 @@ impl Stub {
         let mut stub = Stub::armed(process, channel);
         stub.call(Sysno::close_range, [MEMORY_FILE + 1, u32::MAX.into()]);
         stub.call(Sysno::munmap, [0, VDSO]);
-        computer::prepare(&mut stub);
+        let (name, arguments) = FIRST_CALL;
+        stub.call(name, arguments);
         // `ps` shows this name once a visit has removed the arguments.
         let name = stub.bytes(b"stormglass-stub\0");
         stub.call(Sysno::prctl, [libc::PR_SET_NAME as u64, name]);

@@ -4,27 +4,16 @@
 //! `pthread_mutex_lock` or `free`, is judged in the same way by its first argument. So no decoder needs to know the effects of
 //! instructions, and no list names the functions of locks.
 
-use std::collections::BTreeMap;
-
+use stormglass_kernel::Kernel;
 use stormglass_kernel::calls::Memory;
 use stormglass_kernel::internal::preemption::{Access, PreemptionPoint};
-use stormglass_kernel::{Kernel, ThreadId};
 
 use crate::memory::{PAGE, Space};
 use crate::protocol::SP;
-use crate::thread::Thread;
+use crate::thread::{Thread, Watch};
 
 /// The addresses around the stack pointer that count as the thread's own stack: so many below it, and so many above.
 const OWN_STACK: (u64, u64) = (256, 16 << 10);
-
-/// An address that a thread may use next, with its value before that.
-#[derive(Clone, Copy)]
-pub(crate) struct Watch {
-    address: u64,
-    access: Access,
-    /// The address counts as used even if its value stays the same.
-    is_read: bool,
-}
 
 impl Watch {
     /// `None` if no thread can change the memory at the address.
@@ -64,30 +53,4 @@ fn value_at(space: &mut Space, address: u64) -> u64 {
     // An unreadable value stays zeros.
     let _ = space.read(address, &mut value[..in_page.min(4) as usize]);
     u64::from_le_bytes(value)
-}
-
-/// The breakpoints that do not trap, since one thread has passed them often enough. They return for other threads.
-#[derive(Clone, Default)]
-pub(crate) struct Suspended {
-    /// Their addresses, in the order of their suspensions.
-    addresses: Vec<u64>,
-    /// Number of those that each thread has seen.
-    seen: BTreeMap<ThreadId, usize>,
-}
-
-impl Space {
-    pub(crate) fn suspend_breakpoint(&mut self, address: u64) {
-        self.planted.suspended.addresses.push(address);
-    }
-
-    /// Lets those suspended breakpoints trap again at which the survey wants to see a thread.
-    pub(crate) fn resume_breakpoints(&mut self, thread: ThreadId, kernel: &Kernel) {
-        let end = self.planted.suspended.addresses.len();
-        for position in self.planted.suspended.seen.insert(thread, end).unwrap_or(0)..end {
-            let address = self.planted.suspended.addresses[position];
-            if self.breakpoint_at(address).is_some_and(|place| kernel.examines(place, thread)) {
-                self.set_breakpoint(address, true);
-            }
-        }
-    }
 }

@@ -5,13 +5,12 @@ use std::rc::Rc;
 use std::time::Duration;
 
 use stormglass_kernel::ThreadId;
+use stormglass_kernel::internal::preemption::Access;
 
-use crate::interpreters::tracer::Tracing;
+use crate::interpreters::tracing::Tracing;
 use crate::memory::{Fetched, Space};
-use crate::mutexes::Turns;
 use crate::protocol::{ARGUMENTS, Registers};
-use crate::slices::Slices;
-use crate::survey::Watch;
+use crate::turns::{Slices, Turns};
 
 impl Registers {
     /// The arguments of a system call.
@@ -78,4 +77,13 @@ impl Thread {
             argument: None,
         }
     }
+}
+
+/// An address that a thread may use next, with its value before that.
+#[derive(Clone, Copy)]
+pub(crate) struct Watch {
+    pub(crate) address: u64,
+    pub(crate) access: Access,
+    /// The address counts as used even if its value stays the same.
+    pub(crate) is_read: bool,
 }

@@ -304,3 +304,13 @@ fn text_of(bytes: &[u8]) -> Cow<'_, str> {
 fn name_at(names: &[u8], offset: u32) -> Option<&[u8]> {
     names.get(offset as usize..)?.split(|byte| *byte == 0).next()
 }
+
+/// The last index below `count` whose start is at most `address`.
+pub(super) fn search(count: u64, address: u64, start: impl Fn(u64) -> Option<u64>) -> Option<u64> {
+    let (mut low, mut high) = (0, count);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        if start(middle)? <= address { low = middle + 1 } else { high = middle }
+    }
+    low.checked_sub(1)
+}

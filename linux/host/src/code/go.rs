@@ -2,8 +2,7 @@
 
 use std::ops::Range;
 
-use super::elf::Elf;
-use super::scan::search;
+use super::elf::{Elf, search};
 
 /// Most bytes that are read of the lines of one function.
 const LONGEST_PROGRAM: u64 = 1 << 16;
@@ -36,9 +35,10 @@ impl<'e> Table<'e> {
             0xffff_fffb => (16, 0, 0, None),
             0xffff_fffa => (words[6], words[6], words[2], None),
             0xffff_fff0 | 0xffff_fff1 => {
-                let text = elf
-                    .pointer_in(&header, TEXT_IN_HEADER)
-                    .or_else(|| elf.pointer_in(&elf.section(b".go.module")?, TEXT_IN_MODULE))?;
+                // The module comes first, since a null pointer in the header costs a search of all relocations.
+                let module = elf.section(b".go.module");
+                let in_module = module.and_then(|it| elf.pointer_in(&it, TEXT_IN_MODULE));
+                let text = in_module.or_else(|| elf.pointer_in(&header, TEXT_IN_HEADER))?;
                 (words[7], words[7], words[3], Some(text))
             }
             _ => return None,

@@ -12,6 +12,7 @@ use stormglass_kernel::internal::MACHINE;
 use stormglass_kernel::{Errno, Kernel};
 
 use super::elf::{Content, Elf, SEGMENT_SIZE, Segment};
+use super::sanitizers::starts_with;
 use super::scan;
 use crate::memory::{PAGE, Purpose, Region, Space};
 use crate::processor::{code, instructions};
@@ -133,7 +134,7 @@ impl Program {
         kernel: &mut Kernel,
         space: &mut Space,
     ) -> Result<Box<Registers>, Errno> {
-        let is_sanitized = crate::sanitizers::starts_with(&self.executable, &self.environment);
+        let is_sanitized = starts_with(&self.executable, &self.environment);
         kernel.set_sanitized(is_sanitized);
         space.lay_out(is_sanitized);
         kernel.set_stack(space.stack());

@@ -9,8 +9,9 @@ use stormglass_kernel::calls::Value;
 
 use super::elf::{Content, Elf};
 use super::functions::{Function, Functions, Label};
+use super::go;
 use super::names::{Origin, name_of, synchronizes};
-use super::{go, scan};
+use super::unwinding::unwound_functions;
 
 /// The size of an entry of the procedure linkage table.
 const STUB: u64 = 16;
@@ -38,7 +39,7 @@ fn unwound(elf: &Elf) -> Option<Functions> {
     });
     let (exported, text) = (BTreeMap::from_iter(exported), elf.section(b".text")?);
     let mut all = Vec::new();
-    for addresses in scan::unwound_functions(elf)? {
+    for addresses in unwound_functions(elf)? {
         let start = addresses.start;
         let label = exported.get(&start).copied().unwrap_or(Label::Address(start));
         let (name, origin) = label.name(&elf.content)?;

@@ -6,8 +6,8 @@ use libc::{MAP_ANONYMOUS, SIGILL, SIGSEGV, SIGSYS, SIGVTALRM};
 use stormglass_kernel::calls::{Memory, Sysno};
 
 use crate::code::elf::{Content, Elf};
-use crate::memory::Space;
-use crate::processes::text;
+use crate::interpreters::tracing::is_request;
+use crate::memory::{Space, text};
 use crate::processor::frames;
 use crate::protocol::{Clocks, NUMBER, PC, RESULT, Registers, Unlocks};
 
@@ -151,7 +151,7 @@ impl Guest {
                 self.space.write(second, &file.read(fourth, third)?).ok().map(|()| third)
             }
             // No line is a place here.
-            Sysno::prctl if super::tracer::is_request(&self.registers) => Some(0),
+            Sysno::prctl if is_request(&self.registers) => Some(0),
             Sysno::getpid => Some(self.pid as u64),
             Sysno::brk | Sysno::futex | Sysno::madvise | Sysno::munmap => Some(0),
             _ => Some(-i64::from(libc::ENOSYS) as u64),

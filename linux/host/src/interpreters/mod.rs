@@ -9,6 +9,7 @@ pub(crate) mod callers;
 mod guest;
 pub(crate) mod lines;
 pub(crate) mod tracer;
+pub(crate) mod tracing;
 
 use std::path::Path;
 

@@ -3,68 +3,31 @@
 //! The tracer changes the memory of the interpreter, so a node has it in all runs or in none. Its requests are no system calls
 //! for the kernel, and only a preemption leaves a trace in the run.
 
-#[path = "../../stub/tracer/requests.rs"]
-mod requests;
-
 use std::ffi::CString;
 
-use stormglass_kernel::calls::{Memory, Sysno};
-use stormglass_kernel::internal::preemption::{PreemptionPoint, WaitAtLine};
+use stormglass_kernel::calls::Memory;
+use stormglass_kernel::internal::preemption::PreemptionPoint;
 
-use self::requests::{
-    COUNTED, DECLARE, DISPLACED, OPTION, PASS, PREEMPTED, RETIRED, RETURN, START, UNSUPPORTED, WAIT,
-};
 use super::Interpreter;
 use super::guest::{self, Exports};
 use super::lines::{Line, is_standard};
+use super::tracing::Untraced;
+use super::tracing::requests::{
+    COUNTED, DECLARE, DISPLACED, PASS, PREEMPTED, RETIRED, RETURN, START, UNSUPPORTED, WAIT,
+};
 use crate::Processes;
 use crate::code::elf::{Content, Elf};
 use crate::code::loader;
-use crate::memory::Space;
-use crate::processes::{Next, text};
+use crate::memory::{Space, text};
+use crate::processes::Next;
 use crate::processor::frames;
-use crate::protocol::{NUMBER, RESULT, Registers};
+use crate::protocol::RESULT;
 use crate::thread::Thread;
 
 static TRACER: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/tracer"));
 
 /// Most bytes of a text in a request.
 const LONGEST_TEXT: usize = 4096;
-
-/// The reason why threads could not be preempted at lines of Python.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Untraced {
-    /// A thread had another trace function, before Python 3.12.
-    Displaced,
-    /// The interpreter lacks something that the tracer needs.
-    Unsupported,
-}
-
-/// The tracer of a process.
-#[derive(Clone, Copy, Default)]
-pub(crate) struct Tracer {
-    /// The process was searched for an interpreter.
-    is_decided: bool,
-    /// The address of the function `attach`, if it is loaded.
-    attach: Option<u64>,
-    /// The address of the byte that lets passes count, until it is set.
-    switch: Option<u64>,
-}
-
-/// The state of a thread in the tracer.
-#[derive(Default)]
-pub(crate) struct Tracing {
-    /// Its own registers, while it runs `attach`.
-    saved: Option<Box<Registers>>,
-    /// The preemption for which it releases the GIL.
-    wait: Option<WaitAtLine>,
-}
-
-/// True if the registers of a system call are those of a request.
-#[inline]
-pub(crate) fn is_request(registers: &Registers) -> bool {
-    registers.general[NUMBER] == Sysno::prctl as u64 && registers.arguments()[0] == OPTION
-}
 
 impl Space {
     /// Lets the tracer ask about passes from now on.
@@ -124,7 +87,7 @@ impl Processes {
         }
     }
 
-    /// Answers a [request](is_request). `None` if the process has no tracer, or the request is unknown.
+    /// Answers a [request](super::tracing::is_request). `None` if the process has no tracer, or the request is unknown.
     #[cold]
     pub(crate) fn answer_tracer(&mut self, thread: &mut Thread) -> Option<Next> {
         thread.space.borrow().tracer.attach?;

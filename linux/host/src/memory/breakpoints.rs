@@ -1,78 +1,26 @@
 //! Breakpoints in the executable and the libraries of a process, at which its threads are preempted.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::mem::{offset_of, replace};
 use std::ops::Range;
-use std::path::Path;
-use std::rc::Rc;
 
 use libc::{Elf64_Sym, PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::{Memory, Sysno};
 use stormglass_kernel::internal::preemption::{Breakpoint, Breakpoints, PreemptionPoint};
+use stormglass_kernel::{Kernel, ThreadId};
 
-use super::{PAGE, Region, Space};
+use super::addresses::PAGE;
+use super::planted::{MappedFile, Planted};
+use super::{Region, Space};
 use crate::code::elf::{Content, Elf};
 use crate::processor::code::BREAKPOINT;
 use crate::protocol::{Unit, VDSO, VDSO_SYMBOLS};
-use crate::survey::Suspended;
 
 const UNIT: usize = size_of::<Unit>();
 /// Number of units on each side of a copied breakpoint that are compared with the files.
 const AROUND: usize = 32;
 /// So many of them must agree.
 const FEWEST_EQUAL: usize = 8 / UNIT;
-
-/// A real file, and the address that its start would have.
-type MappedFile = (Rc<Path>, u64);
-
-#[derive(Clone, Default)]
-pub(crate) struct Planted {
-    /// The real file of the executable.
-    pub(crate) executable: Option<Rc<Path>>,
-    /// The mappings of code that have not got their breakpoints, with their ends, by their starts.
-    new_code: BTreeMap<u64, (u64, MappedFile)>,
-    /// The places and the first units of the instructions, by their addresses.
-    sites: BTreeMap<u64, (PreemptionPoint, Unit)>,
-    /// The first units of the pauses, each with its library, by their addresses. Those with a breakpoint are also sites.
-    pauses: BTreeMap<u64, (Unit, Option<Rc<Path>>)>,
-    /// The breakpoints that were chosen in each file, in ascending order.
-    chosen: BTreeMap<Rc<Path>, Rc<[Breakpoint]>>,
-    /// The clocks have got their breakpoints.
-    has_clocks: bool,
-    pub(crate) suspended: Suspended,
-}
-
-impl Planted {
-    pub(super) fn note_code(&mut self, range: Range<u64>, file: MappedFile) {
-        self.new_code.insert(range.start, (range.end, file));
-    }
-
-    /// Forgets the breakpoints in memory that is unmapped, or replaced by a file. Anonymous memory keeps them, since
-    /// some programs copy their code into huge pages at the same addresses.
-    pub(super) fn forget(&mut self, range: &Range<u64>) {
-        self.sites.extract_if(range.clone(), |_, _| true).for_each(drop);
-        self.pauses.extract_if(range.clone(), |_, _| true).for_each(drop);
-    }
-
-    /// Moves the breakpoints of a mapping to its new start.
-    pub(super) fn follow(&mut self, old: &Range<u64>, start: u64) {
-        fn shift<T>(all: &mut BTreeMap<u64, T>, old: &Range<u64>, start: u64) {
-            let moved = Vec::from_iter(all.extract_if(old.clone(), |_, _| true));
-            all.extend(moved.into_iter().map(|(address, it)| (address - old.start + start, it)));
-        }
-        shift(&mut self.sites, old, start);
-        shift(&mut self.pauses, old, start);
-    }
-
-    fn chosen_in(&mut self, path: &Rc<Path>, choose: &Breakpoints) -> Rc<[Breakpoint]> {
-        let sorted = || {
-            let mut chosen = choose(path);
-            chosen.sort_by_key(|breakpoint| breakpoint.address);
-            chosen.into()
-        };
-        self.chosen.entry(path.clone()).or_insert_with(sorted).clone()
-    }
-}
 
 impl Space {
     /// Plants the breakpoints of the code that was mapped since the last call. Asks once for those of each file.
@@ -208,6 +156,21 @@ impl Space {
     pub(crate) fn remove_breakpoint(&mut self, address: u64) {
         self.set_breakpoint(address, false);
         self.planted.sites.remove(&address);
+    }
+
+    pub(crate) fn suspend_breakpoint(&mut self, address: u64) {
+        self.planted.suspended.addresses.push(address);
+    }
+
+    /// Lets those suspended breakpoints trap again at which the survey wants to see a thread.
+    pub(crate) fn resume_breakpoints(&mut self, thread: ThreadId, kernel: &Kernel) {
+        let end = self.planted.suspended.addresses.len();
+        for position in self.planted.suspended.seen.insert(thread, end).unwrap_or(0)..end {
+            let address = self.planted.suspended.addresses[position];
+            if self.breakpoint_at(address).is_some_and(|place| kernel.examines(place, thread)) {
+                self.set_breakpoint(address, true);
+            }
+        }
     }
 }
 

@@ -7,7 +7,8 @@ use libc::{MREMAP_FIXED, MREMAP_MAYMOVE, PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::Sysno;
 use stormglass_kernel::{Errno, Result};
 
-use super::{PAGE, Region, Space, pages};
+use super::addresses::{PAGE, pages};
+use super::{Region, Space};
 
 fn errno(error: io::Error) -> Errno {
     error.raw_os_error().map_or(Errno::ENOMEM, Errno)

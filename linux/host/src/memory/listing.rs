@@ -6,7 +6,8 @@ use libc::{PROT_EXEC, PROT_READ};
 use stormglass_kernel::internal::{ListedRegion, RegionContent};
 use stormglass_kernel::{Kernel, ProcessId};
 
-use super::{PAGE, Purpose, Region, Space};
+use super::addresses::PAGE;
+use super::{Purpose, Region, Space};
 use crate::Processes;
 use crate::protocol::VDSO;
 use crate::thread::Thread;

@@ -3,10 +3,14 @@
 //! The simulator chooses all addresses and knows all mappings. So the host's randomization does not matter,
 //! and most changes need no answer from the stub.
 
+mod addresses;
+mod approaches;
 mod breakpoints;
 mod changes;
 mod fetched;
+mod limit;
 mod listing;
+mod planted;
 mod regions;
 mod unlock;
 mod usage;
@@ -22,28 +26,25 @@ use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::Errno;
 use stormglass_kernel::calls::{Map, Memory, Source, Sysno};
 
-use self::breakpoints::Planted;
+use self::addresses::{HUGE_PAGE, RESERVED, pages};
+pub(crate) use self::addresses::{PAGE, USABLE};
+use self::approaches::Approaches;
 pub(crate) use self::fetched::Fetched;
+pub(crate) use self::limit::frees_memory;
+use self::planted::Planted;
 use self::regions::Regions;
 pub(crate) use self::regions::{Purpose, Region};
+pub(crate) use self::usage::NodeMemory;
 use self::usage::Usage;
-pub(crate) use self::usage::{NodeMemory, frees_memory};
 use crate::Error;
 use crate::code::elf::{Content, Elf};
 use crate::code::scan;
-use crate::interpreters::tracer::Tracer;
+use crate::interpreters::tracing::Tracer;
 use crate::processor::code;
-use crate::processor::space::{CodeState, MAP_LOW};
+use crate::processor::state::{CodeState, MAP_LOW};
 use crate::protocol::{Registers, Trap, VDSO};
-use crate::spins::Approaches;
 use crate::stub::{MEMORY_FILE, Stub};
 
-pub(crate) const PAGE: u64 = 4096;
-const HUGE_PAGE: u64 = 2 << 20;
-/// The addresses of a program, except for [`RESERVED`]. Linux has the first stack of the stub above them.
-pub(crate) const USABLE: Range<u64> = 0x1_0000..0x7f00_0000_0000;
-/// The addresses of the vDSO, the stub and its channel.
-const RESERVED: Range<u64> = VDSO..VDSO + (256 << 20);
 /// The usual [top](Space::top) of a space.
 const TOP: u64 = 0x6000_0000_0000;
 /// The addresses of mappings with `MAP_32BIT`.
@@ -74,20 +75,6 @@ pub(crate) struct Space {
     pub(crate) code: CodeState,
     pub(crate) approaches: Approaches,
     pub(crate) tracer: Tracer,
-}
-
-/// True if a program can map all these addresses.
-fn is_usable(range: &Range<u64>) -> bool {
-    range.end <= RESERVED.start || RESERVED.end <= range.start && range.end <= USABLE.end
-}
-
-/// The pages from an address on, if it is aligned and they are all usable.
-fn pages(address: u64, length: u64) -> Result<Range<u64>, Errno> {
-    if !address.is_multiple_of(PAGE) {
-        return Err(Errno::EINVAL);
-    }
-    let end = length.checked_next_multiple_of(PAGE).and_then(|length| address.checked_add(length));
-    end.map(|end| address..end).filter(is_usable).ok_or(Errno::ENOMEM)
 }
 
 /// True if a runtime such as Go's adds a part of a reserved range to its heap. It will fill that, so huge pages save
@@ -390,4 +377,8 @@ impl Memory for Space {
             _ => unreachable!("{call} does not change an address space"),
         }
     }
+}
+
+pub(crate) fn text(bytes: &[u8]) -> String {
+    String::from_utf8_lossy(bytes).into_owned()
 }

@@ -3,7 +3,8 @@
 use libc::{PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::Sysno;
 
-use super::{PAGE, Space};
+use super::Space;
+use super::addresses::PAGE;
 use crate::protocol::COUNTED_UNLOCK;
 
 /// The beginnings of the file names of C libraries. A search of all libraries would slow each start.

@@ -4,9 +4,9 @@
 //! that `.eh_frame` or Go's table of functions lists, or shortly before a return, as in the assembly code of OpenSSL.
 
 use super::encoding::Word;
-use super::instructions::{MRS, Register, TRAPPING};
+use super::system_registers::{MRS, Register, TRAPPING};
 use crate::code::elf::Elf;
-use crate::code::scan::functions;
+use crate::code::unwinding::functions;
 use crate::protocol::Unit;
 use crate::real::occurrences;
 

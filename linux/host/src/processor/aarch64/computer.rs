@@ -7,7 +7,6 @@ use crate::Error;
 use crate::memory::{PAGE, USABLE};
 use crate::protocol::STEP;
 use crate::real::auxiliary;
-use crate::stub::Stub;
 
 /// The remedy for a computer that lacks a feature.
 pub(crate) const OTHER_COMPUTER: &str = "use Linux 5.13 or later with pages of 4 KiB and addresses of 48 bits, \
@@ -44,11 +43,8 @@ fn has_lasting_keys() -> bool {
     auxiliary(libc::AT_HWCAP) & libc::HWCAP_PACA != 0 && ask() < 0
 }
 
-/// Makes the settings of a new real process that its copies inherit.
-pub(crate) fn prepare(stub: &mut Stub) {
+/// The call that makes the settings of a new real process. Its copies inherit them.
+pub(crate) const FIRST_CALL: (Sysno, [u64; 4]) = {
     let protection = (PROT_READ | PROT_WRITE | PROT_EXEC) as u64;
-    stub.call(
-        Sysno::mmap,
-        [STEP, PAGE, protection, (MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED) as u64],
-    );
-}
+    (Sysno::mmap, [STEP, PAGE, protection, (MAP_PRIVATE | MAP_ANONYMOUS | MAP_FIXED) as u64])
+};

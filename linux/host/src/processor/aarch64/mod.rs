@@ -1,5 +1,6 @@
 //! ARM64.
 
+mod calls;
 pub(crate) mod code;
 pub(crate) mod computer;
 mod encoding;
@@ -8,6 +9,8 @@ pub(crate) mod instructions;
 pub(crate) mod loops;
 pub(crate) mod registers;
 pub(crate) mod sites;
-pub(crate) mod space;
+mod space;
+pub(crate) mod state;
 pub(crate) mod steps;
+mod system_registers;
 pub(crate) mod visits;

@@ -1,13 +1,9 @@
 //! The registers of a thread.
 
 use gimli::Vendor;
-use stormglass_kernel::calls::Sysno;
 
 use super::encoding::SP_OR_ZERO;
-use crate::processes::Next;
 use crate::protocol::{LR, PC, PREDICATES, Registers, SP, VECTORS};
-use crate::thread::Thread;
-use crate::{End, Processes};
 
 /// The indices of [`Registers::general`] in the order of DWARF. The program counter is the last.
 pub(crate) const DWARF: [usize; PC + 1] = {
@@ -65,12 +61,5 @@ impl Registers {
             STORAGE => Some(self.storage.to_le_bytes().to_vec()),
             _ => None,
         }
-    }
-}
-
-impl Processes {
-    /// ARM64 has no native call of its own.
-    pub(crate) fn own_call(&mut self, _: &mut Thread, _: Sysno) -> Option<Result<Next, End>> {
-        None
     }
 }

@@ -5,12 +5,6 @@ use std::ops::Range;
 use crate::memory::Space;
 use crate::protocol::Registers;
 
-/// ARM64 has no flag of `mmap` for low addresses.
-pub(crate) const MAP_LOW: Option<i32> = None;
-
-#[derive(Clone, Default)]
-pub(crate) struct CodeState {}
-
 impl Space {
     pub(crate) fn count_call(&mut self, _: &Registers) {}
 

@@ -9,7 +9,7 @@ use iced_x86::{Decoder, DecoderOptions, Mnemonic};
 use stormglass_kernel::internal::preemption::INVALID;
 
 use crate::code::elf::Elf;
-use crate::code::scan::functions;
+use crate::code::unwinding::functions;
 use crate::protocol::Unit;
 use crate::real::occurrences;
 

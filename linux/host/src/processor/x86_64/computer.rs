@@ -5,7 +5,6 @@ use stormglass_kernel::calls::Sysno;
 use super::visits::context;
 use crate::Error;
 use crate::real::auxiliary;
-use crate::stub::Stub;
 
 /// The remedy for a computer that lacks a feature.
 pub(crate) const OTHER_COMPUTER: &str = "use Linux 5.11 or later, on hardware or in a virtual machine. \
@@ -26,7 +25,6 @@ pub(crate) fn check() -> Result<(), Error> {
     )))
 }
 
-/// Makes the settings of a new real process that its copies inherit.
-pub(crate) fn prepare(stub: &mut Stub) {
-    stub.call(Sysno::prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]);
-}
+/// The call that makes the settings of a new real process. Its copies inherit them.
+pub(crate) const FIRST_CALL: (Sysno, [u64; 2]) =
+    (Sysno::prctl, [libc::PR_SET_TSC as u64, libc::PR_TSC_SIGSEGV as u64]);

@@ -7,7 +7,7 @@ use stormglass_kernel::calls::{Memory, Sysno};
 use super::code::{ESCAPE, HLT};
 use super::cpuid::cpuid;
 use super::registers::{ARITHMETIC, CARRY, ENCODED, FLAGS, RAX, RBX, RCX, RDX, RIP, Registers};
-use crate::computation::Counter;
+use crate::counter::Counter;
 use crate::memory::{PAGE, Space};
 
 /// The system call for which a reading of the counter counts. It takes zeros as arguments.

@@ -4,7 +4,6 @@
 //! a *trampoline*, which loads the return address. No other instruction changes or moves, so other jumps, waiting threads
 //! and restarted calls stay valid. A call without padding nearby keeps its signal.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use libc::{PROT_EXEC, PROT_READ, PROT_WRITE};
@@ -12,6 +11,7 @@ use stormglass_kernel::calls::Sysno;
 
 use super::padding;
 use super::registers::{RIP, Registers};
+use super::state::Replaced;
 use crate::memory::{PAGE, Purpose, Region, Space};
 
 /// Number of signals that cost about as much as a replacement.
@@ -21,29 +21,6 @@ const SYSCALL: [u8; 2] = [0x0f, 0x05];
 const LONG_JUMP: u64 = 5;
 const TRAMPOLINE: u64 = 32;
 const CODE: i32 = PROT_READ | PROT_EXEC;
-
-#[derive(Clone, Default)]
-pub(super) struct Jumps {
-    /// Number of calls, by the address after the instruction.
-    calls: BTreeMap<u64, u32>,
-    replaced: Vec<Replaced>,
-    /// Number of used bytes of each page with trampolines.
-    pages: BTreeMap<u64, u64>,
-}
-
-/// The addresses of a replaced call, of its long jump and of its trampoline.
-#[derive(Clone, Copy)]
-struct Replaced {
-    call: u64,
-    place: u64,
-    trampoline: u64,
-}
-
-impl Replaced {
-    fn short_jump(self) -> [u8; 2] {
-        [0xeb, self.place.wrapping_sub(self.call + 2) as u8]
-    }
-}
 
 impl Space {
     /// Restores the calls whose trampolines the program is about to unmap or replace.

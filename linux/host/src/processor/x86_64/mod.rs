@@ -1,5 +1,6 @@
 //! x86-64.
 
+mod calls;
 pub(crate) mod code;
 pub(crate) mod computer;
 mod cpuid;
@@ -10,6 +11,7 @@ pub(crate) mod loops;
 mod padding;
 pub(crate) mod registers;
 pub(crate) mod sites;
-pub(crate) mod space;
+mod space;
+pub(crate) mod state;
 pub(crate) mod steps;
 pub(crate) mod visits;

@@ -5,7 +5,7 @@ use std::ops::Range;
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind};
 
 use crate::code::elf::Elf;
-use crate::code::scan;
+use crate::code::unwinding::functions;
 
 /// Longer functions take too long to decode.
 const LONGEST: u64 = 16 << 10;
@@ -14,7 +14,7 @@ const GAP: u64 = 15;
 
 /// The padding in and after the functions within 128 bytes of an address, that of its own function first.
 pub(crate) fn around(elf: &Elf, address: u64) -> impl Iterator<Item = Range<u64>> {
-    let (function_at, mut seen) = (scan::functions(elf), Vec::<Range<u64>>::new());
+    let (function_at, mut seen) = (functions(elf), Vec::<Range<u64>>::new());
     let probes = (0..=8).flat_map(move |it| [address + 16 * it, address.saturating_sub(16 * it)]);
     let found = probes.filter_map(move |probe| {
         seen.iter().all(|function| !function.contains(&probe)).then_some(())?;

@@ -2,25 +2,12 @@
 
 use stormglass_kernel::calls::Sysno;
 
-use super::jumps::Jumps;
-use super::loops::Loops;
 use super::registers::{RAX, RIP, Registers};
 use crate::memory::Space;
-
-/// The flag of `mmap` for low addresses.
-pub(crate) const MAP_LOW: Option<i32> = Some(libc::MAP_32BIT);
 
 /// Number of system calls for which `CPUID` traps after a process has first generated code. Java asks it there,
 /// at its start. For longer it would cost too much: each call takes twice as long.
 const WATCHED_CALLS: u32 = 1000;
-
-#[derive(Clone, Default)]
-pub(crate) struct CodeState {
-    pub(super) jumps: Jumps,
-    pub(super) loops: Loops,
-    /// Once it has code that was not scanned: the number of further calls during which `CPUID` traps.
-    watched_calls: Option<u32>,
-}
 
 impl Space {
     /// Notes that the process makes a system call.

@@ -15,7 +15,7 @@ const LONGEST: usize = 6;
 
 /// A direct jump or a call.
 #[derive(Clone, Copy)]
-pub(super) struct Branch {
+pub(crate) struct Branch {
     pub(super) address: u64,
     code: [u8; LONGEST],
     length: u8,
@@ -127,7 +127,7 @@ fn holds(condition: u8, flags: u64) -> bool {
 
 /// A copy of a branch and its lead that counts the passes, and traps at the last one of a slice.
 #[derive(Clone)]
-pub(super) struct Counter {
+pub(crate) struct Counter {
     pub(super) branch: Branch,
     /// The jump to it, and the bytes that this replaces.
     pub(super) entry: [u8; LONG_JUMP],

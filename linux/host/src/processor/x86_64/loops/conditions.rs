@@ -2,8 +2,6 @@
 
 use iced_x86::{Instruction, Mnemonic, OpKind, Register};
 
-use super::search::falls_through;
-
 /// Most instructions between a value and its use, and most steps from a condition to a source.
 const FARTHEST: usize = 24;
 const DEEPEST: u32 = 12;
@@ -208,4 +206,10 @@ impl<'f> Body<'f> {
         };
         is_private && !self.all.iter().any(is_taken)
     }
+}
+
+/// True if the next instruction in memory may run after it.
+pub(super) fn falls_through(instruction: &Instruction) -> bool {
+    use Mnemonic::{Hlt, Int3, Jmp, Ret, Ud2};
+    !matches!(instruction.mnemonic(), Jmp | Ret | Ud2 | Int3 | Hlt)
 }

@@ -4,14 +4,12 @@
 //! breakpoints never meet. A frequent breakpoint becomes a jump to a *counter*, which does the same in a nanosecond.
 //! Counters last only until the thread stops, so they leave no trace, and no other code needs to know of them.
 
-mod branch;
+pub(crate) mod branch;
 mod conditions;
 mod search;
 
-use std::collections::BTreeMap;
 use std::mem::{replace, take};
 use std::path::Path;
-use std::rc::Rc;
 
 use libc::{CLONE_THREAD, MAP_FIXED_NOREPLACE, MAP_SHARED, PROT_EXEC, PROT_READ, PROT_WRITE};
 use stormglass_kernel::calls::Sysno;
@@ -20,6 +18,7 @@ use self::branch::{Branch, Counter};
 pub(crate) use self::search::{Getter, branches_in, getter};
 use super::code::BREAKPOINT;
 use super::registers::{RIP, Registers};
+use super::state::{Loop, Loops};
 use super::steps::Stepper;
 use crate::Error;
 use crate::interpreters::Interpreter;
@@ -33,29 +32,6 @@ const MOST_CALLS: u32 = 256;
 const SLOT: u64 = 128;
 const ROOM: u64 = 4 * PAGE;
 const CODE: i32 = PROT_READ | PROT_EXEC;
-
-#[derive(Clone, Default)]
-pub(super) struct Loops {
-    /// The real file of the executable and the distance of its relocation, until its loops are sought.
-    executable: Option<(Rc<Path>, u64)>,
-    /// The address of the room for counters.
-    room: u64,
-    /// Those that have a breakpoint, by its address.
-    counted: BTreeMap<u64, Loop>,
-    retired: Vec<Branch>,
-    /// In the order of their slots.
-    counters: Vec<Counter>,
-}
-
-#[derive(Clone)]
-struct Loop {
-    branch: Branch,
-    /// Number of the node's system calls at its last pass, and the number of changes of that.
-    last_call: u64,
-    calls: u32,
-    /// Number of its traps since its last counter or that change.
-    traps: u32,
-}
 
 /// True for a call after which a thread, a signal or a process may end a loop.
 fn enables_waiting(call: Sysno, [first, _, protection, flags, ..]: [u64; 6]) -> bool {

@@ -3,7 +3,7 @@
 use iced_x86::{Decoder, DecoderOptions, Instruction, Mnemonic, OpKind, Register};
 
 use super::branch::{Branch, LONG_JUMP};
-use super::conditions::{Body, writes_first_operand};
+use super::conditions::{Body, falls_through, writes_first_operand};
 
 /// The instructions of a function. `None` if it contains data.
 fn decode(code: &[u8], start: u64) -> Option<Vec<Instruction>> {
@@ -20,12 +20,6 @@ fn target_of(instruction: &Instruction) -> Option<u64> {
 
 fn jumps_back(instruction: &Instruction) -> bool {
     target_of(instruction).is_some_and(|target| target <= instruction.ip())
-}
-
-/// True if the next instruction in memory may run after it.
-pub(super) fn falls_through(instruction: &Instruction) -> bool {
-    use Mnemonic::{Hlt, Int3, Jmp, Ret, Ud2};
-    !matches!(instruction.mnemonic(), Jmp | Ret | Ud2 | Int3 | Hlt)
 }
 
 /// The address that it names, which may be that of a function or of a function's slot.
