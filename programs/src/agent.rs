@@ -1,18 +1,15 @@
 //! Code of the test that acts on a node without a process of its own. Not a stable API.
 
 use std::any::Any;
-use std::fmt::Debug;
-use std::hash::Hash;
 use std::time::Duration;
 
 use stormglass_history::History;
 use stormglass_kernel::Kernel;
 use stormglass_kernel::files::Files;
-use stormglass_machine::{Kind, NodeId, RequestId, Time};
-use stormglass_simulator::{Cluster, LoggedRequest};
+use stormglass_machine::{NodeId, RequestId, Time};
 
+use crate::Executable;
 use crate::executable::Code;
-use crate::{Executable, Program};
 
 /// Answers the requests of a node. It can use the node's kernel, and run the node's command any number of times.
 pub trait Agent<Q, A> {
@@ -89,38 +86,6 @@ pub trait Peers {
 
     /// Passes the [notes](Agent::notes) of a node's agent, or its [`Service`](crate::internal::Service).
     fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any));
-}
-
-impl<Q, A> Peers for Cluster<Program<Q, A>>
-where
-    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
-    A: Clone + Hash + Debug + 'static,
-{
-    fn time(&self) -> Time {
-        self.now()
-    }
-
-    fn until_faults(&self) -> Duration {
-        self.end_of_warm_up().since(self.now())
-    }
-
-    fn are_ready(&self) -> bool {
-        self.live().all(|(_, it)| !it.is_setting_up() && !it.is_getting_ready())
-    }
-
-    fn files(&self, node: NodeId) -> Option<Files> {
-        self.get(node)?.current_files()
-    }
-
-    fn timers(&self, node: NodeId) -> Vec<Duration> {
-        let running = self.get(node).and_then(|program| program.running.as_ref());
-        let deadlines = running.into_iter().flat_map(|it| it.peek_kernel().deadlines());
-        deadlines.map(|deadline| deadline.since(self.clock(node))).collect()
-    }
-
-    fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any)) {
-        self.get(node).and_then(|it| it.duty.as_ref()).inspect(|duty| duty.read_notes(read));
-    }
 }
 
 impl Executable {

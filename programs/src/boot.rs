@@ -11,10 +11,11 @@ use stormglass_machine::{NodeId, Rng};
 
 use crate::ends::Rules;
 use crate::executable::Workers;
+use crate::files::{Given, bytes, mode_of, reason, write_file};
 use crate::groups::Names;
-use crate::installed::{Given, bytes, mode_of, reason, write_file};
 use crate::loaded::Loaded;
 use crate::preemption::{Limits, Tables};
+use crate::signals::SIGTERM;
 use crate::startup::Startup;
 
 /// The settings that are the same for all nodes of a scenario.
@@ -102,7 +103,7 @@ impl Boot {
             families: Families::default(),
             warm_up: Duration::ZERO,
             stops: None,
-            stop_signal: crate::stop::SIGTERM,
+            stop_signal: SIGTERM,
             ports: Vec::new(),
             preemption: None,
             is_command: false,

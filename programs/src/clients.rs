@@ -2,21 +2,19 @@
 
 use std::fmt::{self, Debug};
 use std::hash::Hash;
-use std::rc::Rc;
+use std::ops::Range;
 use std::sync::Arc;
 
 use stormglass_machine::Kind;
 use stormglass_simulator::internal::builder::Receivers;
-use stormglass_simulator::{LoggedRequest, Reply};
+use stormglass_simulator::{Checker, LoggedRequest, Reply};
 use stormglass_symbols::internal::import;
 use tokio::task::spawn_local;
 
-use crate::Programs;
-use crate::desk::Desk;
+use crate::driver::Driver;
 use crate::executable::block_on;
-
-/// The main function of a client's node.
-pub(crate) type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) + Send + Sync>;
+use crate::programs::Client;
+use crate::{Program, Programs};
 
 /// Takes the answers to one request of a [streaming client](Programs::streaming_clients).
 pub struct Answers<A>(Box<dyn Fn(A)>);
@@ -102,5 +100,29 @@ impl Programs {
         workload.clients = Some(count);
         workload.receivers = Receivers::After { servers: self.setup.nodes, clients: count };
         Programs::of(self.setup, workload, self.servers, Some(client), |_, _| Reply::Done)
+    }
+
+    /// Lets a driver make the requests. Changes the type of the scenario, as [`clients`](Programs::clients) does.
+    /// `clients` are the nodes that get a steady load. All nodes before them are servers.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn driven<Q, A, C>(
+        self,
+        driver: Arc<dyn Driver<Q, A, C>>,
+        clients: Range<u32>,
+        reply: fn(&Q, &A) -> Reply,
+    ) -> Programs<Q, A, C>
+    where
+        Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+        A: Clone + Hash + Debug + 'static,
+        C: Checker<Program<Q, A>>,
+    {
+        self.assert_no_world_is_taken();
+        let mut workload = self.workload.with_other_requests();
+        workload.receivers =
+            Receivers::After { servers: clients.start, clients: clients.len() as u32 };
+        let mut programs = Programs::of(self.setup, workload, self.servers, None, reply);
+        programs.driver = Some(driver);
+        programs
     }
 }

@@ -7,7 +7,7 @@ use stormglass_kernel::files::{Files, O_RDWR, S_IFDIR, S_IFREG, Stat};
 use stormglass_kernel::{Kernel, Result};
 use stormglass_machine::{Env, Machine, NodeId};
 
-use crate::installed::{bytes, file_type};
+use crate::files::{bytes, file_type};
 
 /// The end of a file, in the unit of a fault's position.
 const END: u64 = 10_000;

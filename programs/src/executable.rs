@@ -1,15 +1,17 @@
 //! The description of a node's first process.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
 use std::fmt;
 use std::future::Future;
 use std::hash::{Hash, Hasher};
 use std::mem::discriminant;
+use std::net::{IpAddr, Ipv4Addr};
 use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::process::{ExitCode, Termination};
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_kernel::NodeLimits;
@@ -19,8 +21,8 @@ use tokio::runtime::Builder;
 
 use crate::installations::Installations;
 use crate::internal::Rules;
-use crate::outside::plan_named;
-use crate::temporary::Temporary;
+use crate::signals::SIGTERM;
+use crate::startup::Progress;
 
 /// The program of a node, with its arguments, environment and files.
 ///
@@ -50,7 +52,7 @@ pub struct Executable {
     /// The ports of its SRV records, by the names of the services.
     pub(crate) services: BTreeMap<String, u16>,
     pub(crate) changes_address: bool,
-    pub(crate) topology: crate::topology::Topology,
+    pub(crate) topology: Topology,
     pub(crate) stop_signal: i32,
     pub(crate) limits: Option<NodeLimits>,
     /// The given files, by their paths as given.
@@ -80,7 +82,7 @@ pub struct Executable {
     pub(crate) commands: Vec<Vec<OsString>>,
     pub(crate) ready_ports: Vec<u16>,
     pub(crate) ready_text: Option<String>,
-    pub(crate) startup: crate::startup::Options,
+    pub(crate) startup: StartupOptions,
     pub(crate) runs_once: bool,
     pub(crate) restarts: bool,
     /// `None` if only a job has the lines of its Python code as places.
@@ -116,7 +118,7 @@ pub(crate) enum Code {
 
 /// A [`Code`] on its way to another process. A function stays behind.
 #[derive(Serialize, Deserialize)]
-enum WrittenCode {
+pub(crate) enum WrittenCode {
     File(PathBuf),
     Function,
     None,
@@ -131,17 +133,6 @@ impl From<Code> for WrittenCode {
             Code::Function(_) => WrittenCode::Function,
             Code::None => WrittenCode::None,
             Code::Outside(plan) => WrittenCode::Outside(plan.name().unwrap_or_default().to_owned()),
-        }
-    }
-}
-
-impl From<WrittenCode> for Code {
-    fn from(code: WrittenCode) -> Self {
-        match code {
-            WrittenCode::File(path) => Code::File(path),
-            WrittenCode::Function => Code::absent_function(),
-            WrittenCode::None => Code::None,
-            WrittenCode::Outside(name) => plan_named(&name).map_or(Code::None, Code::Outside),
         }
     }
 }
@@ -215,7 +206,7 @@ impl Executable {
             services: BTreeMap::new(),
             changes_address: false,
             topology: Default::default(),
-            stop_signal: crate::stop::SIGTERM,
+            stop_signal: SIGTERM,
             limits: None,
             files: BTreeMap::new(),
             mounts: Vec::new(),
@@ -436,4 +427,36 @@ pub(crate) fn block_on<F: Future>(main: impl FnOnce() -> F) -> F::Output {
     };
     let runtime = runtime.expect("the simulated system has all that a runtime needs");
     tokio::task::LocalSet::new().block_on(&runtime, main_task(pin!(main()), MainOrder::Any))
+}
+
+#[derive(Clone, Debug, Default, Hash, serde::Serialize, serde::Deserialize)]
+pub(crate) struct Topology {
+    pub(crate) aliases: Vec<String>,
+    pub(crate) unlisted: Vec<String>,
+    pub(crate) is_withdrawn: bool,
+    pub(crate) networks: BTreeSet<String>,
+    pub(crate) address: Option<Ipv4Addr>,
+    pub(crate) extra_hosts: Vec<(String, IpAddr)>,
+}
+
+/// Real folders, each with its stable path.
+#[derive(Clone, Debug, Default, Hash)]
+pub(crate) struct Temporary(pub(crate) Arc<[(PathBuf, PathBuf)]>);
+
+/// The options that order the first start of a node.
+#[derive(Clone, Debug, Default, Hash, Serialize, Deserialize)]
+pub(crate) struct StartupOptions {
+    pub(crate) url: Option<String>,
+    pub(crate) command: Option<Vec<OsString>>,
+    /// Groups, each with the progress that its nodes must have made.
+    pub(crate) dependencies: Vec<(String, Progress)>,
+    pub(crate) exposed: Vec<u16>,
+    /// The declared ports for which nothing waits.
+    pub(crate) unawaited: Vec<u16>,
+    pub(crate) hooks: Vec<Executable>,
+    /// Time in which it must be ready, if that is more than usual.
+    pub(crate) within: Duration,
+    /// Time for each try of its command.
+    pub(crate) timeout: Option<Duration>,
+    pub(crate) is_cached: bool,
 }

@@ -7,13 +7,10 @@ use std::time::Duration;
 use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
 
+use crate::executable::Temporary;
 use crate::node::Tunables;
 use crate::preparation::Unprepared;
-use crate::temporary::Temporary;
 use crate::{Executable, Node};
-
-/// The name of the first group, unless the test gives another. Each node has a name in it, by its number.
-pub(crate) const NODE: &str = "node";
 
 /// Returns the program of a node.
 pub(crate) type Describe = Arc<dyn Fn(Node) -> Executable + Send + Sync>;
@@ -149,3 +146,6 @@ pub fn check_host_name(name: &str) -> Result<(), String> {
     }
     Ok(())
 }
+
+/// A node, and its programs in all versions.
+pub(crate) type Versions = (Node, Vec<Executable>);

@@ -14,11 +14,11 @@ use stormglass_simulator::internal::{AnyHooks, BaselineCache, Sharing};
 use stormglass_simulator::{Checker, Cluster, Event, LoggedRequest, Scenario, Watch, World};
 
 use crate::cache::{Entry, Moment, Sources};
-use crate::calendar::Dates;
+use crate::calendar::dates::Dates;
 use crate::isolation::Mix;
 use crate::last::{LastWorkload, successes};
 use crate::preparation::{Steps, elsewhere};
-use crate::strategy::Derived;
+use crate::servers::Derived;
 use crate::{Program, Programs};
 
 impl<Q, A, C> Programs<Q, A, C>

@@ -39,8 +39,10 @@ mod damage;
 mod deadlock;
 mod desk;
 mod driver;
+mod duty;
 mod ends;
 mod executable;
+mod files;
 mod format;
 mod gaps;
 mod groups;
@@ -67,6 +69,8 @@ mod programs;
 mod published;
 mod running;
 mod scenario;
+mod servers;
+mod signals;
 mod stalls;
 mod startup;
 mod stop;
@@ -114,7 +118,8 @@ pub mod internal {
     pub use crate::agent::{Agent, Peers};
     pub use crate::cache::{Entry as CacheEntry, Key, Moment, Sources, folder as cache_folder};
     pub use crate::checkers::Translated;
-    pub use crate::driver::{Driver, Duty, Protocol};
+    pub use crate::driver::Driver;
+    pub use crate::duty::{Duty, Protocol};
     pub use crate::ends::Rules;
     pub use crate::groups::check_host_name;
     pub use crate::http::{Exchange, Failure, HttpRequest, Url};
@@ -130,12 +135,12 @@ pub mod internal {
     };
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};
-    pub use crate::program::orders::{Orders, Server, Task, TaskResult};
-    pub use crate::program::replacement::{Disk, Replacement};
+    pub use crate::program::orders::{Disk, Orders, Replacement, Server, Task, TaskResult};
+    pub use crate::program::sharing::undecoded_connections;
     pub use crate::scenario::families_of;
-    pub use crate::stop::signal_named;
+    pub use crate::signals::signal_named;
     pub use crate::testing::{Body, BoxedBody, Runtime, Test};
-    pub use crate::wiretap::{Undecoded, undecoded_connections};
+    pub use crate::wiretap::Undecoded;
 
     /// The features of this computer, for `stormglass doctor`.
     pub mod computer {

@@ -6,6 +6,9 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::{Knob, Knobs};
 use stormglass_symbols::internal::last_published;
 
+/// The name of the first group, unless the test gives another. Each node has a name in it, by its number.
+pub(crate) const NODE: &str = "node";
+
 /// The knobs that nodes read. They are kept in the program's process, since a [`Node`] is `Copy`.
 #[derive(Clone)]
 pub(crate) enum Tunables {
@@ -75,7 +78,7 @@ impl Node {
 
     /// False if it is known only by its number.
     pub(crate) fn is_named(self) -> bool {
-        self.is_service || self.group != crate::groups::NODE
+        self.is_service || self.group != NODE
     }
 
     /// Its IP address.

@@ -3,7 +3,8 @@ use std::fmt::Debug;
 use std::future::{Future, pending};
 use std::hash::Hash;
 use std::mem::take;
-use std::sync::{Arc, OnceLock};
+use std::rc::Rc;
+use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use stormglass_kernel::{Classifier, CrashModel, NodeLimits, plane_of};
@@ -17,18 +18,17 @@ use stormglass_simulator::{MachineInfo, Scenario};
 use stormglass_symbols::internal::{import, is_stopping, last_published};
 use stormglass_symbols::{fix_addresses, publish};
 
-use crate::boot::Common;
-use crate::clients::Client;
-use crate::executable::{Code, Workers, block_on};
-use crate::groups::{Group, NODE};
+use crate::desk::Desk;
+use crate::executable::{Code, Temporary, Workers, block_on};
+use crate::groups::Group;
 use crate::internal::{Driver, Last};
-use crate::must_end::{self, MustEnd, Returned};
-use crate::preparation::{Measurements, Prepared, Unprepared};
-use crate::published::Kept;
-use crate::strategy::{Derived, Wishes};
-use crate::temporary::Temporary;
-use crate::testing::Directed;
-use crate::{Aim, Executable, NoRequest, Node, Program};
+use crate::must_end::{IN_TIME, MustEnd, Returned, SUCCEED};
+use crate::node::NODE;
+use crate::servers::Servers;
+use crate::{Executable, NoRequest, Node, Program};
+
+/// The main function of a client's node.
+pub(crate) type Client<Q, A> = Arc<dyn Fn(Rc<Desk<Q, A>>) + Send + Sync>;
 
 /// A cluster whose nodes run programs: async functions, or any [`Executable`].
 ///
@@ -62,38 +62,6 @@ where
 
 /// Makes a request of a drawn one and the earlier answers.
 type Recall<Q, A> = fn(&Q, Earlier<'_, Q, A>) -> Option<Q>;
-
-/// The options of programs that depend on no type of the scenario.
-#[derive(Default)]
-pub(crate) struct Servers {
-    pub(crate) groups: Vec<Group>,
-    pub(crate) common: Common,
-    /// The result of the first call of `prepare` since the last change of an option.
-    pub(crate) prepared: OnceLock<Result<Prepared, Unprepared>>,
-    pub(crate) inherited: OnceLock<Option<Measurements>>,
-    pub(crate) planes: &'static [&'static str],
-    /// The shortest warm-up.
-    pub(crate) warm_up: Duration,
-    /// The time that passes between that and the faults.
-    pub(crate) age: Duration,
-    pub(crate) waits_out_outages: bool,
-    pub(crate) start_date: Option<Time>,
-    pub(crate) grace: Option<Duration>,
-    pub(crate) aims: Vec<Aim>,
-    pub(crate) spares_places: bool,
-    pub(crate) published: Vec<Kept>,
-    pub(crate) patience: Option<Duration>,
-    /// The shortest recovery phase in which the checker can judge a run.
-    pub(crate) least_recovery: Duration,
-    pub(crate) avoids_snapshots: bool,
-    pub(crate) seeds_per_start: Option<u32>,
-    /// Set if the first node runs the body of a test.
-    pub(crate) directed: Option<Directed>,
-    /// The outline of that test, encoded for workers.
-    pub(crate) outline: Option<String>,
-    pub(crate) wishes: Wishes,
-    pub(crate) derived: Derived,
-}
 
 /// Name of the first version of a program that has upgrades.
 const ORIGINAL: &str = "original";
@@ -208,7 +176,7 @@ where
         );
         let is_kept = |name: &&str| {
             self.servers.published.iter().any(|kept| kept.name == *name)
-                || [must_end::SUCCEED, must_end::IN_TIME].contains(name)
+                || [SUCCEED, IN_TIME].contains(name)
         };
         let mut names = self.checks.properties.iter().map(Property::name);
         let (what, remedy) = if let Some(name) = names.find(|name| !is_kept(name)) {

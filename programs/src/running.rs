@@ -12,7 +12,7 @@ use stormglass_machine::internal::Point;
 use stormglass_symbols::internal::FOREIGN_WAKE;
 use stormglass_symbols::{Ended, Panic, Process};
 
-use crate::stop::SIGTERM;
+use crate::signals::SIGTERM;
 
 /// The processes of a node, with its operating system.
 pub(crate) enum Running {

@@ -1,5 +1,6 @@
 //! [`Programs`] as the simulator sees it.
 
+use std::any::Any;
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::rc::Rc;
@@ -17,8 +18,9 @@ use stormglass_simulator::{
 };
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
+use crate::agent::Peers;
 use crate::boot::Boot;
-use crate::driver::Duty;
+use crate::duty::Duty;
 use crate::executable::Code as Source;
 use crate::groups::{node_at, nodes_of};
 use crate::isolation::{Forked, Mix};
@@ -420,5 +422,37 @@ where
         let clients =
             Clients::new(self.reply).latency(Duration::ZERO).timeout(self.timeout()).attempts(1);
         Some(self.recall.map_or(clients, |recall| clients.recall(recall)))
+    }
+}
+
+impl<Q, A> Peers for Cluster<Program<Q, A>>
+where
+    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
+    A: Clone + Hash + Debug + 'static,
+{
+    fn time(&self) -> Time {
+        self.now()
+    }
+
+    fn until_faults(&self) -> Duration {
+        self.end_of_warm_up().since(self.now())
+    }
+
+    fn are_ready(&self) -> bool {
+        self.live().all(|(_, it)| !it.is_setting_up() && !it.is_getting_ready())
+    }
+
+    fn files(&self, node: NodeId) -> Option<Files> {
+        self.get(node)?.current_files()
+    }
+
+    fn timers(&self, node: NodeId) -> Vec<Duration> {
+        let running = self.get(node).and_then(|program| program.running.as_ref());
+        let deadlines = running.into_iter().flat_map(|it| it.peek_kernel().deadlines());
+        deadlines.map(|deadline| deadline.since(self.clock(node))).collect()
+    }
+
+    fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any)) {
+        self.get(node).and_then(|it| it.duty.as_ref()).inspect(|duty| duty.read_notes(read));
     }
 }

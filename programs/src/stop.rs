@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use stormglass_host::signal_name;
 use stormglass_kernel::faults::GRACEFUL_STOP;
 use stormglass_machine::internal::Point;
 use stormglass_machine::{Env, FaultFamily, Machine, Time};
@@ -10,10 +9,7 @@ use stormglass_simulator::internal::steps::NOTICE;
 
 use crate::Executable;
 use crate::places::Places;
-
-pub(crate) const SIGTERM: i32 = 15;
-const SIGRTMIN: i32 = 34;
-const SIGRTMAX: i32 = 64;
+use crate::signals::SIGRTMAX;
 
 /// The default time from `SIGTERM` to the kill.
 pub(crate) const GRACE: Duration = Duration::from_secs(2);
@@ -28,16 +24,6 @@ const IDLE: Duration = Duration::from_secs(1);
 /// The fault for an idle node. It has numbers of its own, so those of the steps do not depend on the time between them.
 const IDLE_STOP: FaultFamily<1> =
     GRACEFUL_STOP.described_as("idle: the node gets SIGTERM {} ms later");
-
-/// The number of a signal such as `SIGINT`, `int`, `2` or `SIGRTMIN+3`.
-pub fn signal_named(name: &str) -> Option<i32> {
-    let name = name.to_ascii_uppercase();
-    let long = format!("SIG{}", name.trim_start_matches("SIG"));
-    (1..=SIGRTMAX).find(|&signal| {
-        name == signal.to_string()
-            || [signal_name(signal), format!("SIGRTMIN+{}", signal - SIGRTMIN)].contains(&long)
-    })
-}
 
 impl Executable {
     /// Sets the signal with which a graceful stop begins, in place of `SIGTERM`.

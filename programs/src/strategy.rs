@@ -2,22 +2,24 @@
 
 use std::fmt::Debug;
 use std::hash::Hash;
-use std::sync::OnceLock;
 use std::time::Duration;
 
-use stormglass_kernel::internal::{Class, Families, Family, NamedFault};
-use stormglass_machine::{FaultSwitch, Kind, NodeId};
+use stormglass_kernel::faults::{CONNECTION_RESET, HOLD_AT_CALL};
+use stormglass_kernel::internal::{Class, Family, NamedFault};
+use stormglass_machine::{FaultSwitch, Kind};
 use stormglass_simulator::internal::strategy::{
-    Baseline, Damage, Limits, NodeFaults, Profile, SiteKind, Strategy, Theme, Workload,
+    Damage, Limits, NodeFaults, SiteKind, Strategy, Theme, Workload,
 };
 use stormglass_simulator::internal::{AnyHooks as _, Names};
-use stormglass_simulator::{AIMED_FAULTS, Checker, LoggedRequest, Scenario};
+use stormglass_simulator::{AIMED_FAULTS, Checker, Faults, LoggedRequest, Scenario};
 
 use crate::cancellation::CANCELLATION;
 use crate::groups::nodes_of;
 use crate::last::{CHANGES, EFFECTS};
 use crate::outside::spare_service;
+use crate::places::aim::Aim;
 use crate::preemption::{place_of, priorities};
+use crate::servers::Derived;
 use crate::{Program, Programs, must_end};
 
 /// The default number of seeds per start, if a start is expensive.
@@ -32,28 +34,6 @@ const SWEPT_ALONE: [Family; 5] = {
     use Family::*;
     [KILLED_WORKER, IDLE_RESET, IDLE_DROP, CALENDAR, CERTIFICATE_EXPIRY]
 };
-
-/// The user's options for the search.
-#[derive(Default)]
-pub(crate) struct Wishes {
-    learns: Option<bool>,
-    limits: Limits,
-    extends: bool,
-    pub(crate) is_dense: bool,
-    /// The nodes that get a sweep of schedules, although the seeds learn no plan.
-    pub(crate) swept_jobs: Vec<NodeId>,
-}
-
-/// The values that follow from the options, each computed at its first use.
-#[derive(Default)]
-pub(crate) struct Derived {
-    pub(crate) families: OnceLock<Families>,
-    pub(crate) has_executables: OnceLock<bool>,
-    pub(crate) is_tapped: OnceLock<bool>,
-    pub(crate) strategy: OnceLock<Strategy>,
-    pub(crate) profile: OnceLock<Profile>,
-    pub(crate) baseline: OnceLock<Option<Baseline>>,
-}
 
 impl<Q, A, C> Programs<Q, A, C>
 where
@@ -202,6 +182,42 @@ where
         }
         let varies = !self.setup.knobs.is_empty() || self.most_faulty(*self.nodes().end()) > 0;
         if varies { SHARING_WITH_KNOBS } else { SHARING }
+    }
+
+    /// Adds a fault for the servers that print a text, even if its family is off. Output of the warm-up gets it at a
+    /// random time of the fault phase. A campaign reports a text that no node prints as never reached.
+    #[must_use]
+    pub fn aim(mut self, aim: Aim) -> Self {
+        self.servers.aims.push(aim);
+        self.replanned()
+    }
+
+    /// Sets whether some seeds aim their faults at the places that programs reach, such as a rename of a kind of file
+    /// or a kind of message. They do by default.
+    #[must_use]
+    pub fn places(mut self, on: bool) -> Self {
+        self.servers.spares_places = !on;
+        self.replanned()
+    }
+
+    /// Seeds that try places have no other faults, so they need a family that fits many places.
+    pub(crate) fn tries_places(&self) -> bool {
+        let Faults { crash, cut, clog, pause, .. } = self.setup.settings.faults;
+        let switched = [CONNECTION_RESET.point(), HOLD_AT_CALL.point()]
+            .map(|it| it.switched_by(&self.setup.switches));
+        !self.servers.spares_places
+            && (crash || cut || clog || pause || switched.contains(&Some(true)))
+    }
+
+    /// Sets the longest time for which a search holds a thread, pauses a node or stalls a disk. Use it for programs with
+    /// timeouts that a healthy computer always meets. With zero, threads only give way to each other. Replay logs keep
+    /// their stalls.
+    ///
+    /// Successive holds of one thread share this time, and a thread is held for at most a tenth of a longer time.
+    #[must_use]
+    pub fn longest_stall(mut self, longest: Duration) -> Self {
+        self.servers.common.longest_stall = Some(longest);
+        self.changed()
     }
 }
 

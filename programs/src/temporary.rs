@@ -5,18 +5,14 @@
 
 use std::ffi::OsString;
 use std::os::unix::ffi::{OsStrExt as _, OsStringExt as _};
-use std::path::PathBuf;
 use std::sync::Arc;
 
 use stormglass_kernel::files::Layout;
 
 use crate::Executable;
+use crate::executable::Temporary;
+use crate::files::bytes;
 use crate::groups::Describe;
-use crate::installed::bytes;
-
-/// Real folders, each with its stable path.
-#[derive(Clone, Debug, Default, Hash)]
-pub(crate) struct Temporary(Arc<[(PathBuf, PathBuf)]>);
 
 impl Temporary {
     /// The folders that the calling thread has created so far, except for the one in which it works.

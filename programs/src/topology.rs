@@ -1,24 +1,14 @@
 //! The options of an [`Executable`] that place it in the network.
 
-use std::collections::BTreeSet;
 use std::net::{IpAddr, Ipv4Addr};
 
 use stormglass_kernel::address_of;
 use stormglass_kernel::internal::Zone;
 use stormglass_machine::NodeId;
 
+use crate::executable::Topology;
 use crate::preparation::Unprepared;
 use crate::{Executable, Node};
-
-#[derive(Clone, Debug, Default, Hash, serde::Serialize, serde::Deserialize)]
-pub(crate) struct Topology {
-    pub(crate) aliases: Vec<String>,
-    unlisted: Vec<String>,
-    is_withdrawn: bool,
-    networks: BTreeSet<String>,
-    address: Option<Ipv4Addr>,
-    extra_hosts: Vec<(String, IpAddr)>,
-}
 
 impl Executable {
     /// Adds a name by which nodes find this one. A name that several nodes have resolves to all of them.

@@ -9,10 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 pub use stormglass_conversations::Undecoded;
 use stormglass_conversations::{Conversation, Message, Victim};
 use stormglass_kernel::{Action, Kernel, Packet, Segment};
-use stormglass_machine::{Machine, NodeId};
-use stormglass_simulator::Cluster;
-
-use crate::program::Shared;
+use stormglass_machine::NodeId;
 
 /// The [work](stormglass_simulator::internal::execution::Observed::cost) of an input, besides its system calls.
 const WORK_OF_INPUT: u64 = 10;
@@ -57,18 +54,15 @@ pub(crate) struct Heard {
     pub(crate) request: Option<u32>,
 }
 
-/// The client and the server of each connection in a run whose messages have no meaning, with the reason.
-pub fn undecoded_connections<M: Machine>(
-    cluster: &Cluster<M>,
-) -> Vec<((NodeId, NodeId), Undecoded)> {
-    cluster.common::<Shared>().wiretap.state().undecoded.clone().into_iter().collect()
-}
-
 fn line_of(packet: &Packet, connection: u32) -> LineId {
     (connection, packet.from ^ packet.to)
 }
 
 impl Wiretap {
+    pub(crate) fn undecoded(&self) -> Vec<((NodeId, NodeId), Undecoded)> {
+        self.state().undecoded.clone().into_iter().collect()
+    }
+
     fn state(&self) -> MutexGuard<'_, State> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -14,7 +14,7 @@ use serde_bytes::ByteBuf;
 use stormglass_kernel::files::Layout;
 
 use super::{Key, hash_of_content, key_of_link, stamp};
-use crate::installed::bytes;
+use crate::files::bytes;
 
 /// The content of a larger file is not compared.
 const LARGEST_COMPARED: u64 = 1 << 30;

@@ -5,18 +5,21 @@ mod panics;
 mod processes;
 pub(crate) mod rules;
 mod sanitizers;
+mod switches;
 
 use std::collections::{BTreeSet, VecDeque};
 
 use stormglass_decoders::secrets::masked;
-use stormglass_kernel::Kernel;
 use stormglass_kernel::internal::endings::Ending;
+use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::{CaughtPanic, Time};
 use stormglass_symbols::Panic;
 
+use self::calls::describe;
 pub(crate) use self::calls::missing_features;
 pub use self::rules::Rules;
 use crate::output::with_output;
+use crate::outside::Service;
 
 // The reasons in the names of counters.
 const ALLOWED: &str = "that the test allows";
@@ -149,5 +152,39 @@ impl Ends {
             ),
             _ => hint,
         }
+    }
+
+    #[cold]
+    pub(crate) fn count_missing(&mut self, feature: &(String, Errno)) {
+        self.add(CaughtPanic::MissingFeature(describe(feature)));
+    }
+
+    /// Ends the run if a service has refused a call as not simulated, unless the test allows that. True if it continues.
+    pub(crate) fn tolerate_refusals(&mut self, service: &dyn Service) -> bool {
+        if self.rules.allows_unsimulated_calls {
+            return true;
+        }
+        let Some(message) = service.unsimulated().into_iter().next() else { return true };
+        self.refuse("outside call".to_owned(), message);
+        false
+    }
+
+    /// Ends the run at a call that is not simulated.
+    fn refuse(&mut self, place: String, message: String) {
+        let switch = self.rules.flag("allow_unsimulated_calls");
+        let exception = if self.executable.is_some() {
+            ""
+        } else {
+            ", unless it starts a process: that needs an executable"
+        };
+        let remedy = if message.starts_with(stormglass_symbols::internal::FOREIGN_WAKE) {
+            "Nodes cannot share a channel, a lock or a task: let them talk through sockets"
+                .to_owned()
+        } else {
+            format!("{switch} lets the call fail with an error instead{exception}")
+        };
+        let hint = format!("This is a limit of Stormglass, and no bug of the program. {remedy}.");
+        self.has_failed = true;
+        self.add(CaughtPanic::Unsimulated { place, message, hint });
     }
 }

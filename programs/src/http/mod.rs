@@ -13,7 +13,7 @@ use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::Time;
 
 pub use self::url::Url;
-use crate::installed::reason;
+use crate::files::reason;
 
 /// Largest response, in bytes.
 const LARGEST: usize = 16 << 20;

@@ -5,6 +5,7 @@
 
 mod hints;
 mod packages;
+mod python;
 mod shims;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -16,8 +17,10 @@ use std::{env, fs};
 use stormglass_kernel::files::Layout;
 use stormglass_kernel::internal::Installed;
 
+use self::python::{base_of_venv, interpreter, is_of_uvx};
+use self::shims::entries;
 use crate::cache::{Key, stamp};
-use crate::installed::bytes;
+use crate::files::bytes;
 
 /// The entries beside a folder `bin` from which its programs load their parts.
 const BESIDE_BIN: [&str; 6] = ["conf", "lib", "lib64", "libexec", "pyvenv.cfg", "share"];
@@ -66,10 +69,7 @@ impl Installations {
             found.add_environment(bin.parent().unwrap_or(&bin));
         }
         bins.iter().filter(|bin| !bin.starts_with(folder)).for_each(|bin| found.add_bin(bin));
-        named
-            .iter()
-            .filter_map(|it| packages::interpreter(it))
-            .for_each(|it| found.add_program(&it));
+        named.iter().filter_map(|it| interpreter(it)).for_each(|it| found.add_program(&it));
         found.add_user_packages(folder, home);
         found.add_path();
         found
@@ -79,7 +79,7 @@ impl Installations {
     fn new(folder: &Path) -> Installations {
         let path = env::var_os("PATH").unwrap_or_default();
         let folders = env::split_paths(&path).filter_map(|it| fs::canonicalize(it).ok());
-        let folders = Vec::from_iter(folders.filter(|it| !packages::is_of_uvx(it)));
+        let folders = Vec::from_iter(folders.filter(|it| !is_of_uvx(it)));
         let shims =
             folders.iter().filter_map(|it| Some((it.clone(), shims::selected(it, folder)?)));
         let (places, added, variables) = Default::default();
@@ -164,7 +164,7 @@ impl Installations {
                 self.show(top);
             }
             BESIDE_BIN.iter().for_each(|name| self.show(&top.join(name)));
-            if let Some(base) = packages::base_of_venv(top) {
+            if let Some(base) = base_of_venv(top) {
                 self.add_bin(&base);
                 self.add_program(&bin.join("python"));
             }
@@ -225,11 +225,6 @@ fn is_bin(folder: &Path) -> bool {
 /// True for the folders in which each node must be able to write.
 fn is_nodes_own(real: &Path) -> bool {
     Path::new("/tmp").starts_with(real)
-}
-
-/// The entries of a real folder, sorted.
-fn entries(folder: &Path) -> BTreeSet<PathBuf> {
-    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
 }
 
 /// The symbolic links among them.

@@ -1,11 +1,12 @@
 //! The places in which Python, Node.js and Ruby keep the packages of a project.
 
 use std::env;
-use std::fs::{self, File};
-use std::io::{BufRead as _, BufReader, Read as _};
+use std::fs;
 use std::path::{Path, PathBuf};
 
-use super::{Installations, entries, links_in};
+use super::python::base_of_venv;
+use super::shims::entries;
+use super::{Installations, links_in};
 
 const NODE_MODULES: &str = "node_modules";
 
@@ -14,9 +15,6 @@ const IN_HOME: [&str; 3] = [".local/lib", ".gem", ".local/share/gem"];
 
 /// The variables from which Bundler finds its gems.
 const OF_BUNDLER: [&str; 4] = ["BUNDLE_APP_CONFIG", "BUNDLE_PATH", "GEM_HOME", "GEM_PATH"];
-
-/// Longest first line of a script, as in Linux.
-const LONGEST_LINE: u64 = 256;
 
 impl Installations {
     /// Adds a venv or an environment of conda, with the sources of its editable packages. Ignores other folders.
@@ -81,23 +79,6 @@ impl Installations {
     }
 }
 
-/// The folder of the interpreter from which a venv was made, as in PEP 405. `None` for other folders.
-pub(super) fn base_of_venv(folder: &Path) -> Option<PathBuf> {
-    let text = fs::read_to_string(folder.join("pyvenv.cfg")).ok()?;
-    let mut keys = text.lines().filter_map(|line| line.split_once('='));
-    keys.find(|(key, _)| key.trim() == "home").map(|(_, value)| value.trim().into())
-}
-
-/// True for the folder that `uvx` puts before the user's `PATH`. It has this command, and a Python without packages.
-pub(super) fn is_of_uvx(bin: &Path) -> bool {
-    let active = env::var_os("VIRTUAL_ENV").and_then(|it| fs::canonicalize(it).ok());
-    env::var_os("UV").is_some()
-        && env::current_exe().is_ok_and(|command| command.parent() == Some(bin))
-        && bin
-            .parent()
-            .is_some_and(|it| base_of_venv(it).is_some() && active.as_deref() != Some(it))
-}
-
 /// The folder from which a package was installed as editable, as in PEP 610.
 fn editable_project(dist_info: &Path) -> Option<PathBuf> {
     let text = fs::read(dist_info.join("direct_url.json")).ok()?;
@@ -118,15 +99,4 @@ fn search_folders(file: &Path) -> Vec<PathBuf> {
     let text =
         file.extension().filter(|it| *it == "pth").and_then(|_| fs::read_to_string(file).ok());
     text.unwrap_or_default().lines().filter(|it| it.starts_with('/')).map(PathBuf::from).collect()
-}
-
-/// The program in the first line of a script.
-pub(super) fn interpreter(script: &Path) -> Option<PathBuf> {
-    let file = script.is_file().then(|| File::open(script))?.ok()?;
-    let line = BufReader::new(file.take(LONGEST_LINE)).lines().next()?.ok()?;
-    line.strip_prefix("#!")?
-        .split_whitespace()
-        .next()
-        .filter(|it| it.starts_with('/'))
-        .map(Into::into)
 }

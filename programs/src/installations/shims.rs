@@ -2,13 +2,11 @@
 //!
 //! A shim cannot run in a node: it needs the user's variables and home folder, and starts dozens of processes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::sync::{Mutex, PoisonError};
-
-use super::entries;
 
 /// The folders of the selected programs, or the error of the manager.
 type Selected = Result<Vec<PathBuf>, String>;
@@ -86,4 +84,9 @@ impl Manager<'_> {
             false => Err(failed(&String::from_utf8_lossy(&output.stderr))),
         }
     }
+}
+
+/// The entries of a real folder, sorted.
+pub(super) fn entries(folder: &Path) -> BTreeSet<PathBuf> {
+    fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path()).collect()
 }

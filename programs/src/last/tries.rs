@@ -10,20 +10,13 @@ use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests as _};
 use stormglass_simulator::{Checker, Cluster, LoggedRequest, Tuned, Verdict, Violation};
 
+use super::state::Tries;
 use super::{CHANGES, EFFECTS, Last, LastWorkload};
 use crate::checkers::Translated;
 use crate::{Program, Programs};
 
 /// A request fails after at least so many errors, or after two tries without an answer.
 const ERRORS: usize = 6;
-
-/// The calls of a client for one request that must succeed.
-#[derive(Debug)]
-pub struct Tries<'h, Q, A> {
-    pub(super) history: &'h History<Q, A>,
-    /// There is at least one.
-    pub(super) calls: Vec<(CallId, &'h Call<Q, A>)>,
-}
 
 impl<'h, Q, A> Tries<'h, Q, A> {
     pub(super) fn of(history: &'h History<Q, A>, demand: &Demand<A>) -> Self {

@@ -7,21 +7,19 @@
 mod s3;
 #[cfg(feature = "providers")]
 pub(crate) mod server;
+mod service;
 
 use std::any::Any;
 use std::ffi::{OsStr, OsString};
-use std::fmt::Debug;
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 
-use stormglass_kernel::Kernel;
-use stormglass_machine::internal::Point;
-use stormglass_machine::{NodeId, Time};
+use stormglass_machine::NodeId;
 use stormglass_simulator::internal::strategy::{Bound, Limits, NodeFaults, Outage};
 
-use crate::cache::Key;
-use crate::driver::Duty;
-use crate::executable::Code;
+pub use self::service::{Fires, Service, ServicePlan};
+use crate::duty::Duty;
+use crate::executable::{Code, WrittenCode};
 use crate::{Executable, Program};
 
 /// Its address in the simulated network. Programs that guard against forged requests refuse private addresses.
@@ -33,42 +31,8 @@ const JAVA_STORE: &str = "/etc/stormglass/outside.jks";
 
 const JAVA_OPTIONS: &str = "JAVA_TOOL_OPTIONS";
 
-/// Decides a fault, and returns its parameters if it occurs.
-pub type Fires<'f> = dyn FnMut(&Point) -> Option<[u64; 4]> + 'f;
-
-/// Code of the test that serves the connections of a node.
-pub trait Service: Any {
-    /// Continues its work, in each step of its node.
-    fn advance(&mut self, kernel: &mut Kernel, fires: &mut Fires<'_>);
-
-    /// The time at which it continues without any other event.
-    fn deadline(&self) -> Option<Time>;
-
-    /// Tells it before each step whether the faults have ended.
-    fn set_healed(&self, is_healed: bool);
-
-    /// Describes the calls that it has refused as not simulated, unless a property of the scenario judges those.
-    fn unsimulated(&self) -> Vec<String> {
-        Vec::new()
-    }
-}
-
-/// The description of a [`Service`].
-pub trait ServicePlan: Debug + Send + Sync {
-    /// Creates the service for a run.
-    fn start(&self) -> Box<dyn Service>;
-
-    /// A key that differs if its answers may, since rehearsals are cached.
-    fn key(&self) -> Key;
-
-    /// The name by which another process restores it. `None` for the outside world of a manifest.
-    fn name(&self) -> Option<&'static str> {
-        None
-    }
-}
-
 /// The plan that has this [name](ServicePlan::name).
-pub(crate) fn plan_named(name: &str) -> Option<Arc<dyn ServicePlan>> {
+fn plan_named(name: &str) -> Option<Arc<dyn ServicePlan>> {
     match name {
         #[cfg(feature = "providers")]
         s3::NAME => Some(Arc::new(s3::S3Plan)),
@@ -133,9 +97,20 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         (self.duty.as_ref()?.service()? as &dyn Any).downcast_ref()
     }
 
-    /// See [`Kernel::take_outside_answer`].
+    /// See [`Kernel::take_outside_answer`](stormglass_kernel::Kernel::take_outside_answer).
     #[doc(hidden)]
     pub fn outside_answer(&self) -> Option<u32> {
         self.output.outside_answer
+    }
+}
+
+impl From<WrittenCode> for Code {
+    fn from(code: WrittenCode) -> Self {
+        match code {
+            WrittenCode::File(path) => Code::File(path),
+            WrittenCode::Function => Code::absent_function(),
+            WrittenCode::None => Code::None,
+            WrittenCode::Outside(name) => plan_named(&name).map_or(Code::None, Code::Outside),
+        }
     }
 }

@@ -1,21 +1,15 @@
 //! The aims of a test: faults for the node that has printed a text.
 
 use std::fmt::Debug;
-use std::hash::Hash;
 use std::time::Duration;
 
-use stormglass_kernel::faults::{CONNECTION_RESET, HOLD_AT_CALL};
-use stormglass_machine::Kind;
 use stormglass_machine::internal::hash_of;
 use stormglass_simulator::internal::strategy::places::{Aims, Harm, Moment, Reached, Strike};
-use stormglass_simulator::{Checker, Faults, LoggedRequest};
-
-use crate::{Program, Programs};
 
 /// Most faults of one aim in a run.
 const MOST_STRIKES: u32 = 8;
 
-/// A fault for each server that prints a text. See [`Programs::aim`].
+/// A fault for each server that prints a text. See [`Programs::aim`](crate::Programs::aim).
 ///
 /// ```
 /// use std::time::Duration;
@@ -57,7 +51,7 @@ impl Aim {
         Aim::new(Harm::Pause, output)
     }
 
-    /// Restricts it to the nodes of a [group](Programs::beside).
+    /// Restricts it to the nodes of a [group](crate::Programs::beside).
     #[must_use]
     pub fn group(self, group: &str) -> Aim {
         Aim { group: Some(group.to_owned()), ..self }
@@ -79,38 +73,6 @@ impl Aim {
     /// The name of its place in reports.
     pub(crate) fn name(&self) -> String {
         format!("{} prints {:?}", self.group.as_deref().unwrap_or("a server"), self.output)
-    }
-}
-
-impl<Q, A, C> Programs<Q, A, C>
-where
-    Q: LoggedRequest + Kind + Clone + Hash + Debug + 'static,
-    A: Clone + Hash + Debug + 'static,
-    C: Checker<Program<Q, A>>,
-{
-    /// Adds a fault for the servers that print a text, even if its family is off. Output of the warm-up gets it at a
-    /// random time of the fault phase. A campaign reports a text that no node prints as never reached.
-    #[must_use]
-    pub fn aim(mut self, aim: Aim) -> Self {
-        self.servers.aims.push(aim);
-        self.replanned()
-    }
-
-    /// Sets whether some seeds aim their faults at the places that programs reach, such as a rename of a kind of file
-    /// or a kind of message. They do by default.
-    #[must_use]
-    pub fn places(mut self, on: bool) -> Self {
-        self.servers.spares_places = !on;
-        self.replanned()
-    }
-
-    /// Seeds that try places have no other faults, so they need a family that fits many places.
-    pub(crate) fn tries_places(&self) -> bool {
-        let Faults { crash, cut, clog, pause, .. } = self.setup.settings.faults;
-        let switched = [CONNECTION_RESET.point(), HOLD_AT_CALL.point()]
-            .map(|it| it.switched_by(&self.setup.switches));
-        !self.servers.spares_places
-            && (crash || cut || clog || pause || switched.contains(&Some(true)))
     }
 }
 

@@ -6,8 +6,9 @@
 //!
 //! One pass of a place is a step. A run that names its steps takes the same way, and `steps` chooses its faults.
 
-mod aim;
+pub(crate) mod aim;
 mod arrivals;
+mod calls;
 mod faults;
 mod files;
 mod kinds;
@@ -33,11 +34,11 @@ use stormglass_simulator::internal::strategy::places::{
 
 pub use self::aim::Aim;
 use self::aim::Lookout;
+pub(crate) use self::calls::{calls_on_files, tracker};
 use self::faults::{Act, Fault, fitting};
 use self::files::Databases;
 use self::kinds::{FileKind, MessageKind, Words, verb};
 pub use self::noted::NotedStep;
-pub(crate) use self::steps::{calls_on_files, tracker};
 use self::syncs::{Call, Syncs, is_constant};
 use crate::output::{without_colours, without_flood};
 use crate::running::Running;

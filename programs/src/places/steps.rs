@@ -12,14 +12,17 @@ use stormglass_kernel::{Action, Kernel, Packet, Segment};
 use stormglass_machine::internal::{Point, hash_of};
 use stormglass_machine::{NodeId, Sites};
 use stormglass_simulator::internal::steps::{
-    self, Actor, Change, Meaning, Passage, Step, StepFault, Tracker, Visit, Way,
+    self, Actor, Change, Meaning, Operation, Passage, Step, StepFault, Visit, Way,
 };
 use stormglass_simulator::internal::strategy::places::{Aiming, Harm};
 
+use super::calls::{ON_CONTENTS, ON_NAMES, tracker};
 use super::faults::{Act, Fault};
 use super::kinds::{FileKind, MessageKind, verb};
+use super::noted::NotedStep;
 use super::{Choice, Places};
 use crate::preemption::Preemptor;
+use crate::running::Running;
 use crate::wiretap::Heard;
 
 /// The steps within this time after a restart have keys of their own, since the node then recovers.
@@ -28,35 +31,6 @@ const RECOVERY: Duration = Duration::from_secs(1);
 const SYNC_HOLD: Duration = Duration::from_millis(100);
 /// The seconds for which a provider holds its answer: the most that its fault allows.
 const LATEST_ANSWER: u64 = 120;
-
-/// The system calls that change the names or the locks of files. Another thread may act between a check and such a call.
-/// These are names, since not every processor has each call.
-const ON_NAMES: [&str; 13] = [
-    "flock",
-    "link",
-    "linkat",
-    "mkdir",
-    "mkdirat",
-    "rename",
-    "renameat",
-    "renameat2",
-    "rmdir",
-    "symlink",
-    "symlinkat",
-    "unlink",
-    "unlinkat",
-];
-/// The calls that change or lock their contents. They have other uses, too, so they count only for an input that changes a file.
-/// Those with the fewest other uses come first.
-const ON_CONTENTS: [&str; 7] =
-    ["pwrite64", "ftruncate", "openat", "open", "write", "writev", "fcntl"];
-
-/// The numbers of the calls that can open, change or sync files.
-pub(crate) fn calls_on_files() -> impl Iterator<Item = u64> {
-    let of_contents = ON_CONTENTS.into_iter().filter(|it| *it != "fcntl");
-    let all = ON_NAMES.into_iter().chain(of_contents).chain(["fsync", "fdatasync"]);
-    all.filter_map(|name| Some(name.parse::<Sysno>().ok()?.id() as u64))
-}
 
 /// A step before it is counted.
 struct Occurrence<'o, D> {
@@ -97,10 +71,6 @@ fn passage(peer: NodeId, packet: &Packet) -> Passage {
         _ => (None, 0),
     };
     Passage { peer, connection, is_reply: packet.is_reply(), position }
-}
-
-pub(crate) fn tracker(sites: &mut Sites) -> Option<&mut Tracker> {
-    sites.aims()?.tracker.as_mut()
 }
 
 impl Places {
@@ -330,6 +300,57 @@ impl Places {
             let (_, fault) = of_way.nth(chosen.variant)?;
             Some(Choice { place: 0, position, fault, lasts: Some(chosen.lasts) })
         })
+    }
+
+    /// The steps of an input before its write-back, each with the kernel's progress in place of its later actions.
+    #[cold]
+    pub(super) fn note_steps(&mut self, kernel: &Kernel) -> Vec<NotedStep> {
+        let (actions, mut all) = (kernel.pending_actions(), Vec::new());
+        let step_at = |position| NotedStep {
+            position,
+            later: kernel.progress_after(position),
+            ..NotedStep::default()
+        };
+        kernel.visit_file_operations(&mut |position, operation, path| {
+            if !matches!(operation, FileOperation::Sync) {
+                let path = &self.databases.path(path.to_vec(), actions.get(position));
+                let words = Some(format!("{} {}", verb(operation), String::from_utf8_lossy(path)));
+                let key =
+                    stormglass_machine::internal::hash_of((verb(operation), super::FileKind(path)));
+                let meaning = self.databases.meaning(path, actions.get(position));
+                let (operation, request) = (Operation { key, words }, self.tap.request());
+                all.push(NotedStep { operation, meaning, request, ..step_at(position) });
+            }
+        });
+        for (position, action) in actions.iter().enumerate() {
+            if let Action::Send { to, packet } = action
+                && let Some(heard) = self.tap.heard(packet)
+            {
+                all.push(NotedStep {
+                    message: Some((*to, packet.clone())),
+                    operation: heard.message.operation(),
+                    name: heard.message.name(),
+                    calls: heard.message.calls().to_vec(),
+                    meaning: heard.message.meaning(),
+                    request: heard.request,
+                    ..step_at(position)
+                });
+            }
+        }
+        all.sort_by_key(|it| it.position);
+        all
+    }
+
+    /// Completes these steps after the write-back, and leaves them for the witness.
+    #[cold]
+    pub(super) fn leave_steps(&self, mut steps: Vec<NotedStep>, running: &mut Running) {
+        let mut stacks =
+            if let Running::Executable(it) = running { it.take_callers() } else { [].into() };
+        for step in &mut steps {
+            step.later = running.kernel().actions_after(step.later);
+            step.stacks = stacks.remove(&step.position).unwrap_or_default();
+        }
+        self.noted.set(Some(steps));
     }
 }
 

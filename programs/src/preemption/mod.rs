@@ -13,9 +13,11 @@ use std::time::Duration;
 
 use stormglass_kernel::Kernel;
 use stormglass_kernel::faults::{
-    GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE, SLOW_SYNC,
+    GIVE_WAY_AT_CALL, GIVE_WAY_IN_CODE, HOLD_AT_CALL, HOLD_IN_CODE, SLOW_SYNC, THREAD_ORDER,
 };
-use stormglass_kernel::internal::preemption::{Breakpoints, Odds, Plan, PreemptionPoint, Rule};
+use stormglass_kernel::internal::preemption::{
+    Breakpoints, Odds, Plan, PreemptionPoint, Priorities, Rule,
+};
 use stormglass_machine::internal::Point;
 use stormglass_machine::{NodeId, Rng, Sites, Time};
 use stormglass_simulator::internal::Anchor;
@@ -24,6 +26,7 @@ use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
 
+use self::priorities::{Account, PRIORITY};
 pub(crate) use self::tables::Tables;
 use crate::places::{calls_on_files, tracker};
 
@@ -315,5 +318,21 @@ impl Preemptor {
         };
         let (random, tables) = (rng.next_u64(), self.tables.clone());
         Box::new(move |path| tables.sample(path, random, one_in))
+    }
+
+    /// Random priorities, if the node may have them.
+    fn draw_priorities(&self, seed: u64, sites: &Sites) -> Option<Priorities> {
+        (self.limits.is_job && sites.allows_on(self.node, THREAD_ORDER.point()))
+            .then(|| Priorities::Drawn(Rng::new(seed, "priorities", self.node.0.into()).next_u64()))
+    }
+
+    /// Reports a priority that a thread has just got. Returns false if there is none.
+    fn report_priority(&self, kernel: &mut Kernel, sites: &mut Sites) -> bool {
+        let Some(prioritized) = kernel.take_prioritized() else { return false };
+        let (points, values) =
+            ((THREAD_ORDER.point(), *PRIORITY.point()), [prioritized.priority.into(), 0, 0, 0]);
+        let account = Box::leak(Box::new(Account(prioritized)));
+        sites.report(points, (self.node, prioritized.nth), values, account);
+        true
     }
 }

@@ -13,7 +13,7 @@ use stormglass_kernel::{Errno, Result};
 use stormglass_machine::Time;
 use stormglass_machine::internal::hash_of;
 
-use crate::installed::file_type;
+use crate::files::file_type;
 
 const PAGE: usize = PagePool::PAGE;
 

@@ -7,14 +7,15 @@ use serde::{Deserialize, Serialize};
 use stormglass_kernel::files::{Files, Layout};
 use stormglass_machine::{Rng, Time};
 
+use super::actor::{Actor, state_of};
 use super::archive::Archive;
-use super::rehearsal::{Actor, Rehearsal, elsewhere};
-use super::{Inputs, Unprepared, state_of};
+use super::rehearsal::{Rehearsal, elsewhere};
+use super::{Inputs, Unprepared};
 use crate::boot::{Boot, Common};
 use crate::cache::{Moment, Sources};
 use crate::ends::Rules;
+use crate::files::reason;
 use crate::groups::Names;
-use crate::installed::reason;
 use crate::isolation::Mix;
 use crate::program::Code;
 use crate::running::End;

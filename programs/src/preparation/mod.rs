@@ -2,6 +2,7 @@
 //! take to get ready.
 
 mod activity;
+mod actor;
 mod archive;
 mod branches;
 mod commands;
@@ -12,6 +13,7 @@ mod readiness;
 mod rehearsal;
 mod scenario;
 mod setup;
+mod state;
 mod study;
 mod trace;
 
@@ -21,34 +23,29 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_decoders::secrets::masked;
 use stormglass_host::{Scans, reuse_scans};
 use stormglass_kernel::files::{FileOrder, Layout};
-use stormglass_machine::{Rng, Time};
-use stormglass_simulator::Settings;
+use stormglass_machine::Rng;
 use stormglass_simulator::internal::strategy::Profile;
 
 pub use self::activity::observe_activities;
+use self::actor::Actor;
 pub use self::branches::{Branch, Outlet};
 use self::commands::Commands;
 pub use self::error::Unprepared;
-pub(crate) use self::inputs::Inputs;
 pub(crate) use self::measurements::{Measurements, StartFacts};
 use self::readiness::{failed_start, time_until_ready};
-use self::rehearsal::{Actor, Rehearsal};
+use self::rehearsal::Rehearsal;
 pub(crate) use self::rehearsal::{Steps, elsewhere};
+use self::state::Base;
+pub(crate) use self::state::{Inputs, Prepared, Stage};
 pub use self::study::{Commits, Laboratory, Study};
 use crate::boot::{Boot, Common};
 use crate::cache::{Moment, Sources};
-use crate::ends::missing_features;
 use crate::executable::Code as Source;
-use crate::groups::{Group, Names, nodes_of};
-use crate::installed::Given;
-use crate::isolation::Mix;
-use crate::node::Tunables;
-use crate::output::{last_error, last_lines, without_colours};
+use crate::groups::{Group, Names, Versions, nodes_of};
 use crate::program::Code;
-use crate::startup::{Dependencies, Progress, Startup, dependencies};
+use crate::startup::{Dependencies, Startup, dependencies};
 use crate::{Executable, Node, volumes};
 
 /// The warm-up is a multiple of this, so that small changes of a program do not move the faults of its logs.
@@ -57,28 +54,9 @@ const WARM_UP_UNIT: Duration = Duration::from_millis(250);
 /// Least margin of a warm-up with an order of starts. Another seed may need a further probe or restart.
 const MARGIN_OF_ORDER: Duration = Duration::from_secs(1);
 
-/// Number of lines of output in an error.
-const LAST_LINES: usize = 30;
-
 /// Ends the error of a start that follows cached jobs.
 const ADVICE_ON_CACHE: &str =
     "\nIf a job's result is missing, remove its `cache`, which keeps nothing that lives in memory.";
-
-/// The results that all runs share.
-pub(crate) struct Prepared {
-    pub(crate) names: Names,
-    /// For each node of a group.
-    bases: Vec<Base>,
-    dependencies: Vec<Dependencies>,
-    /// The files of clients' nodes.
-    pub(crate) of_clients: Layout,
-    start: StartFacts,
-    /// Those of the rehearsal. Each run has a new process, and would repeat them.
-    scans: Scans,
-    /// The result of the [`Study`].
-    pub(crate) studied: Option<String>,
-    inputs: Inputs,
-}
 
 /// The result of a rehearsal in which all nodes have started.
 #[derive(Serialize, Deserialize)]
@@ -101,39 +79,6 @@ impl From<Unprepared> for Unrehearsed {
         Unrehearsed::Failed(error)
     }
 }
-
-/// The files of a node before its first start.
-#[derive(Clone)]
-struct Base {
-    layout: Layout,
-    /// The order of the files that any node mounts.
-    order: FileOrder,
-    /// The lines that the SDKs of its commands have reported.
-    reports: Arc<str>,
-    /// Those that its first version gives, with the usual knobs.
-    given: Given,
-}
-
-/// The surroundings of the nodes.
-pub(crate) struct Stage<'s> {
-    pub(crate) scenario: &'s str,
-    /// Number of nodes, with those of clients.
-    pub(crate) nodes: u32,
-    pub(crate) common: &'s Common,
-    pub(crate) knobs: &'s Tunables,
-    pub(crate) date: Time,
-    pub(crate) settings: &'s Settings,
-    pub(crate) step_limit: Duration,
-    pub(crate) mix: Mix,
-    /// The warm-up for which the test asks.
-    pub(crate) least_warm_up: Duration,
-    pub(crate) study: Option<&'s dyn Study>,
-    /// A worker has these in place of a rehearsal.
-    inherited: Option<&'s Measurements>,
-}
-
-/// A node, and its programs in all versions.
-type Versions = (Node, Vec<Executable>);
 
 impl Prepared {
     pub(crate) fn new(groups: &[Group], stage: &Stage<'_>) -> Result<Prepared, Unprepared> {
@@ -381,39 +326,4 @@ impl Base {
         }
         Ok(Base { layout, order, reports: reports.into(), given: first.given() })
     }
-}
-
-/// The last output of a node and the state of its threads, on further lines of an error.
-fn state_of(actor: &mut Actor) -> String {
-    let indented = |line: &str| format!("\n    {line}");
-    let output = masked(&without_colours(actor.output.latest()));
-    let mut text =
-        match last_lines(&output, LAST_LINES).into_iter().map(indented).collect::<String>() {
-            nothing if nothing.is_empty() => "\nIt has printed nothing.".to_owned(),
-            lines => format!("\nIts last output:{lines}"),
-        };
-    let error = last_error(&output).unwrap_or_default();
-    if !text.contains(error) {
-        text.insert_str(0, &format!("\nIts last error:\n    {:.300}", error.trim()));
-    }
-    if let Some(end) = &actor.restarts.last_end {
-        text.insert_str(0, &format!("\nAfter start {}, it {end}.", actor.restarts.count));
-    }
-    if let Some(end) = actor.end.as_ref().filter(|_| actor.startup().progress() != Progress::Ready)
-    {
-        text.insert_str(0, &format!("\nIt {end}, and stays down."));
-    }
-    text += &actor.hidden_paths();
-    text += &crate::calendar::invalid_certificates(actor);
-    let is_local = ["localhost", "127.0.0.1"].iter().any(|it| error.contains(it));
-    if is_local && error.to_lowercase().contains("refused") {
-        return text
-            + "\nEach node has its own localhost. To reach another node, use the name of its group.";
-    }
-    text.extend(actor.running.as_mut().map(|running| missing_features(running.kernel())));
-    if actor.is_alive() && !actor.kernel().live_threads().is_empty() {
-        text += "\nIts threads:";
-        text.extend(actor.kernel().describe_threads().iter().map(|line| indented(line)));
-    }
-    text
 }

@@ -5,8 +5,10 @@ use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
 
-use super::rehearsal::{Actor, FailedStep, Rehearsal, Steps};
-use super::{Stage, Unprepared, Versions, state_of};
+use super::actor::{Actor, state_of};
+use super::rehearsal::{FailedStep, Rehearsal, Steps};
+use super::{Stage, Unprepared};
+use crate::groups::Versions;
 use crate::output::with_output;
 use crate::program::LONGEST_DELAY;
 use crate::startup::Progress;

@@ -20,17 +20,16 @@ use stormglass_machine::{
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::internal::quotes::without_quotes;
 
+use super::actor::{Actor, state_of};
 use super::trace::Trace;
-use super::{Unprepared, activity, state_of};
+use super::{Unprepared, activity};
+use crate::Wake;
 use crate::agent::Peers;
 use crate::cache::encode;
 use crate::ends::Verdict;
 use crate::isolation::{Mix, fork};
 use crate::program::Shared;
 use crate::running::Running;
-use crate::{NoRequest, Program, Wake};
-
-pub(super) type Actor = Program<NoRequest, ()>;
 
 /// Processor time after which a rehearsal counts as endless.
 const LIMIT: Duration = Duration::from_secs(600);

@@ -7,14 +7,16 @@ use std::time::Duration;
 use stormglass_kernel::Errno;
 use stormglass_machine::{NodeId, Rng, Time};
 
+use super::actor::Actor;
 use super::archive::Archive;
 use super::commands::LATENCY;
 use super::readiness::await_nodes;
-use super::rehearsal::{Actor, Rehearsal, Steps, elsewhere};
-use super::{Prepared, Stage, Unprepared, Versions};
+use super::rehearsal::{Rehearsal, Steps, elsewhere};
+use super::{Prepared, Stage, Unprepared};
 use crate::cache::{Moment, Sources};
 use crate::executable::Code as Source;
-use crate::installed::reason;
+use crate::files::reason;
+use crate::groups::Versions;
 use crate::program::Code;
 
 /// A job may take ten minutes, and its rows must not have future dates.

@@ -11,13 +11,16 @@ use stormglass_kernel::files::Files;
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_simulator::internal::execution::Variation;
 
+use super::Unprepared;
+use super::actor::state_of;
 use super::branches::Branch;
 use super::rehearsal::Rehearsal;
-use super::{Unprepared, Versions, state_of};
 use crate::NoRequest;
 use crate::agent::{Agent, Peers};
 use crate::cache::Key;
-use crate::driver::Duty;
+use crate::duty::Duty;
+use crate::groups::Versions;
+use crate::output::without_colours;
 
 /// A longer warm-up is meant to age the system, and not to start it.
 const LONGEST_WARM_UP: Duration = Duration::from_secs(600);
@@ -164,7 +167,7 @@ impl Laboratory<'_> {
 
     /// The latest output of a server.
     pub fn output_of(&mut self, node: NodeId) -> String {
-        super::without_colours(self.rehearsal.actor(node).output.latest()).to_string()
+        without_colours(self.rehearsal.actor(node).output.latest()).to_string()
     }
 
     /// The last output of a server and the state of its threads, on further lines of an error.

@@ -6,8 +6,11 @@ use std::time::Duration;
 use stormglass_machine::Time;
 
 use super::Program;
+use super::restarts::LAST_LINES;
+use crate::output::with_output;
 use crate::running::End;
-use crate::stop::{SIGTERM, Stop};
+use crate::signals::SIGTERM;
+use crate::stop::Stop;
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
     /// The status of its first process, if that has ended for good.
@@ -141,5 +144,44 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let own = self.boot.stop_signal;
         let is_answer = matches!(self.stop, Stop::Signalled(_)) && end.signal() == Some(own);
         if is_answer && own != SIGTERM { End::Killed(SIGTERM) } else { end }
+    }
+}
+
+#[doc(hidden)]
+impl<Q: 'static, A: 'static> Program<Q, A> {
+    /// Number of the ends after which its first process was started again, since the node's start.
+    pub fn ends(&self) -> u32 {
+        self.restarts.count
+    }
+
+    /// The latest of those ends as the predicate of a sentence, if it was an error.
+    pub fn last_error(&self) -> Option<&str> {
+        self.restarts.last_error.as_deref()
+    }
+
+    /// A declared port at which it listens.
+    pub fn opened_port(&self) -> Option<u16> {
+        self.restarts.opened_port
+    }
+
+    /// A sentence about its first process, with the last output.
+    pub fn condition(&self) -> String {
+        let state = match (&self.end, &self.restarts.last_end) {
+            (Some(end), _) => format!("it {end}, and stays down"),
+            (None, Some(end)) => format!("after start {}, it {end}", self.restarts.count),
+            (None, None) => "it is still running".to_owned(),
+        };
+        with_output(&state, self.output.latest(), LAST_LINES)
+    }
+
+    /// Notes a declared port that other nodes can reach. The one that it has noted before comes first.
+    #[inline]
+    pub(super) fn note_port(&mut self) {
+        if let Some(running) = &mut self.running {
+            let kernel = running.kernel();
+            let is_open = |port: &u16| kernel.listeners_at(*port).any(|ip| !ip.is_loopback());
+            let mut ports = self.restarts.opened_port.iter().chain(&self.boot.ports).copied();
+            self.restarts.opened_port = ports.find(is_open);
+        }
     }
 }

@@ -1,33 +1,14 @@
 //! The part of a node in deploys and failovers: it replaces an earlier start, takes over a disk, and learns which nodes
 //! have left their shared names.
 
-use std::time::Duration;
-
-use stormglass_kernel::files::{Files, Layout};
+use stormglass_kernel::files::Files;
 use stormglass_machine::{NodeId, Time};
 
 use super::Program;
-use super::orders::{Server, Task, TaskResult};
+use super::orders::{Disk, Replacement, Server, Task, TaskResult};
 use crate::running::Running;
 use crate::startup::Progress;
 use crate::stop::Stop;
-
-/// The order for a start in a deploy.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Replacement {
-    /// Time until its first process begins.
-    pub delay: Duration,
-    /// It loses the files outside of its volumes.
-    pub is_recreated: bool,
-    /// A command that runs once is repeated until it succeeds.
-    pub retries: bool,
-    /// The time that is left until it must be ready.
-    pub left: Duration,
-}
-
-/// A copy of the files of a node.
-#[derive(Clone, Debug)]
-pub struct Disk(Layout);
 
 #[doc(hidden)]
 impl<Q: 'static, A: 'static> Program<Q, A> {

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use stormglass_machine::Time;
 
-use super::Program;
 use crate::output::with_output;
 use crate::running::End;
 
@@ -22,7 +21,7 @@ const START: Duration = Duration::from_millis(500);
 const SLOWDOWN: u32 = 8;
 
 /// Number of lines of output in the description of an end.
-const LAST_LINES: usize = 3;
+pub(super) const LAST_LINES: usize = 3;
 
 #[derive(Default)]
 pub(crate) struct Restarts {
@@ -35,7 +34,7 @@ pub(crate) struct Restarts {
     pub(crate) count: u32,
     pub(crate) last_end: Option<End>,
     /// That end with its output, if it was an error.
-    last_error: Option<String>,
+    pub(super) last_error: Option<String>,
     /// A declared port at which the present process listens.
     pub(super) opened_port: Option<u16>,
     /// The time of the latest or the next start.
@@ -75,44 +74,5 @@ impl Restarts {
     /// True if a process has managed to start by this time, on a clock that began at zero.
     pub(crate) fn has_started(&self, now: Time) -> bool {
         self.had_started || now >= self.start + START
-    }
-}
-
-#[doc(hidden)]
-impl<Q: 'static, A: 'static> Program<Q, A> {
-    /// Number of the ends after which its first process was started again, since the node's start.
-    pub fn ends(&self) -> u32 {
-        self.restarts.count
-    }
-
-    /// The latest of those ends as the predicate of a sentence, if it was an error.
-    pub fn last_error(&self) -> Option<&str> {
-        self.restarts.last_error.as_deref()
-    }
-
-    /// A declared port at which it listens.
-    pub fn opened_port(&self) -> Option<u16> {
-        self.restarts.opened_port
-    }
-
-    /// A sentence about its first process, with the last output.
-    pub fn condition(&self) -> String {
-        let state = match (&self.end, &self.restarts.last_end) {
-            (Some(end), _) => format!("it {end}, and stays down"),
-            (None, Some(end)) => format!("after start {}, it {end}", self.restarts.count),
-            (None, None) => "it is still running".to_owned(),
-        };
-        with_output(&state, self.output.latest(), LAST_LINES)
-    }
-
-    /// Notes a declared port that other nodes can reach. The one that it has noted before comes first.
-    #[inline]
-    pub(super) fn note_port(&mut self) {
-        if let Some(running) = &mut self.running {
-            let kernel = running.kernel();
-            let is_open = |port: &u16| kernel.listeners_at(*port).any(|ip| !ip.is_loopback());
-            let mut ports = self.restarts.opened_port.iter().chain(&self.boot.ports).copied();
-            self.restarts.opened_port = ports.find(is_open);
-        }
     }
 }

@@ -3,10 +3,12 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
+use stormglass_conversations::Undecoded;
 use stormglass_kernel::files::{Change, Files};
 use stormglass_kernel::internal::{Family, SharedVolumes};
 use stormglass_kernel::{Action, Packet};
 use stormglass_machine::{Effect, Env, Machine, NodeId};
+use stormglass_simulator::Cluster;
 use stormglass_symbols::internal::Polls;
 
 use super::Program;
@@ -120,4 +122,11 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             }
         }
     }
+}
+
+/// The client and the server of each connection in a run whose messages have no meaning, with the reason.
+pub fn undecoded_connections<M: Machine>(
+    cluster: &Cluster<M>,
+) -> Vec<((NodeId, NodeId), Undecoded)> {
+    cluster.common::<Shared>().wiretap.undecoded()
 }

@@ -4,6 +4,7 @@
 
 mod options;
 mod probe;
+mod progress;
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -13,8 +14,9 @@ use stormglass_kernel::Kernel;
 use stormglass_kernel::files::Layout;
 use stormglass_machine::{NodeId, Time};
 
-pub(crate) use self::options::{Dependencies, Options, dependencies};
+pub(crate) use self::options::dependencies;
 use self::probe::Probe;
+pub(crate) use self::progress::{Dependencies, Progress};
 use crate::executable::Code;
 use crate::http::Url;
 use crate::running::Running;
@@ -28,26 +30,6 @@ const EXPOSED_WITHIN: Duration = Duration::from_secs(10);
 
 /// Time for each try of a hook.
 const HOOK_WITHIN: Duration = Duration::from_secs(50);
-
-#[derive(
-    Clone,
-    Copy,
-    Debug,
-    Default,
-    PartialEq,
-    Eq,
-    PartialOrd,
-    Ord,
-    Hash,
-    serde::Serialize,
-    serde::Deserialize,
-)]
-pub(crate) enum Progress {
-    Waiting,
-    Started,
-    #[default]
-    Ready,
-}
 
 /// The conditions that a node has yet to meet.
 #[derive(Default)]

@@ -1,33 +1,16 @@
 //! The options of an [`Executable`] that order its first start, and their checks.
 
-use std::ffi::{OsStr, OsString};
+use std::ffi::OsStr;
 use std::time::Duration;
 
 use stormglass_kernel::Launch;
 use stormglass_kernel::files::Files;
-use stormglass_machine::NodeId;
 
 use super::Progress;
-use crate::executable::Code;
+use super::progress::Dependencies;
+use crate::executable::{Code, StartupOptions};
 use crate::preparation::Unprepared;
 use crate::{Executable, Node};
-
-#[derive(Clone, Debug, Default, Hash, serde::Serialize, serde::Deserialize)]
-pub(crate) struct Options {
-    pub(super) url: Option<String>,
-    pub(crate) command: Option<Vec<OsString>>,
-    /// Groups, each with the progress that its nodes must have made.
-    pub(super) dependencies: Vec<(String, Progress)>,
-    pub(super) exposed: Vec<u16>,
-    /// The declared ports for which nothing waits.
-    unawaited: Vec<u16>,
-    pub(super) hooks: Vec<Executable>,
-    /// Time in which it must be ready, if that is more than usual.
-    pub(crate) within: Duration,
-    /// Time for each try of its command.
-    pub(super) timeout: Option<Duration>,
-    pub(crate) is_cached: bool,
-}
 
 impl Executable {
     /// Lets requests and faults wait until a `GET` of this URL has a status below 400. The node itself asks, so the
@@ -148,7 +131,8 @@ impl Executable {
 
     /// Drops its dependencies and its conditions of readiness. Its ports stay declared.
     pub(crate) fn unawaited(self) -> Self {
-        let startup = Options { unawaited: self.declared_ports(), ..Options::default() };
+        let startup =
+            StartupOptions { unawaited: self.declared_ports(), ..StartupOptions::default() };
         Executable { ready_ports: Vec::new(), ready_text: None, startup, ..self }
     }
 
@@ -187,9 +171,6 @@ impl Executable {
                 || !self.startup.exposed.is_empty())
     }
 }
-
-/// The nodes for which a node waits.
-pub(crate) type Dependencies = Vec<(NodeId, Progress)>;
 
 /// Finds the dependencies of each node, and checks that they have no cycle.
 pub(crate) fn dependencies(

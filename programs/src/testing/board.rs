@@ -5,15 +5,11 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use stormglass_kernel::Kernel;
-use stormglass_machine::{NodeId, Time};
+use stormglass_machine::NodeId;
 use stormglass_simulator::internal::Act;
-use stormglass_simulator::{Cluster, Event};
-use stormglass_symbols::Process;
 use stormglass_symbols::internal::{last_published, uninterrupted};
 
-use super::outline::Outline;
-use crate::startup::Progress;
-use crate::{Executable, Program};
+use crate::Executable;
 
 /// The name of the body's host.
 pub(crate) const BODY: &str = "test";
@@ -27,14 +23,6 @@ pub(super) struct Cast {
     /// Number of the further nodes.
     pub(super) spares: u32,
     pub(super) has_fault_phase: bool,
-}
-
-impl Cast {
-    pub(super) fn new(outline: &Outline) -> Cast {
-        let names = outline.hosts.iter().map(|(name, _)| name.clone());
-        let known = names.zip((1..).map(NodeId)).collect();
-        Cast { known, spares: outline.spares(), has_fault_phase: outline.fault_phase.is_some() }
-    }
 }
 
 /// Each node of a test publishes it.
@@ -113,45 +101,5 @@ impl Board {
             notes.added[*known..].iter().for_each(|(name, node)| kernel.add_name(name, *node));
             *known = notes.added.len();
         });
-    }
-
-    /// Notes the changes that an event has made. Only the run of an outline notes threads.
-    pub(crate) fn observe<Q, A>(
-        &self,
-        cluster: &Cluster<Program<Q, A>>,
-        event: Event<'_, Program<Q, A>>,
-        is_outline: bool,
-    ) where
-        Program<Q, A>: stormglass_machine::Machine,
-        Q: 'static,
-        A: 'static,
-    {
-        let now = cluster.now().since(Time::ZERO);
-        match event {
-            Event::Input { .. } => self.with(|notes| {
-                (notes.now, notes.heals) = (now, cluster.end_of_faults().since(Time::ZERO));
-            }),
-            Event::Stepped { node, .. } => self.with(|notes| {
-                let program = cluster.machine(node);
-                if program.startup().progress() == Progress::Ready {
-                    notes.ready.insert(node);
-                }
-                if is_outline {
-                    let threads =
-                        program.running.as_ref().map(|it| it.peek_kernel().created_threads());
-                    let further = threads.unwrap_or(0).saturating_sub(1);
-                    notes.has_threads |= further > 0;
-                    if further > program.process().map_or(0, Process::resolving_threads) {
-                        notes.swept.insert(node);
-                    }
-                }
-                if node.0 == 0 && program.end.is_some() && notes.end.is_none() {
-                    notes.end = Some(now);
-                    notes.acts.push_back(Act::End);
-                }
-            }),
-            Event::Crashed { node, .. } => _ = self.with(|notes| notes.ready.remove(&node)),
-            _ => {}
-        }
     }
 }

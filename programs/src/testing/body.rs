@@ -12,8 +12,8 @@ use stormglass_symbols::publish;
 use tokio::runtime::Builder;
 use tokio::task::LocalSet;
 
-use super::Test;
 use super::board::{Board, Cast};
+use crate::Programs;
 use crate::executable::exit;
 
 /// The future of an async test.
@@ -82,4 +82,17 @@ impl Test {
 fn message_of(payload: &(dyn Any + Send)) -> &str {
     let formatted = payload.downcast_ref::<String>().map(String::as_str);
     formatted.or_else(|| payload.downcast_ref::<&str>().copied()).unwrap_or_default()
+}
+
+/// A test with its options.
+#[derive(Clone, Copy)]
+pub struct Test {
+    /// Its path, which is the name of its scenario.
+    pub name: &'static str,
+    /// Its function.
+    pub body: Body,
+    /// A part of the message with which the body must panic, if it must.
+    pub expected_panic: Option<&'static str>,
+    /// Changes its scenario.
+    pub with: fn(Programs) -> Programs,
 }

@@ -16,16 +16,20 @@ use std::time::Duration;
 
 use stormglass_kernel::faults::{GIVE_WAY_IN_CODE, TASK_ORDER};
 use stormglass_kernel::internal::Family;
-use stormglass_machine::NodeId;
-use stormglass_simulator::{Faults, LONGEST_SPAN, Settings};
+use stormglass_machine::{NodeId, Time};
+use stormglass_simulator::internal::Act;
+use stormglass_simulator::{Cluster, Event, Faults, LONGEST_SPAN, Settings};
+use stormglass_symbols::Process;
 
 use self::board::{BODY, Board, Cast};
-pub use self::body::{Body, BoxedBody, Runtime};
+pub use self::body::{Body, BoxedBody, Runtime, Test};
 pub use self::hosts::{FaultPhase, Host, HostProgram, host, inject_faults};
 use self::outline::Outline;
 use crate::executable::Code;
 use crate::must_end::USUAL_TIME_TO_END;
-use crate::{Executable, Programs};
+use crate::servers::Directed;
+use crate::startup::Progress;
+use crate::{Executable, Program, Programs};
 
 /// The faults that any correct program survives.
 const MILD: [Family; 10] = {
@@ -53,30 +57,6 @@ const LEAST_FAULT_PHASE: Duration = Duration::from_secs(10);
 
 /// A step has so much real time. A test may compute for long, and is not optimised.
 pub(crate) const STEP_LIMIT: Duration = Duration::from_secs(60);
-
-/// A test with its options.
-#[derive(Clone, Copy)]
-pub struct Test {
-    /// Its path, which is the name of its scenario.
-    pub name: &'static str,
-    /// Its function.
-    pub body: Body,
-    /// A part of the message with which the body must panic, if it must.
-    pub expected_panic: Option<&'static str>,
-    /// Changes its scenario.
-    pub with: fn(Programs) -> Programs,
-}
-
-/// The facts of a test that its scenario needs while it runs.
-#[derive(Clone, Copy)]
-pub(crate) struct Directed {
-    /// The body hangs only after so many events, whatever time has passed.
-    pub(crate) least_events: u64,
-    /// The number of seeds that fit into the usual time of a test, if the user has named none.
-    pub(crate) affordable_seeds: Option<u64>,
-    /// The run is made for an [`Outline`], so it notes the threads of its nodes.
-    pub(crate) is_outline: bool,
-}
 
 impl Test {
     /// The most seeds of a test that names none.
@@ -193,4 +173,46 @@ fn with_all_faults(programs: Programs, (begins, lasts): (Duration, Duration)) ->
     let faults = Faults { clock_offset, clock_step, clock_drift_ppm: 0, ..Faults::ALL };
     let programs = programs.switch(TASK_ORDER.on());
     programs.settings(Settings { faults, storm: lasts, ..Settings::default() }).warm_up(begins)
+}
+
+impl Board {
+    /// Notes the changes that an event has made. Only the run of an outline notes threads.
+    pub(crate) fn observe<Q, A>(
+        &self,
+        cluster: &Cluster<Program<Q, A>>,
+        event: Event<'_, Program<Q, A>>,
+        is_outline: bool,
+    ) where
+        Program<Q, A>: stormglass_machine::Machine,
+        Q: 'static,
+        A: 'static,
+    {
+        let now = cluster.now().since(Time::ZERO);
+        match event {
+            Event::Input { .. } => self.with(|notes| {
+                (notes.now, notes.heals) = (now, cluster.end_of_faults().since(Time::ZERO));
+            }),
+            Event::Stepped { node, .. } => self.with(|notes| {
+                let program = cluster.machine(node);
+                if program.startup().progress() == Progress::Ready {
+                    notes.ready.insert(node);
+                }
+                if is_outline {
+                    let threads =
+                        program.running.as_ref().map(|it| it.peek_kernel().created_threads());
+                    let further = threads.unwrap_or(0).saturating_sub(1);
+                    notes.has_threads |= further > 0;
+                    if further > program.process().map_or(0, Process::resolving_threads) {
+                        notes.swept.insert(node);
+                    }
+                }
+                if node.0 == 0 && program.end.is_some() && notes.end.is_none() {
+                    notes.end = Some(now);
+                    notes.acts.push_back(Act::End);
+                }
+            }),
+            Event::Crashed { node, .. } => _ = self.with(|notes| notes.ready.remove(&node)),
+            _ => {}
+        }
+    }
 }

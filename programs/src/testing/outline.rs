@@ -11,11 +11,13 @@ use stormglass_simulator::internal::measurements;
 use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::{Cluster, Event, Scenario, Watch, World};
 
-use super::{Directed, Test};
+use super::board::Cast;
+use super::body::Test;
 use crate::cache::{decode, encode};
 use crate::must_end::IN_TIME;
 use crate::preparation::{Steps, elsewhere};
 use crate::program::Shared;
+use crate::servers::Directed;
 use crate::{Executable, NoRequest, Program, Programs};
 
 /// A body that has used up its time hangs only after so many events. So an idle test may last for months.
@@ -160,5 +162,13 @@ impl Watch<Program<NoRequest, ()>> for Limited<'_, '_> {
             self.steps.begin(node.to_string(), self.limit);
             self.renewed = Some(now);
         }
+    }
+}
+
+impl Cast {
+    pub(super) fn new(outline: &Outline) -> Cast {
+        let names = outline.hosts.iter().map(|(name, _)| name.clone());
+        let known = names.zip((1..).map(NodeId)).collect();
+        Cast { known, spares: outline.spares(), has_fault_phase: outline.fault_phase.is_some() }
     }
 }

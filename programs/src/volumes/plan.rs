@@ -6,8 +6,9 @@ use stormglass_kernel::Errno;
 use stormglass_kernel::files::Layout;
 use stormglass_kernel::internal::{Mounting, Origin};
 
-use super::{Source, Volume};
-use crate::installed::reason;
+use super::Volume;
+use super::volume::Source;
+use crate::files::reason;
 use crate::preparation::Unprepared;
 use crate::{Executable, Node};
 

@@ -19,34 +19,13 @@ use stormglass_kernel::files::Files;
 
 use self::contents::Contents;
 use super::commands::Commands;
-use super::{Prepared, Stage, Versions};
+use super::state::{Inputs, Started};
+use super::{Prepared, Stage};
 use crate::cache::{
     Entry, Key, Moment, Sources, hash_of_build, hash_of_content, key_of_link, stamp,
 };
+use crate::groups::Versions;
 use crate::isolation::Mix;
-
-/// All that a system is made of: its nodes with their programs, their surroundings, and the real files that they read.
-pub(crate) struct Inputs {
-    /// The name and the directory of the scenario. It has one entry of each kind, which each change of the project replaces.
-    owner: Key,
-    nodes: Vec<Versions>,
-    /// `None` if a node is a function, which may depend on any data of its test.
-    surroundings: Option<Key>,
-    /// Only a process that has the result of a rehearsal knows it.
-    started: Option<Started>,
-    /// The moment before any of its nodes has read a file.
-    pub(crate) began: Moment,
-}
-
-/// The inputs that a rehearsal shows.
-struct Started {
-    /// The key of the start, with the results of the preparation. `None` if a node is a function.
-    key: Option<Key>,
-    /// The key of the start and of its study. The other results also follow the files that no start reads.
-    key_of_study: Option<Key>,
-    /// The paths at which the nodes have looked.
-    read: Sources,
-}
 
 impl Inputs {
     pub(super) fn new(nodes: &[Versions], stage: &Stage<'_>) -> Inputs {

@@ -11,8 +11,9 @@ use crate::Executable;
 use crate::boot::{Boot, Common};
 use crate::cache::Key;
 use crate::executable::Code;
+use crate::groups::Versions;
+use crate::preparation::Stage;
 use crate::preparation::commands::Commands;
-use crate::preparation::{Stage, Versions};
 
 /// The settings that each start without faults depends on.
 pub(super) fn surroundings(stage: &Stage<'_>) -> Key {

@@ -1,6 +1,7 @@
 //! Runs a user's command inside a node, in a [`Branch`] of a run.
 
 mod kept;
+mod state;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -12,25 +13,16 @@ use stormglass_machine::{Machine, NodeId, Time};
 use stormglass_simulator::internal::execution::Branch;
 use stormglass_simulator::{Scenario, TIME_GOES_ON};
 
+pub use self::state::Console;
+use self::state::Session;
+pub(crate) use self::state::Visit;
 use super::{Program, Wake};
-use crate::installed::file_type;
+use crate::files::file_type;
 use crate::running::{End, Running};
 use crate::stop::Stop;
 
 /// Time for the answer to a line of a command that polls its input, since it may poll a socket, too.
 const ANSWER: Duration = Duration::from_millis(200);
-
-/// The user's side of a command.
-pub trait Console {
-    /// Shows further bytes of its standard output and error.
-    fn print(&mut self, output: &[u8], errors: &[u8]);
-
-    /// The next input, or no bytes at its end. Virtual time stands still meanwhile.
-    fn read(&mut self) -> Vec<u8>;
-
-    /// Shows a remark of the simulation.
-    fn note(&mut self, text: &str);
-}
 
 /// A command of the user.
 pub struct Exec<'e> {
@@ -42,26 +34,6 @@ pub struct Exec<'e> {
     pub within: Duration,
     /// Real time for which the run is kept for a further command.
     pub keep: Duration,
-}
-
-/// The state of a node in a branch. It acts on it in its steps, since only those may touch its files.
-#[derive(Default)]
-pub(super) struct Visit {
-    /// The words and the input of the command that it shall start.
-    wanted: Option<(Vec<String>, Option<Vec<u8>>)>,
-    /// It has had no processes when it tried that, so it needs a further step.
-    was_early: bool,
-    started: Option<Result<ProcessId, String>>,
-    /// Its first process has ended, and no driver may start it again.
-    is_retired: bool,
-}
-
-struct Session<'c, 's, S: Scenario> {
-    branch: Branch<'s, S>,
-    node: NodeId,
-    console: &'c mut dyn Console,
-    /// The failures that the user knows.
-    noted: BTreeSet<String>,
 }
 
 impl Exec<'_> {

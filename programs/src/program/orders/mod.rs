@@ -3,16 +3,18 @@
 //! A crash loses all state of a [`Program`], but a half-replaced disk must still be replaced. So the driver keeps the
 //! [`Orders`] in its ghost state, and shows them before each input. The node works towards them, and answers.
 
-use std::cell::{Cell, RefCell};
+mod state;
+
 use std::ffi::OsString;
 use std::time::Duration;
 
-use stormglass_kernel::ProcessId;
 use stormglass_kernel::files::Change;
-use stormglass_machine::{Env, Machine, NodeId, RequestId, Time};
+use stormglass_machine::{Env, Machine, RequestId, Time};
 
+use self::state::Answer;
+pub(crate) use self::state::Operated;
+pub use self::state::{Disk, Orders, Replacement, Server, Task, TaskResult};
 use super::Program;
-use super::replacement::{Disk, Replacement};
 use crate::Executable;
 use crate::output::with_output;
 use crate::running::{End, Running};
@@ -23,125 +25,6 @@ const PAUSES: [Duration; 2] = [Duration::from_millis(100), Duration::from_secs(2
 
 /// Number of lines of output in the failure of a command.
 const LAST_LINES: usize = 3;
-
-/// The state that a driver wants a node to have.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct Orders {
-    /// That of its first process.
-    pub server: Server,
-    /// The node repeats it in that state, for as long as it is ordered.
-    pub task: Option<Task>,
-    /// The request of the task has no timeout, so the node answers it even after an exit for good.
-    pub is_awaited: bool,
-}
-
-/// The wanted state of the first process.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub enum Server {
-    /// It runs.
-    #[default]
-    Runs,
-    /// It runs, but may exit for good.
-    MayExit,
-    /// It gets `SIGTERM`, is killed after this time, and stays down.
-    Stops(Duration),
-    /// It is killed, and stays down. The files return to their prepared state, or become a [given disk](Program::give_disk).
-    LosesDisk,
-    /// It is stopped for good, so that a replacement can start. The task waits.
-    Drains {
-        /// Time until its stop signal.
-        signal: Duration,
-        /// Time until the kill.
-        kill: Duration,
-    },
-    /// It starts as in the warm-up. The task succeeds when the node is ready.
-    Replaces(Replacement),
-}
-
-/// A command for a request.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Task {
-    /// Each result is an answer to this request.
-    pub request: RequestId,
-    /// A position among the [inner commands](Executable::inner_command). Without one, the task succeeds at once.
-    pub command: Option<usize>,
-    /// Time after which the command is killed.
-    pub limit: Duration,
-    /// Stories have the standard error of the command, even if it succeeds.
-    pub is_logged: bool,
-}
-
-/// The result of a [`Task`].
-#[derive(Debug)]
-pub enum TaskResult<'r> {
-    /// The request has not become a task.
-    Skipped,
-    /// The command has exited with status 0, after this output.
-    Succeeded(&'r [u8]),
-    /// The predicate of a sentence about the command.
-    Failed(String),
-}
-
-type Answer<A> = fn(TaskResult<'_>) -> A;
-
-/// The orders of a node, and its progress.
-pub(super) struct Operated<A> {
-    pub(super) orders: Cell<Option<(Orders, Answer<A>)>>,
-    /// The first process runs, or is about to start.
-    pub(super) serves: bool,
-    task: Option<Task>,
-    /// The task for which the node has started with a new disk.
-    new_disk: Option<Task>,
-    pub(super) command: Option<ProcessId>,
-    /// The end of the command's time, or of the pause after it.
-    pub(super) deadline: Option<Time>,
-    pause: Duration,
-    output: Vec<u8>,
-    /// The order with which the node has started, if it replaces another.
-    pub(super) replacement: Option<Replacement>,
-    pub(super) given_disk: Cell<Option<Disk>>,
-    pub(super) withdrawn: RefCell<Option<Vec<NodeId>>>,
-}
-
-impl<A> Operated<A> {
-    pub(super) fn new(serves: bool) -> Self {
-        let (orders, task, command, deadline, pause, output) = Default::default();
-        let (new_disk, replacement, given_disk, withdrawn) = Default::default();
-        Operated {
-            orders,
-            serves,
-            task,
-            new_disk,
-            command,
-            deadline,
-            pause,
-            output,
-            replacement,
-            given_disk,
-            withdrawn,
-        }
-    }
-
-    #[inline]
-    pub(super) fn has_orders(&self) -> bool {
-        self.orders.get().is_some()
-    }
-
-    fn orders(&self) -> Orders {
-        self.orders.get().map(|(orders, _)| orders).unwrap_or_default()
-    }
-
-    pub(super) fn may_exit(&self) -> bool {
-        self.orders().server == Server::MayExit
-    }
-
-    /// True if this end of the first process is allowed, and it shall not start again.
-    pub(super) fn lets_exit(&mut self, end: &End) -> bool {
-        let exits = self.may_exit() && end.is_orderly();
-        self.serves &= !exits;
-        exits
-    }
-}
 
 #[doc(hidden)]
 impl<Q: 'static, A: 'static> Program<Q, A> {

@@ -3,6 +3,8 @@
 //! Such a node starts when the warm-up ends, and no fault kills it. The last requests and the end of the run wait for
 //! it. That wait is no event, so it costs only the steps of the programs that still have timers.
 
+mod state;
+
 use std::fmt::Debug;
 use std::hash::Hash;
 use std::time::Duration;
@@ -11,31 +13,20 @@ use stormglass_decoders::secrets::masked;
 use stormglass_kernel::internal::{Families, Family};
 use stormglass_machine::{Kind, Machine, NodeId, Time};
 use stormglass_simulator::internal::AnyHooks as _;
-use stormglass_simulator::internal::strategy::{Bound, Damage, Limits, NodeFaults, Outage};
+use stormglass_simulator::internal::strategy::{Bound, Limits, NodeFaults, Outage};
 use stormglass_simulator::{
     Checker, Cluster, Counters, GapKind, LONGEST_SPAN, LoggedRequest, Scenario, Violation, World,
     span_in_words,
 };
 
+pub(crate) use self::state::{DAMAGES, IN_TIME, MustEnd, Returned, SUCCEED};
+pub use self::state::{LONGEST_TIME_TO_END, USUAL_TIME_TO_END};
 use crate::executable::Code;
 use crate::groups::{Group, nodes_of};
 use crate::output::with_output;
 use crate::program::Shared;
 use crate::running::Running;
 use crate::{Node, Program, Programs};
-
-/// The property that each node which must end has the status 0.
-pub(crate) const SUCCEED: &str = "programs end with success";
-/// The property that such a node does not hang.
-pub(crate) const IN_TIME: &str = "programs end in time";
-
-pub(crate) const DAMAGES: [(&str, Damage); 2] =
-    [(SUCCEED, Damage::Error), (IN_TIME, Damage::Stuck)];
-
-/// The default time after the faults within which a node must end.
-pub const USUAL_TIME_TO_END: Duration = Duration::from_mins(10);
-/// The longest such time that a manifest can set, and that a hint proposes.
-pub const LONGEST_TIME_TO_END: Duration = Duration::from_hours(24 * 100);
 
 /// The shortest time between two looks at the nodes.
 const POLL: Duration = Duration::from_millis(100);
@@ -48,13 +39,6 @@ const PARTS_OF_EVENTS: u64 = 10;
 /// Most threads, and lines of output, in the failure of a node that hangs.
 const MOST_THREADS: usize = 8;
 const LAST_LINES: usize = 3;
-
-/// A function that must end publishes this.
-#[derive(Clone, Copy)]
-pub(crate) struct MustEnd;
-
-/// The function of [`Programs::new`] publishes this when it has returned, and only its tasks go on.
-pub(crate) struct Returned;
 
 impl<Q, A, C> Programs<Q, A, C>
 where

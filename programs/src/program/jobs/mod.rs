@@ -2,14 +2,16 @@
 //!
 //! As with [orders](super::orders), the driver keeps the list in its ghost state, and shows it before each input.
 
-use std::cell::{Cell, RefCell};
-use std::collections::BTreeMap;
+mod state;
+
 use std::time::Duration;
 
-use stormglass_kernel::ProcessId;
 use stormglass_kernel::internal::CommandEnd;
-use stormglass_machine::{RequestId, Time};
+use stormglass_machine::Time;
 
+pub(crate) use self::state::Jobs;
+use self::state::{Answer, State};
+pub use self::state::{Job, JobEnd, Wanted};
 use super::Program;
 use crate::output::with_output;
 use crate::running::{End, Running};
@@ -26,80 +28,7 @@ const LAST_LINES: usize = 5;
 
 const SIGABRT: i32 = 6;
 
-/// A command for a request.
-#[derive(Clone, Copy, Debug)]
-pub struct Job {
-    /// Its end is the answer to this request.
-    pub request: RequestId,
-    /// A position among the [inner commands](crate::Executable::inner_command).
-    pub command: usize,
-    /// The state that the driver wants it to have.
-    pub wanted: Wanted,
-    /// The node syncs its files after it.
-    pub is_durable: bool,
-}
-
-/// The wanted state of a [`Job`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Wanted {
-    /// It does not start yet.
-    Waiting,
-    /// It runs.
-    Running,
-    /// It is killed with its descendants. This predicate tells the reason.
-    Killed(&'static str),
-}
-
-/// The end of a [`Job`]. The texts are predicates of a sentence about the command.
-#[derive(Debug)]
-pub enum JobEnd {
-    /// It has exited with status 0.
-    Succeeded,
-    /// It has ended otherwise, by itself.
-    Failed(String),
-    /// The driver or a fault has ended it.
-    Interrupted(&'static str),
-}
-
 const WITH_NODE: JobEnd = JobEnd::Interrupted("has ended with its node");
-
-#[derive(Clone, Copy)]
-enum State {
-    StartsAt(Time),
-    Running(ProcessId),
-    /// Its processes have ended with the first one of the node.
-    Lost,
-}
-
-type Answer<A> = fn(JobEnd) -> A;
-
-/// The jobs of a node.
-pub(super) struct Jobs<A> {
-    listed: RefCell<Vec<Job>>,
-    answer: Cell<Option<Answer<A>>>,
-    /// The next input is the request of a job.
-    pub(super) has_request: Cell<bool>,
-    states: BTreeMap<RequestId, State>,
-    /// The time at which the node must make a step for them.
-    pub(super) deadline: Option<Time>,
-}
-
-impl<A> Jobs<A> {
-    pub(super) fn new() -> Self {
-        let (listed, answer, has_request, states, deadline) = Default::default();
-        Jobs { listed, answer, has_request, states, deadline }
-    }
-
-    #[inline]
-    pub(super) fn are_listed(&mut self) -> bool {
-        !self.listed.get_mut().is_empty()
-    }
-
-    /// Notes that all processes of the node have ended.
-    pub(super) fn interrupt(&mut self) {
-        self.states.values_mut().for_each(|state| *state = State::Lost);
-    }
-}
 
 impl<Q: 'static, A: 'static> Program<Q, A> {
     /// Sets the jobs for its next step: all that it has not answered. `is_request` is true if the input asks for a job.
