@@ -3,6 +3,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+const PACKAGES: &[&str] = &[
+    "campaign",
+    "linux/host",
+    "linux/images",
+    "linux/kernel",
+    "linux/symbols",
+    "programs",
+    "protocols/http",
+    "protocols/stores",
+    "replay",
+    "web/flows",
+    "web/oracle",
+    "web/outside",
+];
+
 /// The path of a module or an item, from the root of its crate.
 type Name = Vec<String>;
 
@@ -26,6 +41,12 @@ fn read(folder: &Path, parent: &Name, modules: &mut Modules) {
                 modules.insert(vec!["internal".to_owned()], inner.to_owned());
                 code.truncate(outer.len());
             }
+            // A file outside of the folder, such as one of the stub, is a module of its own.
+            for declaration in code.split("#[path = ").skip(1) {
+                let head = declaration.split(';').next().unwrap_or_default();
+                let child = head.rsplit(' ').next().unwrap_or_default().to_owned();
+                modules.entry([&name[..], &[child]].concat()).or_default();
+            }
             modules.insert(name, code);
         }
     }
@@ -34,8 +55,9 @@ fn read(folder: &Path, parent: &Name, modules: &mut Modules) {
 /// The paths in a piece of code: `a::b` and `a::c` for `a::{b, c}`.
 fn paths(code: &str) -> Vec<Name> {
     let (mut paths, mut open, mut path) = (Vec::new(), Vec::<Name>::new(), Name::new());
-    for piece in code.split_inclusive(|letter: char| !letter.is_alphanumeric() && letter != '_') {
-        let word = piece.trim_end_matches(|letter: char| !letter.is_alphanumeric());
+    let ends_word = |letter: char| !letter.is_alphanumeric() && letter != '_';
+    for piece in code.split_inclusive(ends_word) {
+        let word = piece.trim_end_matches(ends_word);
         path.extend(Some(word.to_owned()).filter(|word| !word.is_empty()));
         match &piece[word.len()..] {
             ":" => {}
@@ -74,7 +96,8 @@ fn resolve(modules: &Modules, from: &Name, path: &Name) -> Name {
             _ => {
                 let reexports = paths(&split(&modules[&module]).0);
                 let source = reexports.iter().find(|path| path.last() == Some(part));
-                return source.map_or(module.clone(), |path| resolve(modules, &module, path));
+                let Some(source) = source else { break };
+                return resolve(modules, &module, &[source, &path[place + 1..]].concat());
             }
         }
     }
@@ -102,13 +125,18 @@ fn entangled(modules: &Modules) -> Vec<String> {
 
 #[test]
 fn no_files_import_each_other() {
-    for package in
-        ["campaign", "replay", "linux/images", "linux/symbols", "protocols/http", "web/oracle"]
-    {
+    for package in PACKAGES {
         let mut modules = Modules::new();
         let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join(package).join("src");
         read(&folder, &Name::new(), &mut modules);
-        assert_eq!(entangled(&modules), [""; 0], "in {package}");
+        // The module `processor` calls the folder of the target `this`.
+        for processor in ["x86_64", "aarch64"] {
+            let mut modules = modules.clone();
+            for code in modules.values_mut() {
+                *code = code.replace("self::this::", &format!("self::{processor}::"));
+            }
+            assert_eq!(entangled(&modules), [""; 0], "in {package} on {processor}");
+        }
     }
 }
 
@@ -116,7 +144,7 @@ fn no_files_import_each_other() {
 fn a_cycle_through_a_reexport_is_found() {
     let files = [
         ("", "pub use a::{One, Two};"),
-        ("a", "use super::{b::Three, c};"),
+        ("a", "use std::fmt::{Debug, Write as _}; use super::{b::Three, c};"),
         ("b", "fn f() { crate::Two::new() }"),
         ("c", ""),
     ];
