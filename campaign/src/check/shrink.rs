@@ -9,7 +9,7 @@ use stormglass_simulator::Failure;
 use super::context::Check;
 use crate::report::Found;
 use crate::search::{Confirmed, Reducer};
-use crate::shrink::{FailingRun, Leads};
+use crate::shrink::FailingRun;
 
 impl Check<'_> {
     /// Shrinks the failing run of a log, and returns the message of the test. A log in the folder of new logs is
@@ -31,11 +31,11 @@ impl Check<'_> {
             campaign.journal.adopt(&signature, run.seed, path.to_owned());
         }
         let first =
-            Confirmed { run, events: failure.event, run_time: Duration::ZERO, is_small: false };
+            Confirmed::new(run, failure.event, Duration::ZERO);
         Reducer::new(&campaign).reduce(
             world,
             &signature,
-            (first, &Leads::default()),
+            (first, &[]),
             campaign.limit,
             &mut found,
         );

@@ -249,7 +249,6 @@ pub trait Runnable {
         let save = |log: &Log| write(world, out, log).ok().map(|()| out.to_owned());
         let interim = Interim::new((tested, world), deviations.len(), progress, &save);
         let effort = Effort {
-            only_removes: false,
             ends_soon: false,
             cost: u64::MAX,
             threads: threads.or_else(|| available_parallelism().ok()).map_or(1, usize::from),

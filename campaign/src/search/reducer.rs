@@ -3,7 +3,7 @@
 use std::cell::Cell;
 use std::time::Duration;
 
-use stormglass_replay::internal::KeptStart;
+use stormglass_replay::internal::{Clues, KeptStart};
 use stormglass_replay::{AnyWorld, Log};
 use stormglass_shrinker::Budget;
 use stormglass_simulator::internal::cancel;
@@ -17,7 +17,7 @@ use crate::limit::Limit;
 use crate::progress::note;
 use crate::report::Found;
 use crate::shrink::{
-    Effort, FailingRun, Interim, Leads, Runs, ShrunkLog, ShrunkSize, Size, expected_runs,
+    Effort, FailingRun, Interim, Method, Runs, ShrunkLog, ShrunkSize, Size, expected_runs,
     smallest_run,
 };
 use crate::words::counted;
@@ -41,6 +41,15 @@ pub(crate) struct Confirmed {
     pub(crate) run_time: Duration,
     /// It needs no shrinking.
     pub(crate) is_small: bool,
+    /// The clues from its second run.
+    pub(crate) clues: Option<Clues>,
+}
+
+impl Confirmed {
+    /// A run that needs shrinking, without clues.
+    pub(crate) fn new(run: FailingRun, events: u64, run_time: Duration) -> Confirmed {
+        Confirmed { run, events, run_time, is_small: false, clues: None }
+    }
 }
 
 /// Shrinks one failure after the other.
@@ -75,12 +84,12 @@ impl<'r> Reducer<'r> {
         }
     }
 
-    /// Shrinks a failing run within a limit, writes its log, and completes `found`.
+    /// Shrinks a failing run within a limit, writes its log, and completes `found`. The `others` are further seeds of its failure.
     pub(crate) fn reduce(
         &mut self,
         world: &dyn AnyWorld,
         signature: &Signature,
-        (Confirmed { run: first, events, run_time, is_small }, leads): (Confirmed, &Leads),
+        (Confirmed { run: first, events, run_time, is_small, clues }, others): (Confirmed, &[u64]),
         limit: Limit,
         found: &mut Found,
     ) {
@@ -113,11 +122,15 @@ impl<'r> Reducer<'r> {
             log.seed == first.seed
                 && if attempts == 0 { log.deviations == first.plan } else { !keep_going() }
         };
+        let method = match self.only_removes {
+            true => Method::Remove { clues },
+            false => Method::Simplify { others: others.to_vec() },
+        };
         let written = journal.read(world, signature);
         let shrunk = match &written {
             Some(log) if is_final(log) => None,
             _ => cancel::catch(|| {
-                self.shrink(world, (first, leads, before), (attempts, &keep_going), &interim)
+                self.shrink(world, (first, &method, before), (attempts, &keep_going), &interim)
             }),
         };
         let shrunk = shrunk.unwrap_or_else(|| Some((interim.best(written, before)?, None)));
@@ -168,8 +181,9 @@ impl<'r> Reducer<'r> {
         };
         let run = search_anew(world, &shrunk.log, results, &mut may_run)?;
         let left = self.campaign.options.shrink_attempts - size.attempts;
+        let method = &Method::Remove { clues: None };
         let new = cancel::catch(|| {
-            self.shrink(world, (run, &Leads::default(), size.before), (left, keep_going), interim)
+            self.shrink(world, (run, method, size.before), (left, keep_going), interim)
         });
         let (new, trouble) =
             new.unwrap_or_else(|| Some((interim.best(None, size.before)?, None)))?;
@@ -191,7 +205,7 @@ impl<'r> Reducer<'r> {
     fn shrink(
         &mut self,
         world: &dyn AnyWorld,
-        (first, leads, before): (FailingRun, &Leads, Size),
+        (first, method, before): (FailingRun, &Method, Size),
         (attempts, keep_going): (u64, &dyn Fn() -> bool),
         interim: &Interim<'_>,
     ) -> Option<(ShrunkLog, Option<String>)> {
@@ -199,17 +213,16 @@ impl<'r> Reducer<'r> {
         let effort = Effort {
             cost: deadline.map_or(MOST_COST, Deadline::cost),
             threads: options.jobs.get(),
-            only_removes: self.only_removes,
             ends_soon: deadline.is_some_and(|deadline| !deadline.is_chosen),
         };
         let watch = Stopwatch::start();
         let reduced =
-            self.shrinker.shrink(world, (&first, leads), (attempts, effort), keep_going, interim);
+            self.shrinker.shrink(world, (&first, method), (attempts, effort), keep_going, interim);
         reduced.and_then(|reduced| self.log_of(world, reduced, before, watch.elapsed())).or_else(
             || {
                 let budget = Budget::new(attempts).keep_going(keep_going);
                 let shrunk = Runs::with((scenario, world), effort, |runs| {
-                    smallest_run((scenario, runs), first, leads, budget, interim)
+                    smallest_run((scenario, runs), first, method, budget, interim)
                 });
                 Some((shrunk?, None))
             },

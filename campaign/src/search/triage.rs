@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_replay::internal::{Clues, View};
+use stormglass_replay::internal::View;
 use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
 use stormglass_searchers::Run;
 use stormglass_simulator::internal::{Excuse, cancel};
@@ -22,7 +22,7 @@ use crate::options::Options;
 use crate::progress::note;
 use crate::report::Found;
 use crate::results::Hit;
-use crate::shrink::{FailingRun, Leads};
+use crate::shrink::FailingRun;
 use crate::tested::Tested;
 use crate::worker::{Launch, picture_of};
 
@@ -169,7 +169,7 @@ fn hidden_failure(
         let run_time = journal.run_time(&hidden).unwrap_or_default();
         let run = FailingRun { seed: log.seed, plan: log.deviations };
         (
-            Confirmed { run, events: log.expected.event, run_time, is_small: false },
+            Confirmed::new(run, log.expected.event, run_time),
             Found::new(&hidden, log.expected.detail, log.seed, 1),
         )
     });
@@ -179,12 +179,7 @@ fn hidden_failure(
         let watch = Stopwatch::start();
         let Outcome { failure, events, .. } = world.replay(seed, &plan, u64::MAX).outcome;
         let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
-        let run = Confirmed {
-            run: FailingRun { seed, plan },
-            events,
-            run_time: watch.elapsed(),
-            is_small: false,
-        };
+        let run = Confirmed::new(FailingRun { seed, plan }, events, watch.elapsed());
         Some((run, Found::new(&hidden, detail, seed, 1)))
     };
     let (run, mut found) = match logged {
@@ -196,7 +191,7 @@ fn hidden_failure(
     }
     let own = Hit::new(found.seed, 0, String::new());
     complete(campaign, (&hidden, &own), limit, &mut found, |found| {
-        reducer.reduce(world, &hidden, (run, &Leads::default()), limit, found)
+        reducer.reduce(world, &hidden, (run, &[]), limit, found)
     });
     Some(found)
 }
@@ -239,7 +234,7 @@ fn logged(
     world: &dyn AnyWorld,
     signature: &Signature,
     hit: &Hit,
-) -> Option<(Confirmed, Option<Clues>)> {
+) -> Option<Confirmed> {
     campaign.scenario.isolation()?;
     let (run_time, log) =
         (campaign.journal.run_time(signature)?, campaign.journal.read(world, signature)?);
@@ -247,10 +242,7 @@ fn logged(
         && log.signature() == without_need(signature);
     let clues = campaign.journal.take_clues(signature, &log);
     let run = FailingRun { seed: log.seed, plan: log.deviations };
-    is_same.then_some((
-        Confirmed { run, events: log.expected.event, run_time, is_small: false },
-        clues,
-    ))
+    is_same.then_some(Confirmed { clues, ..Confirmed::new(run, log.expected.event, run_time) })
 }
 
 /// Adds a failure, with a suspected need only if its log proves that.
@@ -310,10 +302,9 @@ pub(super) fn record_and_reduce(
     let has_one_fault =
         |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
     let is_small = campaign.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault);
-    let leads = |clues| Leads { others: hit.others.clone(), clues };
-    if let Some((first, clues)) = logged(campaign, within_bounds, signature, hit) {
+    if let Some(first) = logged(campaign, within_bounds, signature, hit) {
         let first = Confirmed { is_small, ..first };
-        return reducer.reduce(within_bounds, signature, (first, &leads(clues)), limit, found);
+        return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);
     }
     let (world, watch) = (&*options.world(scenario), Stopwatch::start());
     let recorded = hit.record(world);
@@ -343,8 +334,8 @@ pub(super) fn record_and_reduce(
     };
     let run = FailingRun { seed: found.seed, plan };
     let first =
-        Confirmed { run, events: recorded.outcome.events, run_time: watch.elapsed() / 2, is_small };
-    reducer.reduce(world, signature, (first, &leads(None)), limit, found);
+        Confirmed { is_small, ..Confirmed::new(run, recorded.outcome.events, watch.elapsed() / 2) };
+    reducer.reduce(world, signature, (first, &hit.others), limit, found);
 }
 
 /// Number of runs in which the first step that differs is looked for.

@@ -36,4 +36,4 @@ pub(crate) use removal::expected_runs;
 pub(crate) use runs::{Effort, Runs};
 pub(crate) use shrunk::ShrunkLog;
 pub use shrunk::{ShrunkSize, Size};
-pub(crate) use smallest::{FailingRun, Leads, smallest_run};
+pub(crate) use smallest::{FailingRun, Method, smallest_run};

@@ -24,8 +24,6 @@ pub(crate) struct Effort {
     /// Limit of the [cost](stormglass_simulator::Isolation::cost) of all runs.
     pub(crate) cost: u64,
     pub(crate) threads: usize,
-    /// Deviations are [removed](super::removal), and not simplified.
-    pub(crate) only_removes: bool,
     /// Shrinking [ends soon](super::patience) after its last gain.
     pub(crate) ends_soon: bool,
 }
@@ -37,7 +35,6 @@ pub(crate) type Ahead<'a> = &'a mut dyn Iterator<Item = (Vec<Deviation>, u64)>;
 pub(crate) struct Runs<'w> {
     world: &'w (dyn AnyWorld + 'w),
     limit: u64,
-    pub(super) only_removes: bool,
     pub(super) ends_soon: bool,
     spent: Cell<u64>,
     helpers: Vec<Helper>,
@@ -51,8 +48,8 @@ impl<'w> Runs<'w> {
     /// Runs on this thread, at any cost.
     pub(crate) fn unlimited(world: &'w dyn AnyWorld) -> Self {
         world.use_snapshots();
-        let (only_removes, ends_soon, spent, helpers, is_slow, ready) = Default::default();
-        Runs { world, limit: u64::MAX, only_removes, ends_soon, spent, helpers, is_slow, ready }
+        let (ends_soon, spent, helpers, is_slow, ready) = Default::default();
+        Runs { world, limit: u64::MAX, ends_soon, spent, helpers, is_slow, ready }
     }
 
     /// Does some work with these resources. The world must be within the tolerance of the scenario.
@@ -63,10 +60,9 @@ impl<'w> Runs<'w> {
     ) -> T {
         std::thread::scope(|scope| {
             let helpers = (1..effort.threads).map_while(|_| Helper::start(scope, scenario));
-            let Effort { cost: limit, only_removes, ends_soon, .. } = effort;
+            let Effort { cost: limit, ends_soon, .. } = effort;
             work(&Runs {
                 limit,
-                only_removes,
                 ends_soon,
                 helpers: helpers.collect(),
                 ..Runs::unlimited(world)

@@ -44,13 +44,13 @@ pub(crate) struct FailingRun {
     pub(crate) plan: Vec<Deviation>,
 }
 
-/// The search's knowledge about a failure.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Leads {
-    /// Further seeds of the failure.
-    pub(crate) others: Vec<u64>,
-    /// The clues of the failing run, which save a run.
-    pub(crate) clues: Option<Clues>,
+/// A way to shrink a failure, with the knowledge of the search that it uses.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub(crate) enum Method {
+    /// Removes and simplifies deviations, also those of these further seeds of the failure.
+    Simplify { others: Vec<u64> },
+    /// [Only removes](super::removal) deviations. The clues of the failing run save a run.
+    Remove { clues: Option<Clues> },
 }
 
 /// Shrinks a failing run, or a smaller one that fails in the same way.
@@ -59,7 +59,7 @@ pub(crate) struct Leads {
 pub(crate) fn smallest_run(
     (scenario, runs): (Tested<'_>, &Runs<'_>),
     first: FailingRun,
-    Leads { others, clues }: &Leads,
+    method: &Method,
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
@@ -69,15 +69,13 @@ pub(crate) fn smallest_run(
     };
     // Even the first run may take so long that its worker is examined.
     observer.attempt(first.seed, &first.plan);
-    if runs.only_removes {
-        return remove_only(
-            (scenario, runs),
-            (first.seed, first.plan),
-            clues.clone(),
-            budget,
-            observer,
-        );
-    }
+    let others = match method {
+        Method::Simplify { others } => others,
+        Method::Remove { clues } => {
+            let run = (first.seed, first.plan);
+            return remove_only((scenario, runs), run, clues.clone(), budget, observer);
+        }
+    };
     // Only a world beyond tolerance could record its other seeds, and a small budget is not worth dividing.
     if Deviation::goes_beyond(&first.plan) || !budget.half().allows(LEAST_PATIENCE) {
         return shrink(first, budget, observer);

@@ -11,7 +11,7 @@ use stormglass_simulator::{Deviation, FatalStep, Outcome, Signature};
 use crate::explain::{Content, Section};
 use crate::needs::Need;
 use crate::results::Share;
-use crate::shrink::{Effort, FailingRun, Leads, ShrunkSize};
+use crate::shrink::{Effort, FailingRun, Method, ShrunkSize};
 
 /// An order to a worker.
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -33,7 +33,7 @@ pub(crate) enum Order {
     /// Shrink a failing run.
     Shrink {
         run: Encoded,
-        leads: Box<Leads>,
+        method: Box<Method>,
         /// Limit of the number of runs.
         attempts: u64,
         effort: Effort,

@@ -24,7 +24,7 @@ use crate::clock::Stopwatch;
 use crate::explain::{Content, FailingLog, Section};
 use crate::progress::of_test::Listening;
 use crate::results::Share;
-use crate::shrink::{Effort, Leads, Observer, Runs, ShrunkLog, ShrunkSize, smallest_run};
+use crate::shrink::{Effort, Method, Observer, Runs, ShrunkLog, ShrunkSize, smallest_run};
 use crate::tested::Tested;
 
 /// Answers for quick seeds are collected for this long.
@@ -132,7 +132,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                     });
                 }
             }
-            Order::Shrink { run, leads, attempts, effort, reported_from } => {
+            Order::Shrink { run, method, attempts, effort, reported_from } => {
                 let world = &**shrunk_in.insert(scenario.scenario().world(false));
                 let observer = Attempts {
                     world,
@@ -141,7 +141,7 @@ fn carry_out(scenario: Tested<'_>, task: &Task, orders: Receiver<Order>, check: 
                     since: Cell::new(Stopwatch::start()),
                     reported_from,
                 };
-                let shrunk = shrunk(scenario, &run, &leads, (attempts, effort), &observer);
+                let shrunk = shrunk(scenario, &run, &method, (attempts, effort), &observer);
                 answer(&Answer::Shrunk(shrunk));
                 shrunk_in.take_if(|_| !scenario.hooks().is_expensive());
             }
@@ -264,7 +264,7 @@ fn explain(
 fn shrunk(
     scenario: Tested<'_>,
     run: &Encoded,
-    leads: &Leads,
+    method: &Method,
     (attempts, effort): (u64, Effort),
     observer: &Attempts<'_>,
 ) -> Option<(Encoded, ShrunkSize)> {
@@ -275,7 +275,7 @@ fn shrunk(
     };
     let (budget, first) = (Budget::new(attempts).keep_going(&keep_going), run.read(world)?);
     let ShrunkLog { log, size } = Runs::with((scenario, world), effort, |runs| {
-        smallest_run((scenario, runs), first, leads, budget, observer)
+        smallest_run((scenario, runs), first, method, budget, observer)
     })?;
     Some((Encoded::new(world, log.seed, &log.deviations), size))
 }

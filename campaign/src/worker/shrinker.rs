@@ -12,7 +12,7 @@ use super::setup::Processes;
 use crate::clock::Stopwatch;
 use crate::explain::{FailingLog, Reasons};
 use crate::limit::LAST_RUN;
-use crate::shrink::{Effort, FailingRun, Interim, Leads, Observer as _, ShrunkSize};
+use crate::shrink::{Effort, FailingRun, Interim, Method, Observer as _, ShrunkSize};
 use crate::tested::Tested;
 
 /// Shrinks failing runs in a worker: a machine may loop or abort with one of the many lists of
@@ -56,7 +56,7 @@ impl<'p> Shrinker<'p> {
     pub(crate) fn shrink(
         &mut self,
         world: &dyn AnyWorld,
-        (first, leads): (&FailingRun, &Leads),
+        (first, method): (&FailingRun, &Method),
         (attempts, mut effort): (u64, Effort),
         keep_going: &dyn Fn() -> bool,
         interim: &Interim<'_>,
@@ -69,8 +69,8 @@ impl<'p> Shrinker<'p> {
         loop {
             let start = || launch.start(&self.task, self.limit, Shown::Nothing);
             let worker = self.worker.take().or_else(start)?;
-            let (run, leads) = (original.clone(), Box::new(leads.clone()));
-            let order = Order::Shrink { run, leads, attempts, effort, reported_from };
+            let (run, method) = (original.clone(), Box::new(method.clone()));
+            let order = Order::Shrink { run, method, attempts, effort, reported_from };
             let Attempts { count, last, best, symptom } =
                 match self.attempts(worker, &order, keep_going, (world, interim)) {
                     Ok(shrunk) => {
