@@ -230,7 +230,6 @@ impl<'s> Processes<'s> {
             && self.reuses_processes.get()
             && self.scenario.hooks().is_expensive()
             && matches!(spec.end, End::Within(_))
-            && !spec.finds_anchors()
             && spec.plain_list()?.len() <= LONGEST_REMEMBERED;
         exported.list().filter(|_| is_worth).map(|list| (spec.seed, list.clone()))
     }

@@ -5,7 +5,7 @@
 use std::fs::File;
 use std::io::Write as _;
 
-use stormglass_simulator::internal::execution::RunSpec;
+use stormglass_simulator::internal::execution::{Plan, RunSpec};
 
 use crate::executor::interface::{Executed, Seen, View};
 
@@ -23,7 +23,7 @@ impl Traces {
 
     /// The result of a list whose whole run has been traced.
     pub(super) fn get(&self, spec: &RunSpec, view: &View) -> Option<Executed<String>> {
-        let is_kept = matches!(view, View::Outcome | View::Trace(_)) && !spec.finds_anchors();
+        let is_kept = matches!(view, View::Outcome | View::Trace(_));
         let key = key(spec).filter(|_| is_kept)?;
         let text = String::from_utf8(content(self.0.as_ref()?)?).ok()?;
         let read = |line: &str| serde_json::from_str(line.strip_prefix(&key)?).ok();
@@ -42,7 +42,12 @@ impl Traces {
     /// Keeps a result if it has the trace of a whole run.
     pub(super) fn add(&self, spec: &RunSpec, executed: &Executed<String>) -> Option<()> {
         let is_whole = executed.observed.outcome.events < spec.end.most_events();
-        let key = key(spec).filter(|_| is_whole && matches!(executed.seen, Seen::Trace(_)))?;
+        let mut spec = spec.clone();
+        // A run that only looks for anchors has the course of its plain list.
+        if let Plan::Listed(_, anchors) = &mut spec.plan {
+            anchors.retain(Option::is_some);
+        }
+        let key = key(&spec).filter(|_| is_whole && matches!(executed.seen, Seen::Trace(_)))?;
         let mut file =
             self.0.as_ref().filter(|it| it.metadata().is_ok_and(|it| it.len() < MOST_BYTES))?;
         file.write_all(format!("\n{key}{}", serde_json::to_string(executed).ok()?).as_bytes()).ok()

@@ -119,20 +119,15 @@ impl<P> RunSpec<P> {
         if let Plan::Scheduled(schedule) = &self.plan { Some(schedule) } else { None }
     }
 
-    /// Its list of deviations, if nothing else decides its course.
+    /// Its list of deviations, if nothing else decides its course and it needs no anchors.
     pub fn plain_list(&self) -> Option<&P> {
         let is_plain = !self.names_steps() && self.further.is_none() && self.overlooked.is_empty();
         match &self.plan {
-            Plan::Listed(list, anchors) if is_plain && anchors.iter().all(Option::is_none) => {
+            Plan::Listed(list, anchors) if is_plain && anchors.is_empty() => {
                 Some(list)
             }
             _ => None,
         }
-    }
-
-    /// True if its result has the anchors of its list.
-    pub fn finds_anchors(&self) -> bool {
-        matches!(&self.plan, Plan::Listed(_, anchors) if !anchors.is_empty())
     }
 
     /// The same run with another form of its list.
