@@ -6,7 +6,7 @@ use stormglass_machine::{NodeId, Rng};
 use stormglass_scenarios::faction::Faction;
 use stormglass_scenarios::raft::{Many, PLANS as RAFT, Replicated};
 use stormglass_scenarios::replica::{Mode, PLANS as REPLICA, Replication};
-use stormglass_simulator::internal::execution::{End, Further, Spec};
+use stormglass_simulator::internal::execution::{End, Spec};
 use stormglass_simulator::{Deviation, Pause, Scenario, World};
 
 const SEEDS: u64 = 3;
@@ -120,31 +120,4 @@ fn pauses_of_a_node_that_end_together_keep_their_order() {
     assert!(world.run_until_pause(&mut run, &own, &own));
     assert!(world.can_become(&run, &own));
     assert!(!world.can_become(&run, &swapped));
-}
-
-/// Lets other seeds draw the rest of seeds and of their lists. Returns the number of different runs.
-fn check_further_seeds<S: Scenario>(scenario: &S) -> usize {
-    let (mut world, mut chains) = (World::new(scenario), std::collections::BTreeSet::new());
-    for seed in 0..SEEDS {
-        let recorded = world.record_plan(seed);
-        for start in [Spec::of_seed(seed), Spec::of_list(seed, &recorded.deviations)] {
-            let after = recorded.outcome.events / (3 + seed);
-            let further = Some(Further { after, seed: seed + 10, reseeds_nodes: false });
-            let spec = Spec { further, ..start }.ending(End::Within(after + 2_000));
-            let observed = world.execute(&spec, None);
-            let list = observed.deviations.expect("the nodes have kept their random numbers");
-            let again = world.replay_plan(seed, &list, after + 2_000).outcome;
-            assert_eq!(again, observed.outcome, "{}, seed {seed}", scenario.name());
-            chains.insert(again.chain);
-        }
-    }
-    chains.len()
-}
-
-#[test]
-fn a_run_that_a_further_seed_continues_has_an_ordinary_list() {
-    let of_raft = RAFT.iter().map(|plan| check_further_seeds(&Replicated::new(plan)));
-    let of_replica =
-        REPLICA.iter().map(|plan| check_further_seeds(&Replication::new(plan, Mode::Hardened)));
-    assert!(of_raft.chain(of_replica).all(|runs| runs >= SEEDS as usize));
 }

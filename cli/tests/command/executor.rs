@@ -131,18 +131,16 @@ fn a_list_takes_any_number_of_faults_at_steps() {
 
 #[test]
 #[ignore = "slow"]
-fn a_further_seed_gives_an_ordinary_log() {
+fn each_further_seed_gives_one_run_and_no_log() {
     with_world(|world| {
         let recorded = world.record(0, None);
         let mut chains = Vec::new();
         for seed in 1..6 {
             let after = 8;
-            let further = Some(Further { after, seed, reseeds_nodes: false });
+            let further = Some(Further { after, seed });
             let spec = Spec { further, ..Spec::of_list(0, &recorded.deviations) };
             let (Observed { outcome, deviations, .. }, _) = made_thrice(world, &spec);
-            if let Some(log) = world.log_of(0, deviations.expect("it has them"), None) {
-                assert_eq!(world.replay_log(&log).verdict, Verdict::Exact);
-            }
+            assert!(deviations.is_none());
             chains.push(outcome.chain);
         }
         chains.dedup();

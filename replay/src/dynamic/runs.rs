@@ -135,7 +135,7 @@ impl Traced {
 /// See [`AnyWorld::future`](crate::AnyWorld::future).
 pub(crate) fn future(runs: &dyn Executor, future: &Future<'_>, orders: bool) -> (Outcome, Orders) {
     let Future { seed, plan, after, other, most_events } = *future;
-    let further = Some(Further { after, seed: other, reseeds_nodes: true });
+    let further = Some(Further { after, seed: other });
     let spec = Spec { further, ..Until::Events(most_events).spec(seed, plan) };
     let Executed { observed, seen } =
         runs.execute(&spec, if orders { &View::Orders } else { &View::Outcome });

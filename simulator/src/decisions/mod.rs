@@ -388,17 +388,6 @@ impl<D> Recorder<D> {
         Recorder { inner, names: Names::default(), recorded: Vec::new() }
     }
 
-    /// Continues the run of a list, whose plan is that of the world.
-    pub(crate) fn after_list(replay: Replay, plan: &[Deviation], inner: D) -> Self {
-        let matched = plan.iter().zip(&replay.matched).filter(|(_, matched)| **matched);
-        Recorder { inner, recorded: matched.map(|it| it.0.clone()).collect(), names: replay.names }
-    }
-
-    /// Lets another decide the rest of the run.
-    pub(crate) fn continued_by(self, inner: D) -> Self {
-        Recorder { inner, ..self }
-    }
-
     /// Records the deviations that make this change. A flush may have several.
     fn note(&mut self, change: Change<'_>) {
         self.recorded.extend(ENTRIES.iter().filter_map(|entry| (entry.recorded)(&change)));

@@ -24,8 +24,6 @@ pub(super) struct Drawn {
     pub(super) spec: RunSpec<Vec<Deviation>>,
     /// The work up to its latest pause.
     pub(super) paused_at: u64,
-    /// The positions of the requests and episodes that a further seed has replaced.
-    pub(super) replaced: Vec<usize>,
 }
 
 impl Drawn {
@@ -36,11 +34,8 @@ impl Drawn {
     /// The list that makes the same run, with the plan of its world.
     pub(super) fn deviations(&self, plan: &[Deviation]) -> Option<Vec<Deviation>> {
         // The recording has those faults of messages, timers and calls that have occurred.
-        let is_kept = |(position, it): &(usize, &Deviation)| {
-            !matches!(it.onset(), Some(Onset::Event(_))) && !self.replaced.contains(position)
-        };
-        let kept = plan.iter().enumerate().filter(is_kept).map(|(_, it)| it);
-        let has_list = self.spec.further.is_none_or(|it| !it.reseeds_nodes);
+        let kept = plan.iter().filter(|it| !matches!(it.onset(), Some(Onset::Event(_))));
+        let has_list = self.spec.further.is_none();
         has_list.then(|| kept.chain(&self.decisions.recorded).cloned().collect())
     }
 }
@@ -62,7 +57,7 @@ impl<S: Scenario> World<'_, S> {
             }
         };
         let (decisions, spec) = (Recorder::new(layers), spec.with_list(|it| it.to_vec()));
-        Drawn { decisions, spec, paused_at: 0, replaced: Vec::new() }
+        Drawn { decisions, spec, paused_at: 0 }
     }
 
     /// Gives the world its buggify points back, which a search takes while it runs.

@@ -1,4 +1,4 @@
-//! Lets another seed draw the rest of a run: its faults, its requests, and perhaps the random numbers of its nodes.
+//! Lets another seed draw the rest of a run: its faults, its requests, and the random numbers of its nodes.
 
 use std::collections::BTreeMap;
 use std::mem::{replace, take};
@@ -9,7 +9,7 @@ use super::drawn::Drawn;
 use super::underway::{Course, Underway};
 use super::{Further, RunSpec};
 use crate::decisions::deviation::Deviation;
-use crate::decisions::{Decisions as _, Layers, Recorder, Search};
+use crate::decisions::{Layers, Recorder, Search};
 use crate::faults::Lies;
 use crate::world::node::node_rng;
 use crate::world::queued::QueuedEvent;
@@ -17,7 +17,6 @@ use crate::{Scenario, World};
 
 impl<S: Scenario> World<'_, S> {
     pub(super) fn go_further(&mut self, run: &mut Underway, further: Further) {
-        let earlier = run.course.decider().sites().filter(|_| !further.reseeds_nodes).cloned();
         if let Course::Drawn(drawn) = &mut run.course {
             self.return_sites(drawn);
         }
@@ -30,26 +29,15 @@ impl<S: Scenario> World<'_, S> {
             if self.events > 0 && !self.cluster.in_fault_phase() {
                 sites.close();
             }
-            if let Some(earlier) = &earlier {
-                sites.continue_counts(earlier);
-            }
         }
-        let layers = Layers { listed: None, drawn };
-        let decisions = match replace(&mut run.course, Course::Warm(Default::default())) {
-            Course::Warm(_) => Recorder::new(layers),
-            Course::Listed(it) => Recorder::after_list(it.replay, &self.cluster.plan, layers),
-            Course::Drawn(it) => it.decisions.continued_by(layers),
-        };
-        if further.reseeds_nodes {
-            self.seed = further.seed;
-            for (slot, id) in self.cluster.nodes.iter_mut().zip(0..) {
-                slot.rng = node_rng(further.seed, NodeId(id), slot.boot);
-            }
+        let decisions = Recorder::new(Layers { listed: None, drawn });
+        self.seed = further.seed;
+        for (slot, id) in self.cluster.nodes.iter_mut().zip(0..) {
+            slot.rng = node_rng(further.seed, NodeId(id), slot.boot);
         }
-        let mut replaced = Vec::new();
-        self.guard(|world| replaced = world.continue_with(plan, victims));
+        self.guard(|world| world.continue_with(plan, victims));
         let spec = RunSpec { further: Some(further), ..RunSpec::of_seed(further.seed) };
-        run.course = Course::Drawn(Box::new(Drawn { decisions, spec, paused_at: 0, replaced }));
+        run.course = Course::Drawn(Box::new(Drawn { decisions, spec, paused_at: 0 }));
         run.is_over = self.failure.is_some();
     }
 
@@ -62,18 +50,16 @@ impl<S: Scenario> World<'_, S> {
     }
 
     /// Replaces all that is still to come of the plan by another plan, which may destroy the data of these victims.
-    /// Returns the positions of the replaced deviations.
-    fn continue_with(&mut self, plan: Vec<Deviation>, victims: Vec<NodeId>) -> Vec<usize> {
+    fn continue_with(&mut self, plan: Vec<Deviation>, victims: Vec<NodeId>) {
         self.planner.admit_victims(self.scenario, self.cluster.count(), victims);
         for node in &self.planner.victims {
             self.cluster.nodes[node.index()].losable = true;
         }
         // The order of events at one time is that of a run that has the new ones from the start.
         let (mut starts, mut end, mut others) = (Vec::new(), None, Vec::new());
-        let mut replaced = Vec::new();
         while let Some((time, event)) = self.cluster.queue.pop() {
             match event {
-                QueuedEvent::Planned(position) => replaced.push(position),
+                QueuedEvent::Planned(_) => {}
                 QueuedEvent::Heal | QueuedEvent::Start { boot: 0, .. } => {
                     starts.push((time, event));
                 }
@@ -91,7 +77,6 @@ impl<S: Scenario> World<'_, S> {
         }
         let others = end.into_iter().chain(others);
         others.for_each(|(time, event)| self.cluster.queue.push(time, event));
-        replaced
     }
 }
 

@@ -45,14 +45,14 @@ pub enum Plan<P> {
 }
 
 /// Replaces all that is still to come of a plan by the requests and faults of another seed.
+///
+/// The nodes get their random numbers from that seed, too. So no list of deviations can describe such a run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Further {
     /// Number of the events before that.
     pub after: u64,
     /// The seed.
     pub seed: u64,
-    /// The nodes get their random numbers from it, too. No list of deviations can describe such a run.
-    pub reseeds_nodes: bool,
 }
 
 /// The end of a run that has not failed before.

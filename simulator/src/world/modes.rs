@@ -165,7 +165,7 @@ impl<'s, S: Scenario> World<'s, S> {
         most_events: u64,
         watch: Option<&mut dyn Watch<S::Machine>>,
     ) -> Outcome {
-        let further = Some(Further { after, seed: other, reseeds_nodes: true });
+        let further = Some(Further { after, seed: other });
         let spec = Spec { further, end: End::Within(most_events), ..Spec::of_list(seed, plan) };
         self.execute(&spec, watch).outcome
     }

@@ -31,15 +31,6 @@ impl Sites {
         self.is_forced = true;
     }
 
-    /// Takes over the numbers of the calls so far, for a run that has begun with other points.
-    pub fn continue_counts(&mut self, earlier: &Sites) {
-        for site in earlier.sites.iter().filter(|it| it.run == earlier.run) {
-            let index = self.count(&site.point, 0);
-            self.sites[index].calls.clone_from(&site.calls);
-        }
-        self.passes.clone_from(&earlier.passes);
-    }
-
     /// The state of this run, if it has one of this type.
     #[inline]
     pub fn search_state<T: SearchState>(&self) -> Option<&T> {
