@@ -91,17 +91,24 @@ impl Tables {
         if Library::open(path).is_some() { Vec::new() } else { self.of(path).locks().collect() }
     }
 
-    /// The executables among the files of a node, if a seed has looked for their sites, and none has any.
+    /// The executables among the files of a node, if seeds have looked for the sites of each one, and none has any.
     /// A shell that only starts a server needs no mention, and nor does an executable that only calls a library.
     pub(crate) fn without_sites<'p>(&self, files: impl Iterator<Item = &'p Path>) -> Vec<&'p Path> {
         let (all, files) = (self.all(), Vec::from_iter(files));
-        let is_executable = |path: &&Path| all.contains_key(*path) && Library::open(path).is_none();
-        let decoded = Vec::from_iter(files.iter().copied().filter(is_executable));
-        let mut libraries = files.iter().filter_map(|path| Library::open(path));
-        let needs_no_mention = decoded.is_empty()
-            || decoded.iter().any(|it| !all[*it].0.is_empty())
-            || libraries.any(|library| library.has_symbols_or_locks());
-        if needs_no_mention { Vec::new() } else { decoded }
+        let lacks_sites = |path: &&Path| all.get(*path).is_some_and(|sites| sites.0.is_empty());
+        // This test opens no file.
+        if !files.iter().any(lacks_sites) {
+            return Vec::new();
+        }
+        let mut executables = Vec::new();
+        for path in files {
+            match Library::open(path) {
+                None if lacks_sites(&path) => executables.push(path),
+                Some(library) if !library.has_symbols_or_locks() => {}
+                _ => return Vec::new(),
+            }
+        }
+        executables
     }
 
     /// The name of a place.
@@ -140,4 +147,21 @@ fn load(path: &Path) -> Sites {
     let compute = || Ok::<_, Infallible>((ByteBuf::from(find().0), Sources::default()));
     let Ok((sites, _)) = entry.read_or_compute(compute);
     Sites(sites.into_vec())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_wrapper_is_not_named_while_its_server_may_have_sites() {
+        let (tables, files) = (Tables::default(), ["/no/wrapper", "/no/server"].map(Path::new));
+        let decode = |path: &Path, sites| tables.all().insert(path.into(), Sites(sites).into());
+        decode(files[0], Vec::new());
+        assert!(tables.without_sites(files.into_iter()).is_empty());
+        decode(files[1], vec![0]);
+        assert!(tables.without_sites(files.into_iter()).is_empty());
+        decode(files[1], Vec::new());
+        assert_eq!(tables.without_sites(files.into_iter()), files);
+    }
 }
