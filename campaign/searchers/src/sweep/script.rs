@@ -9,7 +9,7 @@ use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
 
 use crate::System;
 
-/// The times at which each client adds a request to a [backlog](Script::backlog), in percent of its length. The first requests
+/// The times at which each sender adds a request to a [backlog](Script::backlog), in percent of its length. The first requests
 /// time out, and the last ones meet the late answers.
 const BACKLOG: [u32; 4] = [0, 0, 99, 99];
 
@@ -103,19 +103,33 @@ impl Script {
         Script { starts_other_operators: true, ..Script::of([1, 2].into_iter().flat_map(of_round)) }
     }
 
-    /// The link of a late message is clogged, while all clients send requests. So buffers fill, and callers wait for pools.
+    /// The link of a late message is clogged, while all clients send as many requests as they can. So buffers fill, and callers wait for pools.
     ///
     /// The types of the requests alternate, beginning with the `first` one.
     pub(super) fn backlog(system: &System, first: u32, lasts: Duration) -> Script {
         let mut requests = Vec::new();
         for (nth, percent) in (0..).zip(BACKLOG) {
             let delay = whole_millis(lasts * percent / 100);
-            for client in 0..system.workload.clients {
+            for client in 0..system.workload.senders {
                 let (kind, round) =
                     ((first + client + nth) % system.types(), requests.len() as u32 + 1);
                 requests.push(Request { client, kind, round, delay, note: None });
             }
         }
         Script { has_clog: true, ..Script::of(requests) }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_backlog_uses_the_concurrency_of_its_clients() {
+        let mut system = crate::toy_system::system();
+        system.workload.senders = 6;
+        let requests = Script::backlog(&system, 0, Duration::from_secs(5)).requests;
+        let at_once = requests.iter().take(6).map(|it| (it.client, it.delay));
+        assert!(at_once.eq((0..6).map(|sender| (sender, Duration::ZERO))), "{requests:?}");
     }
 }
