@@ -84,8 +84,9 @@ impl Holds {
         self.subjects = all.map(|it| (it, Listed::default())).collect();
     }
 
-    /// Keeps the steps of a list that get holds.
-    fn add_list(&mut self, position: usize, observed: &Observed) {
+    /// Keeps the steps of a list that get holds, and removes those from the result that tell it nothing new. The rest leads to
+    /// the same runs when a later campaign observes it.
+    fn add_list(&mut self, position: usize, observed: &mut Observed) {
         let Holds { system, subjects, servers, known, work, .. } = self;
         let (trial, listed) = &mut subjects[position];
         let (is_operator, mut callers) = (trial.operator.is_some(), BTreeMap::<u64, usize>::new());
@@ -100,18 +101,31 @@ impl Holds {
         let mut steps = whole.steps.clone();
         steps.retain(|it| it.actor == Actor::Server && it.at < system.settings.storm);
         steps.retain(|it| !is_operator || it.at >= system.after_requests());
-        for step in steps.iter().filter(|it| !is_operator || it.action.is_on_file()) {
-            *servers.entry(step.id.node).or_default() |= step.action.is_on_file();
+        let mut is_needed = vec![false; steps.len()];
+        for (step, is_needed) in steps.iter().zip(&mut is_needed) {
+            let (node, is_on_file) = (step.id.node, step.action.is_on_file());
+            if (!is_operator || is_on_file) && servers.get(&node) < Some(&is_on_file) {
+                servers.insert(node, is_on_file);
+                *is_needed = true;
+            }
         }
-        steps.retain(|it| {
+        let mut held = Vec::new();
+        for (step, is_needed) in steps.iter().zip(&mut is_needed) {
+            if !servers.contains_key(&step.id.node) || hold_at(step).is_none() {
+                continue;
+            }
             // The key of a call does not tell the work of an operator from that of a request.
-            let is_own = is_operator && whole.awaits(it) && !is_in_code(it);
-            servers.contains_key(&it.id.node)
-                && hold_at(it).is_some()
-                && (known.insert(it.id.key) || is_own)
-                && *callers.entry(it.place).and_modify(|it| *it += 1).or_default() < MOST_CALLERS
-        });
-        *listed = Listed { steps, ..whole };
+            let is_own = is_operator && whole.awaits(step) && !is_in_code(step);
+            if known.insert(step.id.key) || is_own {
+                *is_needed = true;
+                let earlier = callers.entry(step.place).or_default();
+                held.extend((*earlier < MOST_CALLERS).then(|| step.clone()));
+                *earlier += 1;
+            }
+        }
+        let needed = steps.into_iter().zip(is_needed).filter(|(_, is_needed)| *is_needed);
+        observed.steps = needed.map(|(step, _)| step).collect();
+        *listed = Listed { steps: held, ..whole };
     }
 
     /// The trials that hold a step: without a crash, with one during the hold, and with one after it.
@@ -188,5 +202,41 @@ impl Searcher for Holds {
 
     fn most_runs(&self, of_sweep: u64) -> u64 {
         of_sweep / SWEPT_RUNS
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use stormglass_simulator::internal::steps::Action;
+
+    use super::*;
+    use crate::Depth;
+    use crate::toy_system::{execute, step, system};
+
+    /// The runs that follow from a list of steps.
+    fn runs_after(list: &mut Observed) -> Vec<RunSpec> {
+        let mut holds = searcher(&System { depth: Depth::Open, ..system() }).unwrap();
+        let mut probe = execute(&holds.propose()[0].spec).observed;
+        probe.steps.clear();
+        holds.observe(0, &mut probe, false);
+        assert_eq!(holds.propose().len(), 1);
+        holds.observe(0, list, false);
+        holds.propose().into_iter().map(|it| it.spec).collect()
+    }
+
+    #[test]
+    fn a_stored_list_is_short_and_leads_to_the_runs_of_the_whole_one() {
+        let (system, at) = (system(), Duration::from_secs(2));
+        let mut list = execute(&listing(&system, &Trial::of_all_types(&system))).observed;
+        let hold = [Way::Hold(Duration::from_secs(1))];
+        let passes = (0..100).map(|nth| format!("db writes file {}", nth % 2));
+        list.steps.extend(passes.map(|name| step(&name, at, Action::ChangesFile, &hold)));
+        let of_whole = runs_after(&mut list);
+        let stored = Vec::from_iter(list.steps.iter().map(|it| it.name.clone()));
+        assert_eq!(
+            stored,
+            ["web sends SELECT", "db receives SELECT", "db writes file 0", "db writes file 1"]
+        );
+        assert!(of_whole.len() >= 2 && runs_after(&mut list) == of_whole, "{of_whole:?}");
     }
 }
