@@ -117,20 +117,41 @@ pub fn campaign_page(verdict: &str, findings: &[Finding], table: &[Tried]) -> St
                 "<tr><th colspan=\"6\">{}\n",
                 safe(message.map_or("background work", |it| &it.1))
             );
-            body.extend(rows.iter().map(|(row, runs)| row_of_table(row, runs, findings)));
+            body += &folded_rows(rows, findings);
         }
         body += "</table>\n";
     }
     document(verdict, &body)
 }
 
-fn row_of_table(row: &Row, runs: &[&Tried], findings: &[Finding]) -> String {
-    let name = match row {
+/// The rows of one message. Those with the same name and the same results become one, at the place of the first.
+fn folded_rows(rows: &BTreeMap<&Row, Vec<&Tried>>, findings: &[Finding]) -> String {
+    let mut folded = Vec::<([String; 2], usize)>::new();
+    for (row, runs) in rows {
+        let content = [name_of(row), cells(runs, findings)];
+        match folded.iter_mut().find(|(other, _)| *other == content) {
+            Some((_, count)) => *count += 1,
+            None => folded.push((content, 1)),
+        }
+    }
+    let line = |([name, cells], count): ([String; 2], usize)| match count {
+        1 => format!("<tr><td>{name}{cells}\n"),
+        _ => format!("<tr><td>{name} <small>{count} times</small>{cells}\n"),
+    };
+    folded.into_iter().map(line).collect()
+}
+
+fn name_of(row: &Row) -> String {
+    match row {
         Row::Effect { name, is_of_first_use: false, .. } => safe(name),
         Row::Effect { name, .. } => format!("{} <small>first use</small>", safe(name)),
         Row::Statements => "other statements".to_owned(),
         Row::Answer => "the request itself".to_owned(),
-    };
+    }
+}
+
+/// The results of the runs of one row, with a cell for each hazard.
+fn cells(runs: &[&Tried], findings: &[Finding]) -> String {
     let cell = |(hazard, _)| {
         let own = || runs.iter().filter(move |it| it.cell.hazard == hazard);
         let failures = own().filter_map(|it| it.failure.as_deref());
@@ -153,5 +174,5 @@ fn row_of_table(row: &Row, runs: &[&Tried], findings: &[Finding]) -> String {
             finding.map_or(word.to_owned(), |(it, number)| link(it, &format!("{word} ({number})")));
         format!("<td class=\"{class}\" title=\"{}\">{content}", safe(&signature))
     };
-    format!("<tr><td>{name}{}\n", HAZARDS.map(cell).concat())
+    HAZARDS.map(cell).concat()
 }

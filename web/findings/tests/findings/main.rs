@@ -9,6 +9,7 @@ use stormglass_findings::account::{
 };
 use stormglass_findings::output::{self, Located};
 use stormglass_findings::{Analysis, Break, Finding, Flaw, Harm, by_cause};
+use stormglass_searchers::{Cell, Hazard, Row, Tried};
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol};
 
 const fn ms(count: u64) -> Duration {
@@ -524,4 +525,34 @@ fn a_wrong_value_after_an_ignored_error_needs_a_failed_request() {
         help(&["- orders: cents = 1999", "+ orders: cents = 0"]).starts_with("Fail the request")
     );
     assert!(help(&[]).starts_with("Answer only when"));
+}
+
+#[test]
+fn the_page_of_a_campaign_folds_the_rows_of_a_request_that_have_equal_names_and_results() {
+    let runs = [
+        (0, "commit to job", None),
+        (0, "commit to page", None),
+        (0, "commit to job", Some("half done")),
+        (0, "commit to job", None),
+        (0, "commit to job", None),
+        (1, "commit to job", None),
+    ];
+    let tried = |(position, (message, name, failure)): (usize, (u32, &str, Option<&str>))| {
+        let row = Row::Effect { is_of_first_use: false, position, name: name.to_owned() };
+        let message = Some((message, format!("POST /{message}")));
+        let cell = Cell { flow: "edit".to_owned(), message, row, hazard: Hazard::Error };
+        Tried { cell, is_made: true, failure: failure.map(str::to_owned) }
+    };
+    let table = Vec::from_iter(runs.into_iter().enumerate().map(tried));
+    let page = output::campaign_page("FAILED", &[], &table);
+    let rows = page.lines().filter_map(|line| line.strip_prefix("<tr><td>")?.split("<td>").next());
+    assert_eq!(
+        Vec::from_iter(rows),
+        [
+            r#"commit to job <small>3 times</small><td class="survives">survives"#,
+            r#"commit to page<td class="survives">survives"#,
+            r#"commit to job<td class="error" title="half done">fails"#,
+            r#"commit to job<td class="survives">survives"#,
+        ]
+    );
 }
