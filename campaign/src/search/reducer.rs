@@ -17,10 +17,9 @@ use crate::limit::Limit;
 use crate::progress::note;
 use crate::report::Found;
 use crate::shrink::{
-    Effort, FailingRun, Interim, Method, Runs, ShrunkLog, ShrunkSize, Size, expected_runs,
+    Effort, FailingRun, Forecast, Interim, LAST_RUNS, Method, Runs, ShrunkLog, ShrunkSize, Size,
     smallest_run,
 };
-use crate::words::counted;
 use crate::worker::{Reduced, ShrinkEnd, Shrinker};
 
 /// Limit of the cost of shrinking one failure of a campaign, some minutes: where machines flood
@@ -29,9 +28,6 @@ const MOST_COST: u64 = 2_000_000_000;
 
 /// The beginning of the trouble of a failure whose shrinking a time limit has ended.
 pub(crate) const OUT_OF_TIME: &str = "not shrunk to the end: the time limit";
-
-/// Number of runs for which shrinking leaves time: for the log, the summary and the page.
-const LAST_RUNS: u32 = 6;
 
 /// A failing run that has been repeated exactly.
 pub(crate) struct Confirmed {
@@ -99,16 +95,15 @@ impl<'r> Reducer<'r> {
         if progress {
             note(&format!("{}: shrinking: {}", scenario.name(), scenario.heading(signature)));
         }
-        let runs = expected_runs(first.plan.len()).min(options.shrink_attempts);
-        if progress && self.only_removes && runs > 0 {
-            note(&format!("{}: {}", scenario.name(), forecast(runs, run_time, limit.left())));
-        }
+        let forecast = (progress && self.only_removes)
+            .then(|| Forecast::new(first.plan.len(), options.shrink_attempts, limit));
         scenario.begin_phase("shrinks the failure");
         self.keep_start(first.seed, &first.plan);
         let seed = found.seed;
         let save = |log: &Log| journal.improve(world, signature, seed, log).ok();
         let interim = Interim::new((scenario, world), first.plan.len(), progress, &save)
-            .with_stories(!self.only_removes);
+            .with_stories(!self.only_removes)
+            .with_forecast(forecast);
         let reserve = |time: Duration| (run_time * LAST_RUNS).clamp(time / 5, time / 2);
         let (shrinking, is_late) = (limit.map(|time| time - reserve(time)), Cell::new(false));
         let keep_going = || {
@@ -268,33 +263,5 @@ impl<'r> Reducer<'r> {
         let time = time
             .map_or("the campaign".to_owned(), |time| humantime::format_duration(time).to_string());
         format!("{OUT_OF_TIME} of {time} was reached")
-    }
-}
-
-/// Says how long so many runs will take, and whether the time that is left suffices.
-fn forecast(runs: u64, each: Duration, left: Option<Duration>) -> String {
-    let words =
-        |time: Duration| humantime::format_duration(Duration::from_secs(time.as_secs() + 1));
-    let time = each * (runs as u32 + LAST_RUNS);
-    let limit = left.filter(|left| *left < time);
-    let limit = limit.map(|left| format!("; the time limit ends it in {}", words(left)));
-    format!(
-        "shrinking may take about {} and {}{}",
-        counted(runs, "run"),
-        words(time),
-        limit.unwrap_or_default()
-    )
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_forecast_names_only_a_limit_that_comes_first() {
-        let within =
-            |limit| forecast(30, Duration::from_millis(2_450), Some(Duration::from_millis(limit)));
-        assert_eq!(within(90_000), "shrinking may take about 30 runs and 1m 29s");
-        assert!(within(59_900).ends_with("1m 29s; the time limit ends it in 1m"));
     }
 }

@@ -8,6 +8,7 @@ use stormglass_replay::{AnyWorld, Log};
 use stormglass_simulator::internal::cancel;
 use stormglass_simulator::{Deviation, Outcome};
 
+use super::forecast::Forecast;
 use super::observer::Observer;
 use super::shrunk::{ShrunkLog, ShrunkSize, Size};
 use super::smallest::FailingRun;
@@ -48,6 +49,8 @@ struct State {
     due: Duration,
     /// The time of the next line.
     line_due: Duration,
+    /// The forecast, until it is printed.
+    forecast: Option<Forecast>,
 }
 
 impl<'i> Interim<'i> {
@@ -69,6 +72,7 @@ impl<'i> Interim<'i> {
             watch,
             due,
             line_due: due,
+            forecast: None,
         }
         .into();
         Interim { scenario, world, progress, saves_stories: true, save, state }
@@ -79,11 +83,21 @@ impl<'i> Interim<'i> {
         Interim { saves_stories, ..self }
     }
 
+    /// Sets the forecast that it prints after the first attempts.
+    pub(crate) fn with_forecast(mut self, forecast: Option<Forecast>) -> Self {
+        self.state.get_mut().forecast = forecast;
+        self
+    }
+
     /// Sets the number of attempts so far. If a result is due, writes the best log and prints a line.
     pub(crate) fn advance(&self, attempts: u64) {
         let state = &mut *self.state.borrow_mut();
         state.attempts = attempts;
         let now = state.watch.elapsed();
+        if let Some(text) = state.forecast.as_mut().and_then(|it| it.advance(attempts, now)) {
+            note(&format!("{}: {text}", self.scenario.name()));
+            state.forecast = None;
+        }
         if now < state.due {
             return;
         }

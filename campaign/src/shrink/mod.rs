@@ -4,6 +4,7 @@
 mod candidates;
 mod cuts;
 mod exhaust;
+mod forecast;
 mod helper;
 mod interim;
 mod item;
@@ -22,6 +23,7 @@ mod stalls;
 mod thin;
 
 pub(crate) use exhaust::exhaust;
+pub(crate) use forecast::{Forecast, LAST_RUNS};
 pub(crate) use interim::Interim;
 pub(crate) use item::DeviationItem;
 pub use measure::Measured;
@@ -32,7 +34,6 @@ pub use passes::{Shrunk, shrink};
 pub(crate) use proof::prove_plan;
 pub use proof::{Proof, Proving, prove};
 pub use rank::{Rank, rank};
-pub(crate) use removal::expected_runs;
 pub(crate) use runs::{Effort, Runs};
 pub(crate) use shrunk::ShrunkLog;
 pub use shrunk::{ShrunkSize, Size};

@@ -45,7 +45,7 @@ const SIMILAR: usize = 2;
 const STALLED: usize = 4;
 
 /// The usual number of runs for a list of this length.
-pub(crate) fn expected_runs(deviations: usize) -> u64 {
+pub(super) fn expected_runs(deviations: usize) -> u64 {
     2 + 6 * u64::from(deviations.max(1).ilog2())
 }
 
