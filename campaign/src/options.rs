@@ -98,9 +98,14 @@ impl Options {
     /// The part of the time limit that a search may take once it has found so many distinct failures.
     #[doc(hidden)]
     pub fn search_time(&self, failures: usize) -> Option<Duration> {
+        self.search_time_leaving(failures, Duration::ZERO)
+    }
+
+    /// The same for a search that leaves a `further` time.
+    pub(crate) fn search_time_leaving(&self, failures: usize, further: Duration) -> Option<Duration> {
         let new = self.shrink_time.unwrap_or(TIME_FOR_NEW).saturating_mul(failures as u32);
         let reserve = new.saturating_add(TIME_FOR_KNOWN * self.known.len() as u32);
-        self.time_limit.map(|limit| limit - reserve.min(limit / 4))
+        self.time_limit.map(|limit| limit - reserve.saturating_add(further).min(limit / 4))
     }
 
     pub(crate) fn stopped(&self) -> bool {

@@ -24,7 +24,7 @@ use crate::session::folder;
 mod supported;
 
 pub(crate) use supported::{
-    CachedText, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain, explain_all,
+    CachedText, Explainer, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain, explain_all,
     findings, flow, images, show_preparations, test, try_out,
 };
 

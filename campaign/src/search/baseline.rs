@@ -57,7 +57,7 @@ fn report_of(campaign: &Campaign<'_>, baseline: &Baseline, watch: Stopwatch) -> 
     hit.detail.lines().for_each(|line| print(format!("  {line}")));
     baseline.hints.iter().for_each(|hint| print(format!("  Note that {hint}.")));
     scenario.begin_phase("confirms the failure");
-    if journal.found_recorded((&signature, &hit), ended, &print).is_none()
+    if journal.found_recorded((&signature, &hit), ended, &print, &mut || ()).is_none()
         && !campaign.limit.is_reached()
     {
         return None;

@@ -2,21 +2,21 @@ use std::path::Path;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use stormglass_searchers::Depth;
-use stormglass_searchers::Tried;
+use stormglass_searchers::{Depth, Run, Tried};
 use stormglass_simulator::Signature;
 
 use super::deadline::Deadline;
+use super::diagnosis::Diagnoser;
 use super::journal::Journal;
 use crate::limit::Limit;
 use crate::options::Options;
 use crate::progress::note;
-use crate::results::Part;
+use crate::results::{Hit, Part};
 use crate::tested::Tested;
 use crate::worker::{Launch, Processes, Task, step_limit_of};
 
 /// The options of the command that [`Options`] does not have.
-#[derive(Clone, Copy, Debug, Default)]
+#[derive(Clone, Copy, Default)]
 pub struct Extras<'e> {
     /// Each shrunk log gets a page. The command itself writes it if the scenario explains the failure.
     pub has_pages: bool,
@@ -34,6 +34,8 @@ pub struct Extras<'e> {
     pub ledger: Option<&'e Path>,
     /// Gets the table of a reduced sweep, for which a report has no field.
     pub table: Option<&'e OnceLock<Vec<Tried>>>,
+    /// Explains each failure that the scenario explains, as soon as its log allows that.
+    pub diagnoser: Option<&'e dyn Diagnoser>,
 }
 
 /// A running campaign: all that its search and the shrinking of its failures share.
@@ -92,6 +94,13 @@ impl<'c> Campaign<'c> {
     /// True if the command will explain a failure in the terms of its application.
     pub(crate) fn explains(&self, signature: &Signature) -> bool {
         self.extras.has_pages && self.scenario.hooks().explains(&signature.property)
+    }
+
+    /// True for a swept run with one fault, if the command will explain it. It is as small as that explanation needs it.
+    pub(super) fn is_small(&self, signature: &Signature, hit: &Hit) -> bool {
+        let has_one_fault =
+            |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
+        self.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault)
     }
 
     /// Gives the command the table of the sweep, if it wants that.

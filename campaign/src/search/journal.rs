@@ -67,6 +67,9 @@ struct State {
     /// The harsh faults of their first logs.
     #[serde(skip)]
     harsh: BTreeSet<(Signature, Harsh)>,
+    /// The failures whose first logs are explained, and need no shrinking.
+    #[serde(skip)]
+    settled: BTreeSet<Signature>,
 }
 
 impl State {
@@ -224,17 +227,19 @@ impl<'o> Journal<'o> {
         Some(self.write_first(world, (signature, hit), log.as_ref()))
     }
 
-    /// The same for a seed whose search has recorded its deviations. It prints the line at once, and then makes the run
-    /// that confirms the log and adds its story.
+    /// The same for a seed whose search has recorded its deviations. It prints the line at once and calls `meanwhile`. It then
+    /// makes the run that confirms the log and adds its story, which may have to start the system anew.
     pub(crate) fn found_recorded(
         &self,
         (signature, hit): (&Signature, &Hit),
         Ended { seed, outcome, plan, .. }: Ended,
         print: &dyn Fn(String),
+        meanwhile: &mut dyn FnMut(),
     ) -> Option<()> {
         let world = &*self.world_for_new(signature, hit)?;
         let bare = self.scenario.bare_log(world, (seed, plan?.read(world)?.plan, outcome))?;
         print(self.write_first(world, (signature, hit), Some(&bare)));
+        meanwhile();
         let watch = Stopwatch::start();
         let again = cancel::catch(|| world.log_with_clues(seed, bare.deviations.clone()))?;
         let is_same = |(it, _): &(Log, _)| {
@@ -464,6 +469,16 @@ impl<'o> Journal<'o> {
     /// Lowers the time of a run of a failure to the time of a run from a kept start, as shrinking makes them.
     pub(crate) fn note_run_time(&self, signature: &Signature, time: Duration) {
         self.state().run_times.entry(signature.clone()).and_modify(|it| *it = time.min(*it));
+    }
+
+    /// Notes that the first log of a failure is explained, and needs no shrinking.
+    pub(crate) fn settle(&self, signature: &Signature) {
+        self.state().settled.insert(signature.clone());
+    }
+
+    /// True if a failure is [settled](Journal::settle).
+    pub(crate) fn is_settled(&self, signature: &Signature) -> bool {
+        self.state().settled.contains(signature)
     }
 
     /// Completes a failure that was shrunk before the campaign was resumed.

@@ -1,7 +1,8 @@
 //! Runs a campaign. For executables, [`baseline`] first checks the fault-free run, and [`searchers`] share the work with the seeds.
 //! A failing seed passes through these files in order:
 //!
-//! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once.
+//! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once. The log of a
+//!    swept run gets its [`diagnosis`] at once, too.
 //! 2. After the search, [`triage`](mod@triage) records the lowest seed of each failure, and checks that the recording replays.
 //! 3. The [`reducer`] shrinks the recording and finds its reasons, in a worker if there is one.
 //! 4. The [`journal`] replaces the first log by the shrunk one.
@@ -11,6 +12,7 @@ mod baseline;
 mod checkpoint;
 mod context;
 mod deadline;
+mod diagnosis;
 mod journal;
 mod kept;
 mod nights;
@@ -31,6 +33,7 @@ pub use checkpoint::ResumeError;
 pub(crate) use context::Campaign;
 pub use context::Extras;
 pub(crate) use deadline::Deadline;
+pub use diagnosis::{Diagnoser, Diagnosis};
 pub(crate) use journal::Journal;
 pub use ranking::damage_of;
 pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};

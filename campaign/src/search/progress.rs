@@ -18,6 +18,9 @@ use crate::words::{counted, rounded};
 /// Time between two lines if there is no bar.
 const LINE_EVERY: Duration = Duration::from_secs(60);
 
+/// An explanation takes about as long as so many runs.
+const RUNS_OF_EXPLANATION: u32 = 5;
+
 /// With fewer seeds per second, the progress counts seconds per seed.
 const FAST: f64 = 10.0;
 
@@ -36,6 +39,10 @@ pub(crate) struct Done<'o> {
     signatures: Mutex<BTreeSet<Signature>>,
     /// Number of these.
     distinct: AtomicUsize,
+    /// Number of those that need no more time, since they are explained and need no shrinking.
+    pub(crate) settled: AtomicUsize,
+    /// The milliseconds that the search leaves to explain a failure of its last run.
+    for_explanation: AtomicU64,
     pairs: Mutex<BTreeSet<String>>,
     sweep: Mutex<Swept>,
     /// The weight of the swept runs of this process, and their real time divided among the jobs.
@@ -62,6 +69,8 @@ impl<'o> Done<'o> {
             runaways: share.runaways.into(),
             signatures: Mutex::new(failing().map(|(signature, _)| signature.clone()).collect()),
             distinct: failing().count().into(),
+            settled: AtomicUsize::new(0),
+            for_explanation: AtomicU64::new(0),
             pairs: Mutex::new(share.coverage.pairs.keys().cloned().collect()),
             sweep: searched
                 .part
@@ -102,7 +111,15 @@ impl<'o> Done<'o> {
 
     /// The time that the search may take, with the failures so far.
     pub(crate) fn search_time(&self) -> Option<Duration> {
-        self.options.search_time(self.distinct.load(Ordering::Relaxed))
+        let [distinct, settled] =
+            [&self.distinct, &self.settled].map(|it| it.load(Ordering::Relaxed));
+        let for_explanation = Duration::from_millis(self.for_explanation.load(Ordering::Relaxed));
+        self.options.search_time_leaving(distinct.saturating_sub(settled), for_explanation)
+    }
+
+    /// Lets the search end early enough to explain the failure of a run that takes so long.
+    pub(crate) fn leave_time_to_explain(&self, run: Duration) {
+        self.for_explanation.fetch_max(millis(run * RUNS_OF_EXPLANATION), Ordering::Relaxed);
     }
 
     /// Adds a failure that is new to a thread. Returns true if it is new to all.
@@ -245,5 +262,26 @@ impl<'d> Progress<'d> {
 
     pub(crate) fn finish(self) {
         self.done.bar.iter().for_each(Bar::clear);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_search_leaves_time_for_the_next_explanation_and_for_unsettled_failures() {
+        let seconds = Duration::from_secs;
+        let options = Options { time_limit: Some(seconds(400)), ..Options::new(0..1) };
+        let done = Done::new("shop", &options, &Searched::default());
+        assert_eq!(done.search_time(), Some(seconds(400)));
+        [2, 4, 1].into_iter().for_each(|run| done.leave_time_to_explain(seconds(run)));
+        assert_eq!(done.search_time(), Some(seconds(380)));
+        done.distinct(&Signature { property: "atomic".to_owned(), cause: String::new() });
+        assert_eq!(done.search_time(), Some(seconds(300)));
+        done.settled.fetch_add(1, Ordering::Relaxed);
+        assert_eq!(done.search_time(), Some(seconds(380)));
+        done.leave_time_to_explain(seconds(999));
+        assert_eq!(done.search_time(), Some(seconds(300)));
     }
 }

@@ -152,7 +152,7 @@ impl<'r> Reducer<'r> {
             ),
             &may_explain,
         );
-        let is_late = (is_late.get() || !may_explain()) && !options.stopped();
+        let is_late = (is_late.get() || !may_explain()) && !options.stopped() && !is_small;
         found.trouble = trouble.or_else(|| is_late.then(|| self.out_of_time(limit)));
         journal.finish(world, signature, (shrunk, reasons), found);
     }

@@ -202,6 +202,9 @@ impl Stage<'_> {
         let share = took / options.jobs.get() as u32;
         let failure = searchers.add(run, ended.made(), share);
         done.note_sweep(searchers.progress(), share);
+        if self.campaign.extras.diagnoser.is_some() {
+            done.leave_time_to_explain(took);
+        }
         drop(searchers);
         let Some((signature, hit)) = failure else { return };
         done.fatal.fetch_or(hit.fatal.is_some(), Ordering::Relaxed);
@@ -281,7 +284,7 @@ impl Stage<'_> {
         }
     }
 
-    /// Writes the log of a new failure, and prints it.
+    /// Writes the log of a new failure, and prints it. A swept run has so few faults that it is explained at once.
     fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
         let deadline = self.campaign.deadline.inspect(|deadline| deadline.start());
         let print = |line: String| match deadline {
@@ -291,10 +294,21 @@ impl Stage<'_> {
                 say(&shown_lines(format!("{}\n  {}", shown(&line), shown(detail)).trim_end()));
             }
         };
-        let journal = &self.campaign.journal;
+        let (campaign, journal) = (self.campaign, &self.campaign.journal);
+        let mut explain = || {
+            let is_explained =
+                hit.swept.is_some() && campaign.diagnose_at_once(signature, &print).is_some();
+            if is_explained && campaign.is_small(signature, hit) {
+                journal.settle(signature);
+                self.done.settled.fetch_add(1, Ordering::Relaxed);
+            }
+        };
         match recorded.filter(|_| signature.property != NOT_DETERMINISTIC) {
-            Some(ended) => _ = journal.found_recorded((signature, hit), ended, &print),
-            None => journal.found(signature, hit).into_iter().for_each(print),
+            Some(ended) => _ = journal.found_recorded((signature, hit), ended, &print, &mut explain),
+            None => {
+                journal.found(signature, hit).into_iter().for_each(&print);
+                explain();
+            }
         }
     }
 }

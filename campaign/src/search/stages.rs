@@ -44,7 +44,11 @@ pub(crate) fn search(
     // Once a thread has left a block unfinished, all have to end.
     let ended = Arc::new(OnceLock::new());
     let over = || {
-        let late = |limit| earlier + watch.elapsed() >= limit;
+        let late = |time: Duration| {
+            // The clock of the campaign has also run while the system has started.
+            let reserve = options.time_limit.map(|limit| limit - time);
+            earlier + watch.elapsed() >= time || campaign.limit.left() < reserve
+        };
         // A test ends at the first step that never returns: each may take twice the limit.
         let fatal = deadline.is_some() && done.fatal.load(Ordering::Relaxed);
         let ends_early =

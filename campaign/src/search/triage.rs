@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use stormglass_replay::internal::View;
 use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
-use stormglass_searchers::Run;
 use stormglass_simulator::internal::{Excuse, cancel};
 use stormglass_simulator::{
     NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Outcome, Signature, first_difference_of,
@@ -98,7 +97,8 @@ pub(crate) fn triage(
     (failures, known)
 }
 
-/// Lets `reduce` write the log of a failure within a limit, and writes its page.
+/// Lets `reduce` write the log of a failure within a limit, and writes its page. A failure that the command explains gets
+/// its explanation instead, before the next failure takes the time that is left.
 pub(super) fn complete(
     campaign: &Campaign<'_>,
     (signature, hit): (&Signature, &Hit),
@@ -116,6 +116,10 @@ pub(super) fn complete(
     });
     if finished.is_none() {
         leave_unshrunk(campaign, (signature, hit), found);
+    }
+    if campaign.extras.diagnoser.is_some() && found.shrunk.is_some() {
+        campaign.scenario.begin_phase("explains the finding");
+        campaign.diagnose(signature, found.log.as_deref());
     }
 }
 
@@ -204,6 +208,9 @@ fn leave_unshrunk(
 ) {
     let cause = if campaign.options.stopped() { "the interrupt" } else { "the time limit" };
     found.log = campaign.journal.log(signature);
+    if found.log.is_some() && campaign.journal.is_settled(signature) {
+        return;
+    }
     found.trouble = Some(match found.log {
         Some(_) => format!("not shrunk: {cause} came first"),
         None => {
@@ -298,10 +305,7 @@ pub(super) fn record_and_reduce(
     }
     // Faults get simpler within the bounds of the scenario, also if those of the seed went beyond.
     let within_bounds = &*scenario.scenario().world(false);
-    // A swept run with one fault is as small as an explanation needs it.
-    let has_one_fault =
-        |it: &Run| matches!(it.proposal.spec.faults[..], [it] if it.repetition.is_none());
-    let is_small = campaign.explains(signature) && hit.swept.as_ref().is_some_and(has_one_fault);
+    let is_small = campaign.is_small(signature, hit);
     if let Some(first) = logged(campaign, within_bounds, signature, hit) {
         let first = Confirmed { is_small, ..first };
         return reducer.reduce(within_bounds, signature, (first, &hit.others), limit, found);

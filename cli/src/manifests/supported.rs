@@ -3,6 +3,7 @@
 mod doctor;
 mod exec;
 mod explained;
+mod explainer;
 mod flow;
 mod images;
 mod test;
@@ -20,6 +21,7 @@ use stormglass_replay::RawLog;
 pub(crate) use self::doctor::findings;
 pub(crate) use self::exec::exec;
 pub(crate) use self::explained::{accept, confirm, explain, explain_all};
+pub(crate) use self::explainer::Explainer;
 pub(crate) use self::flow::flow;
 pub(crate) use self::images::{allow_pulls, images, tested_images};
 pub(crate) use self::test::{of_test, test};

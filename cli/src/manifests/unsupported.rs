@@ -3,7 +3,8 @@
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
 
-use stormglass_campaign::{Registry, Runnable, quoted};
+use stormglass_campaign::internal::{Diagnoser, Diagnosis};
+use stormglass_campaign::{Registry, Runnable, Tested, quoted};
 use stormglass_findings::Finding as Explained;
 use stormglass_replay::RawLog;
 
@@ -148,11 +149,27 @@ pub(crate) fn explain(manifest: &Manifest, _: &dyn Runnable, _: &RawLog) -> Opti
     match *manifest {}
 }
 
+pub(crate) struct Explainer<'e> {
+    pub(crate) manifest: &'e Manifest,
+}
+
+impl<'e> Explainer<'e> {
+    pub(crate) fn new(manifest: &'e Manifest, _: Tested<'e>) -> Self {
+        Explainer { manifest }
+    }
+}
+
+impl Diagnoser for Explainer<'_> {
+    fn diagnose(&self, _: &Path) -> Option<Diagnosis> {
+        match *self.manifest {}
+    }
+}
+
 pub(crate) fn explain_all(
-    manifest: &Manifest,
+    explainer: &Explainer<'_>,
     _: &dyn Runnable,
     _: &mut [Explained],
     _: (&Path, bool),
 ) {
-    match *manifest {}
+    match *explainer.manifest {}
 }

@@ -14,7 +14,7 @@ use stormglass_replay::internal::WholeFiles;
 use stormglass_replay::internal::shown_line;
 
 use super::search::Prepared;
-use crate::manifests::explain_all;
+use crate::manifests::{Explainer, explain_all};
 use crate::session::{Session, folder, out_option};
 
 /// The findings of one campaign, the worst first.
@@ -53,7 +53,7 @@ impl Findings {
         session: &Session,
         Prepared { scenario, options, .. }: &Prepared,
         report: &Report,
-        table: &[Tried],
+        (table, explainer): (&[Tried], Option<&Explainer<'_>>),
     ) -> Findings {
         let is_warning =
             |it: &&Found| matches!(Excuse::of(&it.signature), Some((Excuse::Warning, _)));
@@ -81,10 +81,10 @@ impl Findings {
             width: session.width.unwrap_or(output::WIDTH),
             ..Findings::default()
         };
-        if let Some(manifest) = manifest.filter(|it| it.has_flows()) {
+        if let Some(explainer @ &Explainer { manifest, .. }) = explainer {
             let is_complete =
                 !report.interrupted && report.scope().sweep.is_some_and(|it| it.complete);
-            explain_all(manifest, &**scenario, &mut all, (&options.out, is_complete));
+            explain_all(explainer, &**scenario, &mut all, (&options.out, is_complete));
             all.iter().for_each(|it| findings.write_files(it));
             all = by_cause(all);
             let page = options.out.join(format!("{}.html", report.scenario));

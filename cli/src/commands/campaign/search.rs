@@ -3,7 +3,7 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use stormglass_campaign::internal::{Extras, SweepSize, Tried, cancel};
+use stormglass_campaign::internal::{Diagnoser, Extras, SweepSize, Tried, cancel};
 use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
 use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
@@ -12,6 +12,7 @@ use stormglass_replay::internal::KeptStart;
 use super::findings::Findings;
 use super::output::Output;
 use crate::arguments::Campaign;
+use crate::manifests::Explainer;
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -92,19 +93,19 @@ impl Results {
         make: impl FnOnce(Extras<'_>) -> Option<Report>,
     ) -> Option<()> {
         let (table, has_pages) = (&OnceLock::<Vec<Tried>>::new(), output.has_pages());
+        let manifest = session.manifests.and_then(|it| it.called(&prepared.job.scenario));
+        let (manifest, tested) = (manifest.filter(|it| it.has_flows()), prepared.scenario.tested());
         // The findings of flows need the start of the sweep after its campaign.
-        let has_flows = session
-            .manifests
-            .and_then(|it| it.called(&prepared.job.scenario))
-            .is_some_and(|it| it.has_flows());
-        let keep =
-            || KeptStart::of_sweep(prepared.scenario.tested().scenario(), &prepared.options.known);
-        let _start = has_flows.then(|| cancel::catch(keep));
-        let mut report = make(Extras { has_pages, table: Some(table), ..Extras::default() })?;
+        let keep = || KeptStart::of_sweep(tested.scenario(), &prepared.options.known);
+        let _start = manifest.map(|_| cancel::catch(keep));
+        let explainer = manifest.filter(|_| has_pages).map(|it| Explainer::new(it, tested));
+        let diagnoser = explainer.as_ref().map(|it| it as &dyn Diagnoser);
+        let mut report =
+            make(Extras { has_pages, table: Some(table), diagnoser, ..Extras::default() })?;
         report.scenario.clone_from(&prepared.job.scenario);
         let table = table.get().map_or(&[][..], Vec::as_slice);
         self.findings.push(if has_pages {
-            Findings::of(session, prepared, &report, table)
+            Findings::of(session, prepared, &report, (table, explainer.as_ref()))
         } else {
             Findings::default()
         });
@@ -171,9 +172,9 @@ pub(super) fn here(
                 ledger: arguments.reporting.ledger.as_deref(),
                 ..SweepSize { runs, ..arguments.sweep_size() }.extras(options)
             };
-            let make = |Extras { has_pages, table, .. }: Extras<'_>| {
+            let make = |Extras { has_pages, table, diagnoser, .. }: Extras<'_>| {
                 cancel::catch(|| {
-                    scenario.campaign_with(options, Extras { has_pages, table, ..extras })
+                    scenario.campaign_with(options, Extras { has_pages, table, diagnoser, ..extras })
                 })
             };
             match results.add(session, output, prepared, make) {

@@ -13,6 +13,7 @@ use stormglass_manifest::internal::{ConfirmError, Confirmation, Explained, RealS
 use stormglass_replay::internal::shown_line;
 use stormglass_replay::{RawLog, write_whole};
 
+use super::Explainer;
 use crate::arguments::{Accept, Confirm};
 use crate::exit::Exit;
 use crate::log::Opened;
@@ -49,10 +50,8 @@ fn name_of_log(explained: &Explained) -> Option<&std::ffi::OsStr> {
 }
 
 fn explained(manifest: &Manifest, scenario: &dyn Runnable, log: &RawLog) -> Option<Explained> {
-    let (_start, world) = (scenario.keep_start(log), scenario.tested().scenario().world(false));
-    let mut explained = manifest.explain(&*world, &world.read(log).ok()?)?;
-    explained.finding.log = Some(log.path().to_owned());
-    Some(explained)
+    let _start = scenario.keep_start(log);
+    Explainer::new(manifest, scenario.tested()).explain(log)
 }
 
 /// The finding of a log, if it is one of flows that still fails.
@@ -66,18 +65,24 @@ pub(crate) fn explain(
 
 /// Completes the plain findings of a campaign as far as its time allows, and keeps them in its folder of logs.
 pub(crate) fn explain_all(
-    manifest: &Manifest,
+    explainer: &Explainer<'_>,
     scenario: &dyn Runnable,
     findings: &mut [Finding],
     (logs, is_complete): (&Path, bool),
 ) {
-    let path = Kept::path(manifest, logs);
+    let path = Kept::path(explainer.manifest, logs);
     let mut all = Kept::read(&path).unwrap_or_default().explained;
     all.retain(|it| name_of_log(it).is_some_and(|name| logs.join(name).exists()));
     for plain in findings.iter_mut() {
         phase::begin("explains the findings");
-        let explain = || explained(manifest, scenario, &RawLog::open(plain.log.as_ref()?).ok()?);
-        let Some(new) = cancel::catch(explain).flatten() else { continue };
+        let Some(log) = plain.log.as_ref().and_then(|it| RawLog::open(it).ok()) else { continue };
+        let explain = || {
+            let _start = scenario.keep_start(&log);
+            explainer.explain(&log)
+        };
+        let earlier = || explainer.latest(&plain.signatures[0]);
+        let Some(mut new) = cancel::catch(explain).unwrap_or_else(earlier) else { continue };
+        new.finding.log.clone_from(&plain.log);
         *plain = Finding {
             is_warning: plain.is_warning,
             needs_no_fault: plain.needs_no_fault,

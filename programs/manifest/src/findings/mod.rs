@@ -52,7 +52,7 @@ pub struct Explained {
     /// The result of the study of its flows.
     pub(crate) studied: String,
     /// The tables whose data are wrong.
-    pub(crate) tables: BTreeSet<String>,
+    pub tables: BTreeSet<String>,
 }
 
 /// The account of a run, the result of its study, and its failure.

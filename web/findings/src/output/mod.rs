@@ -11,7 +11,7 @@ pub use self::markdown::markdown;
 pub use self::page::{campaign_page, page};
 pub use self::pull_request::{Located, annotation};
 pub use self::sarif::{Invocation, Notice, sarif};
-pub use self::text::text;
+pub use self::text::{brief, text};
 
 /// The width of a finding outside of a terminal.
 pub const WIDTH: usize = 120;

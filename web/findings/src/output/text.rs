@@ -49,6 +49,14 @@ pub fn text(finding: &Finding, further: &[(&str, String)], width: usize) -> Stri
     lines.iter().map(|it| shown_line(it.trim_end()) + "\n").collect()
 }
 
+/// The title of a finding, its line and its fault.
+pub fn brief(finding: &Finding, width: usize) -> String {
+    let facts = finding.facts.iter().filter(|(heading, _)| heading == "fault").cloned().collect();
+    let labels = Vec::from_iter(finding.labels.last().cloned());
+    let (lanes, cure) = Default::default();
+    text(&Finding { facts, labels, lanes, cure, ..finding.clone() }, &[], width)
+}
+
 fn cut(text: &str, room: usize) -> String {
     let text = shown(text);
     if text.chars().count() <= room { text } else { shortened(&text, room - 2) }
