@@ -84,6 +84,11 @@ pub trait Peers {
         Vec::new()
     }
 
+    /// The tables that this run does not compare, since they are wrong without faults.
+    fn wrong_tables(&self) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Passes the [notes](Agent::notes) of a node's agent, or its [`Service`](crate::internal::Service).
     fn read_notes(&self, node: NodeId, read: &mut dyn FnMut(&dyn Any));
 }

@@ -442,6 +442,10 @@ where
         self.live().all(|(_, it)| !it.is_setting_up() && !it.is_getting_ready())
     }
 
+    fn wrong_tables(&self) -> Vec<String> {
+        Cluster::wrong_tables(self).map(str::to_owned).collect()
+    }
+
     fn files(&self, node: NodeId) -> Option<Files> {
         self.get(node)?.current_files()
     }

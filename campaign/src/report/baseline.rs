@@ -5,7 +5,7 @@ use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::internal::strategy::effort::SEEDS;
 use stormglass_simulator::{GapKind, Tally};
 
-use super::data::Report;
+use super::data::{Found, Report};
 use crate::words::counted;
 
 /// The verdict on a test whose fault-free run fails. It is also the name of a counter in the report.
@@ -14,10 +14,27 @@ pub(crate) const FAILS_WITHOUT_FAULT: &str = "this fails without any fault";
 /// The tally of a counter that stands for the whole campaign.
 pub(super) const ONCE: Tally = Tally { runs: 1, total: 1, most: 1 };
 
+/// The name of the counter that marks one failure of the fault-free run.
+fn counter_of(found: &Found) -> String {
+    format!("{FAILS_WITHOUT_FAULT}: {}", found.signature)
+}
+
 impl Report {
     /// True if the fault-free run has failed. The report then has only that run, and counts it as one seed.
     pub fn fails_without_faults(&self) -> bool {
         self.facts.contains_key(FAILS_WITHOUT_FAULT)
+    }
+
+    /// True if a failure occurs in the fault-free run, whether or not the search has gone on.
+    #[doc(hidden)]
+    pub fn needs_no_fault(&self, found: &Found) -> bool {
+        self.fails_without_faults() || self.facts.contains_key(&counter_of(found))
+    }
+
+    /// Marks so many of its first failures as those of the fault-free run, after which the search has gone on.
+    pub(crate) fn with_failures_of_baseline(mut self, count: usize) -> Report {
+        self.facts.extend(self.failures[..count].iter().map(|found| (counter_of(found), ONCE)));
+        self
     }
 
     /// The gaps of the test that all seeds have shown, such as a server that is never contacted. They fail no campaign.

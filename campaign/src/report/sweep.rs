@@ -39,6 +39,9 @@ impl Report {
     pub fn extent(&self, found: &Found) -> String {
         let seeds = |count| format!("{count} of {} seeds", self.seeds_run);
         match self.of_swept_failure(found) {
+            _ if self.needs_no_fault(found) && !self.fails_without_faults() => {
+                "the run without faults".to_owned()
+            }
             Tally { total: 0, .. } => seeds(found.count),
             Tally { total, runs: 0, .. } => counted(total, "swept run"),
             Tally { total, runs, .. } => {

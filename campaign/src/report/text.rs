@@ -324,7 +324,7 @@ impl Report {
         form: Form,
     ) -> fmt::Result {
         let Found { signature, seed, .. } = found;
-        let (extent, first) = match self.fails_without_faults() {
+        let (extent, first) = match self.needs_no_fault(found) {
             true => ("without any fault".to_owned(), String::new()),
             false if self.swept_failures(found) > 0 => {
                 (format!("in {}", self.extent(found)), String::new())

@@ -150,6 +150,11 @@ impl<'o> Journal<'o> {
         Journal { scenario, options, state, is_resumed, checkpoint, left }
     }
 
+    /// Records its further logs with other options. The checkpoint stays that of the first ones.
+    pub(crate) fn with_options(self, options: &'o Options) -> Self {
+        Journal { options, ..self }
+    }
+
     /// Writes no logs from now on.
     pub(crate) fn write_no_logs(&self) {
         self.left.store(0, Ordering::Relaxed);

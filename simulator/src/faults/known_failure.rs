@@ -5,17 +5,20 @@
 //! shrinker finds out whether that failure needs the known one.
 
 use serde::{Deserialize, Serialize};
+use stormglass_machine::Machine;
 
 use super::{Drawn, Entry, Fault, Fields, Onset, Setting, Size, Words};
 use crate::checks::property::covers;
 use crate::internal::Names;
-use crate::{Counters, Deviation, Signature, bounds_events};
+use crate::{Cluster, Counters, Deviation, Signature, bounds_events};
 
 pub(super) const ENTRY: Entry =
     Entry { families: &[], drawn: Drawn::Otherwise, recorded: |_| None, candidates: |_, _| {} };
 
 /// Stands in the place of a property for all defects that a test lists. Logs contain it, so it is final.
 const LISTED: &str = "a listed defect";
+/// Stands in the place of a property for the data that the cause names. Logs contain it, so it is final.
+const WRONG_DATA: &str = "wrong data without faults";
 
 /// A failure that does not end the run. Once it has happened, the run ignores its property.
 ///
@@ -28,6 +31,12 @@ impl KnownFailure {
     /// Name of the counter of the runs that continued after this failure.
     pub fn counter(signature: &Signature) -> String {
         format!("runs that continued after {signature}")
+    }
+
+    /// The known failure of a table whose data are wrong without faults. The checkers of its run leave that table out.
+    #[doc(hidden)]
+    pub fn of_table(table: &str) -> Signature {
+        Signature { property: WRONG_DATA.to_owned(), cause: table.to_owned() }
     }
 
     /// The deviation that lets a run continue after the defects that its test lists.
@@ -66,6 +75,17 @@ impl KnownFailure {
     /// Counts the known failures of a run.
     pub(crate) fn count(plan: &[Deviation], applied: &[bool], counters: &mut Counters) {
         Self::met(plan, applied).for_each(|known| counters.add(&Self::counter(known), 1));
+    }
+}
+
+impl<M: Machine> Cluster<M> {
+    /// The [tables](KnownFailure::of_table) that the checkers of this run leave out.
+    #[doc(hidden)]
+    pub fn wrong_tables(&self) -> impl Iterator<Item = &str> {
+        self.plan.iter().filter_map(|deviation| match deviation {
+            Deviation::KnownFailure(KnownFailure(it)) if it.property == WRONG_DATA => Some(&*it.cause),
+            _ => None,
+        })
     }
 }
 

@@ -67,7 +67,7 @@ impl Findings {
                 );
                 Finding {
                     is_warning,
-                    needs_no_fault: report.fails_without_faults(),
+                    needs_no_fault: report.needs_no_fault(it),
                     log: it.log.clone(),
                     ..plain
                 }

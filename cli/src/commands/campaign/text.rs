@@ -160,7 +160,7 @@ impl Ending<'_> {
                 );
             }
             let _ = write_line!(text, "  effects and faults: {}", page.display());
-            if errors > 0 && !report.fails_without_faults() {
+            if all.iter().any(|it| !it.is_warning && !it.needs_no_fault) {
                 let _ = write_line!(text, "  to fail only for new findings: {accept}");
             }
         }

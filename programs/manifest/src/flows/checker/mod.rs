@@ -100,6 +100,43 @@ impl Checker {
         }
     }
 
+    /// Removes the measures that are accepted.
+    fn leave_out_accepted(&mut self) {
+        let (footprints, extent) = (&mut self.studied.knowledge.footprints, &mut self.notes.extent);
+        let is_accepted = |quantity: &Quantity| self.automatic.accepts(&quantity.name());
+        let states = footprints
+            .measures
+            .iter()
+            .map(|it| &it.quantity)
+            .filter(|it| matches!(it, Quantity::Word(..)));
+        let tables =
+            Vec::from_iter(states.filter(|it| is_accepted(it)).map(|it| it.owner().to_owned()));
+        footprints.measures.retain(|measure| {
+            let quantity = &measure.quantity;
+            // One update often sets an accepted state together with its time.
+            if matches!(quantity, Quantity::Filled(_))
+                && tables.iter().any(|it| it == quantity.owner())
+            {
+                extent.leave_out_accepted(quantity);
+                return false;
+            }
+            // The columns of a table whose rows are accepted would show the same finding again.
+            let mut both = quantity.rows().into_iter().chain([quantity.clone()]);
+            let Some(accepted) = both.find(is_accepted) else { return true };
+            extent.leave_out_accepted(&accepted);
+            self.notes.accepted.push(accepted.name());
+            false
+        });
+        extent.keep_compared(footprints);
+    }
+
+    /// Accepts the rows of a table that is wrong without faults, as a line of the manifest would.
+    fn accept_table(&mut self, table: String) {
+        self.automatic.accepted.push(Quantity::Rows(table.clone()).name());
+        self.leave_out_accepted();
+        self.notes.extent.leave_out_wrong(table);
+    }
+
     /// Asks the oracle about an observation.
     fn run<T>(&self, observation: &Observation, ask: impl FnOnce(&Run<'_>) -> T) -> T {
         let context = Context {
@@ -193,35 +230,10 @@ impl Agent<Request, Answer> for Checker {
         self.read = self.studied.read_flows(&self.flows);
         self.notes.doubts = self.studied.warnings(&self.flows);
         let Studied { knowledge, extent, stores, .. } = &mut self.studied;
-        let footprints = &mut knowledge.footprints;
-        self.notes.callers = footprints.callers();
-        let is_accepted = |quantity: &Quantity| self.automatic.accepts(&quantity.name());
-        let states = footprints
-            .measures
-            .iter()
-            .map(|it| &it.quantity)
-            .filter(|it| matches!(it, Quantity::Word(..)));
-        let tables =
-            Vec::from_iter(states.filter(|it| is_accepted(it)).map(|it| it.owner().to_owned()));
-        footprints.measures.retain(|measure| {
-            let quantity = &measure.quantity;
-            // One update often sets an accepted state together with its time.
-            if matches!(quantity, Quantity::Filled(_))
-                && tables.iter().any(|it| it == quantity.owner())
-            {
-                extent.leave_out_accepted(quantity);
-                return false;
-            }
-            // The columns of a table whose rows are accepted would show the same finding again.
-            let mut both = quantity.rows().into_iter().chain([quantity.clone()]);
-            let Some(accepted) = both.find(is_accepted) else { return true };
-            extent.leave_out_accepted(&accepted);
-            self.notes.accepted.push(accepted.name());
-            false
-        });
-        extent.keep_compared(footprints);
+        self.notes.callers = knowledge.footprints.callers();
         self.notes.with_sqlite = stores.files.values().map(|(node, _)| NodeId(*node)).collect();
         self.notes.extent = std::mem::take(extent);
+        self.leave_out_accepted();
     }
 
     fn read_history(&mut self, history: &History<Request, Answer>, _: bool) {
@@ -238,6 +250,7 @@ impl Agent<Request, Answer> for Checker {
     fn look_around(&mut self, peers: &dyn Peers) {
         match &self.task {
             Task::Starts => {
+                peers.wrong_tables().into_iter().for_each(|table| self.accept_table(table));
                 // The first data are read shortly before the faults, or in the last quarter of a short warm-up.
                 let rest = peers.until_faults();
                 self.task = Task::Pauses(rest - PAUSE.min(rest / 4));

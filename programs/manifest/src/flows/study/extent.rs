@@ -53,6 +53,7 @@ pub(super) enum Reason {
     AccessLog,
     Optional,
     Accepted,
+    Wrong,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -90,6 +91,7 @@ impl fmt::Display for Reason {
             Reason::AccessLog => "they log each request",
             Reason::Optional => "a request writes them only while a worker is still busy",
             Reason::Accepted => "`checks.accept` names them",
+            Reason::Wrong => "they are wrong without any fault",
         })
     }
 }
@@ -255,6 +257,13 @@ impl Extent {
 
     pub(crate) fn leave_out_accepted(&mut self, quantity: &Quantity) {
         self.left_out.insert(quantity.place(), Reason::Accepted);
+    }
+
+    /// Gives the true reason for a table that the campaign has accepted by itself, and for its columns.
+    pub(crate) fn leave_out_wrong(&mut self, table: String) {
+        let is_column = |name: &str| name.rsplit_once('.').is_some_and(|it| it.0 == table);
+        self.left_out.retain(|name, reason| !matches!(reason, Reason::Accepted) || !is_column(name));
+        self.left_out.insert(table, Reason::Wrong);
     }
 
     /// Forgets the tables of which no quantity is compared.
