@@ -102,7 +102,11 @@ impl Options {
     }
 
     /// The same for a search that leaves a `further` time.
-    pub(crate) fn search_time_leaving(&self, failures: usize, further: Duration) -> Option<Duration> {
+    pub(crate) fn search_time_leaving(
+        &self,
+        failures: usize,
+        further: Duration,
+    ) -> Option<Duration> {
         let new = self.shrink_time.unwrap_or(TIME_FOR_NEW).saturating_mul(failures as u32);
         let reserve = new.saturating_add(TIME_FOR_KNOWN * self.known.len() as u32);
         self.time_limit.map(|limit| limit - reserve.saturating_add(further).min(limit / 4))

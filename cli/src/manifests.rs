@@ -24,8 +24,8 @@ use crate::session::folder;
 mod supported;
 
 pub(crate) use supported::{
-    CachedText, Explainer, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain, explain_all,
-    findings, flow, images, show_preparations, test, try_out,
+    CachedText, Explainer, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain,
+    explain_all, findings, flow, images, show_preparations, test, try_out,
 };
 
 /// The first manifest of a repository.

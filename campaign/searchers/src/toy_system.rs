@@ -19,7 +19,12 @@ pub(crate) const DB: NodeId = NodeId(1);
 const STATEMENTS: [&str; 4] = ["SELECT", "INSERT", "COMMIT", "SELECT again"];
 
 pub(crate) fn system() -> System {
-    let workload = Workload { requests: vec!["buy".to_owned()], clients: 2, senders: 2, ..Workload::default() };
+    let workload = Workload {
+        requests: vec!["buy".to_owned()],
+        clients: 2,
+        senders: 2,
+        ..Workload::default()
+    };
     let strategy = Strategy {
         learns: true,
         extends: true,

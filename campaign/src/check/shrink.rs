@@ -30,15 +30,8 @@ impl Check<'_> {
         if folder.is_some() && folder == self.out.canonicalize().ok() {
             campaign.journal.adopt(&signature, run.seed, path.to_owned());
         }
-        let first =
-            Confirmed::new(run, failure.event, Duration::ZERO);
-        Reducer::new(&campaign).reduce(
-            world,
-            &signature,
-            (first, &[]),
-            campaign.limit,
-            &mut found,
-        );
+        let first = Confirmed::new(run, failure.event, Duration::ZERO);
+        Reducer::new(&campaign).reduce(world, &signature, (first, &[]), campaign.limit, &mut found);
         let log = found.log.as_deref().unwrap_or(path);
         let uses = self.uses(&found, log, &self.page(log, found.summary.as_ref()));
         format!("{}\nAgain:\n{}{uses}", self.story(&found), self.replays(log))

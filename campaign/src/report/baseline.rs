@@ -3,7 +3,7 @@
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::strategy::Baseline;
 use stormglass_simulator::internal::strategy::effort::SEEDS;
-use stormglass_simulator::{GapKind, Tally};
+use stormglass_simulator::{GapKind, Signature, Tally};
 
 use super::data::{Found, Report};
 use crate::words::counted;
@@ -15,8 +15,8 @@ pub(crate) const FAILS_WITHOUT_FAULT: &str = "this fails without any fault";
 pub(super) const ONCE: Tally = Tally { runs: 1, total: 1, most: 1 };
 
 /// The name of the counter that marks one failure of the fault-free run.
-fn counter_of(found: &Found) -> String {
-    format!("{FAILS_WITHOUT_FAULT}: {}", found.signature)
+fn counter_of(signature: &str) -> String {
+    format!("{FAILS_WITHOUT_FAULT}: {signature}")
 }
 
 impl Report {
@@ -28,12 +28,15 @@ impl Report {
     /// True if a failure occurs in the fault-free run, whether or not the search has gone on.
     #[doc(hidden)]
     pub fn needs_no_fault(&self, found: &Found) -> bool {
-        self.fails_without_faults() || self.facts.contains_key(&counter_of(found))
+        self.fails_without_faults() || self.facts.contains_key(&counter_of(&found.signature))
     }
 
-    /// Marks so many of its first failures as those of the fault-free run, after which the search has gone on.
-    pub(crate) fn with_failures_of_baseline(mut self, count: usize) -> Report {
-        self.facts.extend(self.failures[..count].iter().map(|found| (counter_of(found), ONCE)));
+    /// Marks the failures of the fault-free run, after which the search has gone on.
+    pub(crate) fn with_failures_of_baseline<'s>(
+        mut self,
+        signatures: impl Iterator<Item = &'s Signature>,
+    ) -> Report {
+        self.facts.extend(signatures.map(|it| (counter_of(&it.to_string()), ONCE)));
         self
     }
 

@@ -2,7 +2,7 @@
 //!
 //! Wrong data in some tables are an exception. The further runs leave those tables out, so that they can show other failures.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_replay::internal::KeptStart;
@@ -35,12 +35,6 @@ struct Failing {
     tables: BTreeSet<String>,
 }
 
-impl Failing {
-    fn found(&self) -> Found {
-        Found::new(&self.signature, self.hit.detail.clone(), SEED, 1)
-    }
-}
-
 /// The failure of the fault-free run of a campaign.
 pub(super) struct FailingBaseline<'b> {
     failing: Failing,
@@ -51,7 +45,7 @@ pub(super) struct FailingBaseline<'b> {
 /// The way on after the failures of fault-free runs.
 pub(super) struct Bypass {
     /// Those failures.
-    pub(super) failures: Vec<Found>,
+    pub(super) failures: BTreeMap<Signature, Hit>,
     /// The options of the further runs, whose known failures name the wrong tables.
     pub(super) options: Options,
     /// The start of those runs.
@@ -97,8 +91,9 @@ impl<'b> FailingBaseline<'b> {
         searched.part.elapsed = self.took;
         searched.part.share.count(SEED, self.outcome);
         let time = campaign.limit.left().into_iter().chain(options.shrink_time).min();
-        let (limit, mut found) = (Limit::new(options.stop, time), self.failing.found());
-        let failure = (&self.failing.signature, &self.failing.hit);
+        let failure @ (signature, hit) = (&self.failing.signature, &self.failing.hit);
+        let limit = Limit::new(options.stop, time);
+        let mut found = Found::new(signature, hit.detail.clone(), SEED, 1);
         complete(campaign, failure, limit, &mut found, |found| {
             let reducer = &mut Reducer::of_search(campaign, 1);
             record_and_reduce(campaign, failure, reducer, limit, found);
@@ -127,7 +122,8 @@ impl<'b> FailingBaseline<'b> {
             };
             let Some((start, ended)) = cancel::catch(run) else { break None };
             let Some(failure) = new_failure(campaign, &ended) else { break Some(start) };
-            let is_repeated = further.iter().chain([&self.failing]).any(|it| it.signature == failure.0);
+            let is_repeated =
+                further.iter().chain([&self.failing]).any(|it| it.signature == failure.0);
             if is_repeated {
                 break None;
             }
@@ -142,10 +138,12 @@ impl<'b> FailingBaseline<'b> {
         if options.progress {
             let tables = BTreeSet::from_iter(all.iter().flat_map(|it| &it.tables).cloned());
             let tables = Vec::from_iter(tables).join(", ");
-            note(&format!("{}: the search goes on, and does not compare {tables}", scenario.name()));
+            note(&format!(
+                "{}: the search goes on, and does not compare {tables}",
+                scenario.name()
+            ));
         }
-        let found = |it: &Failing| Found { log: journal.log(&it.signature), ..it.found() };
-        let failures = all.into_iter().map(found).collect();
+        let failures = all.iter().map(|it| (it.signature.clone(), it.hit.clone())).collect();
         Some(Bypass { failures, options: Options { known, ..options.clone() }, start })
     }
 }
@@ -196,5 +194,9 @@ fn announce(
         tables.extend(diagnosis.into_iter().flat_map(|it| it.tables));
     };
     let confirmed = journal.found_recorded((&signature, &hit), ended, &print, &mut explain);
-    (confirmed.is_some() || campaign.limit.is_reached()).then_some(Failing { signature, hit, tables })
+    (confirmed.is_some() || campaign.limit.is_reached()).then_some(Failing {
+        signature,
+        hit,
+        tables,
+    })
 }

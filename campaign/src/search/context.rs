@@ -94,7 +94,11 @@ impl<'c> Campaign<'c> {
     /// Continues with other known failures. Its files and its time limit stay.
     pub(super) fn with_options(self, options: &'c Options) -> Self {
         let Campaign { scenario, journal, limit, extras, .. } = self;
-        Campaign { limit, extras, ..Campaign::new(scenario, options, journal.with_options(options)) }
+        Campaign {
+            limit,
+            extras,
+            ..Campaign::new(scenario, options, journal.with_options(options))
+        }
     }
 
     /// True if the command will explain a failure in the terms of its application.

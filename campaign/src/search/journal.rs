@@ -436,6 +436,7 @@ impl<'o> Journal<'o> {
     pub(crate) fn withdraw(&self, signature: &Signature) {
         let mut state = self.state();
         if let Some(Written { path, .. }) = state.logs.remove(signature) {
+            state.shrunk.remove(signature);
             self.save(&state);
             // The user may have moved it.
             let _ = std::fs::remove_file(path);

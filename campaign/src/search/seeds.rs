@@ -304,7 +304,9 @@ impl Stage<'_> {
             }
         };
         match recorded.filter(|_| signature.property != NOT_DETERMINISTIC) {
-            Some(ended) => _ = journal.found_recorded((signature, hit), ended, &print, &mut explain),
+            Some(ended) => {
+                _ = journal.found_recorded((signature, hit), ended, &print, &mut explain)
+            }
             None => {
                 journal.found(signature, hit).into_iter().for_each(&print);
                 explain();

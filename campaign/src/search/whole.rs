@@ -1,10 +1,11 @@
 //! A whole campaign: the search, and then the report with its shrunk failures.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use stormglass_replay::internal::KeptStart;
-use stormglass_simulator::Scenario;
 use stormglass_simulator::internal::cancel;
+use stormglass_simulator::{Scenario, Signature};
 
 use super::baseline::{Bypass, FailingBaseline, with_notes_of_baseline};
 use super::context::{Campaign, Extras};
@@ -12,7 +13,8 @@ use super::searchers::SweepSize;
 use super::stages::search;
 use super::triage::triage;
 use crate::options::Options;
-use crate::report::{Found, Report};
+use crate::report::Report;
+use crate::results::Hit;
 use crate::tested::Tested;
 
 /// Runs every seed of a scenario. The log of each distinct failure is written when it is found, and
@@ -61,41 +63,42 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
     let report = campaign.limit.scope().run(|| {
         let start = KeptStart::of_sweep(scenario.scenario(), &options.known);
         let Some(failing) = FailingBaseline::of(&campaign) else {
-            return with_notes_of_baseline(&campaign, || searched_report(&campaign, start, vec![]));
+            return searched_report(&campaign, start, BTreeMap::new());
         };
         match failing.bypass(&campaign) {
             None => failing.report(&campaign),
             Some(bypass) => {
                 drop(start);
                 let Bypass { failures, options, start } = bypass;
-                let campaign = campaign.with_options(&options);
-                with_notes_of_baseline(&campaign, || searched_report(&campaign, start, failures))
+                searched_report(&campaign.with_options(&options), start, failures)
             }
         }
     });
     report.expect("both phases keep their results when they are cancelled")
 }
 
-/// Searches, and shrinks the failures. The report lists those of the fault-free run first.
+/// Searches, and then shrinks its failures and those of the fault-free run.
 fn searched_report(
     campaign: &Campaign<'_>,
     start: Option<KeptStart>,
-    without_faults: Vec<Found>,
+    without_faults: BTreeMap<Signature, Hit>,
 ) -> Report {
     let Campaign { scenario, options, extras, .. } = *campaign;
-    // The first seeds may have that start, too.
-    let is_first = options.seeds.start < scenario.hooks().seeds_per_start().into();
-    let _start = start.filter(|_| extras.swept_runs > 0 || is_first);
-    // After a cached fault-free run, the warm-up would count against the first swept run.
-    if extras.swept_runs > 0 && !options.beyond && scenario.hooks().sharing().is_some() {
-        scenario.begin_phase("starts the nodes");
-        cancel::catch(|| KeptStart::warm_up_sweep(scenario.scenario(), &options.known));
-    }
-    let searched = search(campaign, &(0..0), &|seed| campaign.note_stall(seed));
-    campaign.pass_on_table(&searched.part);
-    let (mut failures, known) = triage(campaign, &searched.part.hits());
-    failures.retain(|found| without_faults.iter().all(|it| it.signature != found.signature));
-    let count = without_faults.len();
-    failures.splice(..0, without_faults);
-    Report::new(scenario, options, searched, failures, known).with_failures_of_baseline(count)
+    with_notes_of_baseline(campaign, || {
+        // The first seeds may have that start, too.
+        let is_first = options.seeds.start < scenario.hooks().seeds_per_start().into();
+        let _start = start.filter(|_| extras.swept_runs > 0 || is_first);
+        // After a cached fault-free run, the warm-up would count against the first swept run.
+        if extras.swept_runs > 0 && !options.beyond && scenario.hooks().sharing().is_some() {
+            scenario.begin_phase("starts the nodes");
+            cancel::catch(|| KeptStart::warm_up_sweep(scenario.scenario(), &options.known));
+        }
+        let searched = search(campaign, &(0..0), &|seed| campaign.note_stall(seed));
+        campaign.pass_on_table(&searched.part);
+        let mut hits = searched.part.hits();
+        hits.extend(without_faults.clone());
+        let (failures, known) = triage(campaign, &hits);
+        Report::new(scenario, options, searched, failures, known)
+            .with_failures_of_baseline(without_faults.keys())
+    })
 }

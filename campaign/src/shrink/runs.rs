@@ -61,12 +61,7 @@ impl<'w> Runs<'w> {
         std::thread::scope(|scope| {
             let helpers = (1..effort.threads).map_while(|_| Helper::start(scope, scenario));
             let Effort { cost: limit, ends_soon, .. } = effort;
-            work(&Runs {
-                limit,
-                ends_soon,
-                helpers: helpers.collect(),
-                ..Runs::unlimited(world)
-            })
+            work(&Runs { limit, ends_soon, helpers: helpers.collect(), ..Runs::unlimited(world) })
         })
     }
 

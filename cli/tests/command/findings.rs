@@ -181,6 +181,44 @@ fn a_baseline_survives_moved_lines_and_fails_only_for_new_findings() {
 
 #[test]
 #[ignore = "slow"]
+fn a_finding_is_explained_before_the_sweep_goes_on() {
+    let shop = Shop::new("order pay", "connection reset", "");
+    let ran = shop.campaign("-j1 --for 1h", 1);
+    let parts = Vec::from_iter(ran.errors.split("a fault at this step fails").skip(1));
+    assert_eq!(parts.len(), 2, "{}", ran.errors);
+    for (part, line) in parts.iter().zip([line_of("f\"item:"), line_of("f\"receipt:")]) {
+        let place = format!("--> shop.py:{line}\n");
+        assert!(part.contains(&place) && ran.out.contains(&place), "{place}{}", ran.errors);
+        assert!(part.contains("fault      the connection to db breaks before HSET"), "{part}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_table_that_is_wrong_without_faults_hides_no_other_finding() {
+    let shop = Shop::new("order visits", "connection reset", "");
+    let manifest = shop.read("stormglass.toml").replace("operations = 1", "operations = 4");
+    shop.write("stormglass.toml", &manifest);
+    let mut report = shop.campaign("--json", 1).object();
+    assert_eq!(report["scope"]["sweep"]["complete"], true);
+    let findings = report["findings"].take();
+    let [lost, half] = &findings.as_array().unwrap()[..] else { panic!("{findings:#}") };
+    assert!(lost["title"].as_str().unwrap().contains("visits too low"), "{lost:#}");
+    assert_eq!(half["line"], line_of("f\"item:"));
+    for finding in [lost, half] {
+        let replayed = shop.run(&format!("replay {}", finding["log"].as_str().unwrap()), 0).out;
+        let text = finding["text"].as_str().unwrap();
+        assert!(replayed.starts_with("exact") && replayed.contains(text), "{replayed}");
+    }
+    assert!(shop.run("accept", 1).out.contains("accepts 1 finding"));
+    let left = shop.campaign("", 1).out;
+    assert!(left.contains("wrong without any fault: statistics (hash)\n"), "{left}");
+    assert!(left.contains("shop: 1 error,") && !left.contains("only for new findings"), "{left}");
+    assert!(shop.campaign("--fail-fast", 1).out.contains("FAILED: this fails without any fault"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn one_cause_gets_one_line_although_it_damages_two_tables() {
     let shop = Shop::new("ship", "kill", "");
     let spared = "nodes.db = { server = 'redis', faults.off = ['crash'] }";

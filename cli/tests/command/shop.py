@@ -46,6 +46,13 @@ def count() -> None:
         count()
 
 
+def visit(link: socket.socket) -> None:
+    """Counts a visit slowly, and without a lock. So any two users lose a count."""
+    visits = int((ask(link, "HGET", "statistics", "visits").split()[1:] or [0])[0])
+    time.sleep(1)
+    ask(link, "HSET", "statistics", "visits", str(visits + 1))
+
+
 def ship() -> None:
     """A worker that takes each job before its work. So a crash loses the job, wholly or in part."""
     with socket.create_connection((sys.argv[2], int(sys.argv[3])), timeout=9) as link:
@@ -76,6 +83,8 @@ def serve(client: socket.socket) -> None:
             _, action, name = client.recv(999).decode().split(" ")[1].split("/")
             with socket.create_connection((sys.argv[2], int(sys.argv[3])), timeout=9) as link:
                 status = (order if action == "orders" else pay)(link, str(int(name.encode().hex(), 16)))
+                if "visits" in FLAWS and action == "payments" and status == 201:
+                    visit(link)
             if "job" in FLAWS and action == "payments" and status == 201:
                 threading.Timer(0.1, count).start()
         except (OSError, IndexError):

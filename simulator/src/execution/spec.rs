@@ -123,9 +123,7 @@ impl<P> RunSpec<P> {
     pub fn plain_list(&self) -> Option<&P> {
         let is_plain = !self.names_steps() && self.further.is_none() && self.overlooked.is_empty();
         match &self.plan {
-            Plan::Listed(list, anchors) if is_plain && anchors.is_empty() => {
-                Some(list)
-            }
+            Plan::Listed(list, anchors) if is_plain && anchors.is_empty() => Some(list),
             _ => None,
         }
     }

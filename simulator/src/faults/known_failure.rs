@@ -83,7 +83,9 @@ impl<M: Machine> Cluster<M> {
     #[doc(hidden)]
     pub fn wrong_tables(&self) -> impl Iterator<Item = &str> {
         self.plan.iter().filter_map(|deviation| match deviation {
-            Deviation::KnownFailure(KnownFailure(it)) if it.property == WRONG_DATA => Some(&*it.cause),
+            Deviation::KnownFailure(KnownFailure(it)) if it.property == WRONG_DATA => {
+                Some(&*it.cause)
+            }
             _ => None,
         })
     }

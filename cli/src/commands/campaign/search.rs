@@ -174,7 +174,8 @@ pub(super) fn here(
             };
             let make = |Extras { has_pages, table, diagnoser, .. }: Extras<'_>| {
                 cancel::catch(|| {
-                    scenario.campaign_with(options, Extras { has_pages, table, diagnoser, ..extras })
+                    scenario
+                        .campaign_with(options, Extras { has_pages, table, diagnoser, ..extras })
                 })
             };
             match results.add(session, output, prepared, make) {

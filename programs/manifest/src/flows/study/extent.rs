@@ -262,7 +262,8 @@ impl Extent {
     /// Gives the true reason for a table that the campaign has accepted by itself, and for its columns.
     pub(crate) fn leave_out_wrong(&mut self, table: String) {
         let is_column = |name: &str| name.rsplit_once('.').is_some_and(|it| it.0 == table);
-        self.left_out.retain(|name, reason| !matches!(reason, Reason::Accepted) || !is_column(name));
+        self.left_out
+            .retain(|name, reason| !matches!(reason, Reason::Accepted) || !is_column(name));
         self.left_out.insert(table, Reason::Wrong);
     }
 
