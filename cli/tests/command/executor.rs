@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use stormglass_manifest::Manifest;
 use stormglass_replay::internal::View;
-use stormglass_replay::{AnyWorld, Simulate as _, Verdict};
+use stormglass_replay::{AnyWorld, Simulate as _};
 use stormglass_searchers::{Depth, Made, Rules, SEARCHERS, Scheduler, System, Work};
 use stormglass_simulator::Deviation;
 use stormglass_simulator::internal::execution::{
@@ -139,9 +139,12 @@ fn each_further_seed_gives_one_run_and_no_log() {
             let after = 8;
             let further = Some(Further { after, seed });
             let spec = Spec { further, ..Spec::of_list(0, &recorded.deviations) };
-            let (Observed { outcome, deviations, .. }, _) = made_thrice(world, &spec);
-            assert!(deviations.is_none());
-            chains.push(outcome.chain);
+            let whole = world.runs().execute(&spec, &View::Recording).observed;
+            assert_eq!(
+                (world.execute(&spec).outcome, whole.deviations),
+                (whole.outcome.clone(), None)
+            );
+            chains.push(whole.outcome.chain);
         }
         chains.dedup();
         assert!(chains.len() > 2, "{chains:?}");
