@@ -183,7 +183,7 @@ fn a_baseline_survives_moved_lines_and_fails_only_for_new_findings() {
 #[ignore = "slow"]
 fn a_finding_is_explained_before_the_sweep_goes_on() {
     let shop = Shop::new("order pay", "connection reset", "");
-    let ran = shop.campaign("-j1 --for 1h", 1);
+    let ran = shop.campaign("-j1", 1);
     let parts = Vec::from_iter(ran.errors.split("a fault at this step fails").skip(1));
     assert_eq!(parts.len(), 2, "{}", ran.errors);
     for (part, line) in parts.iter().zip([line_of("f\"item:"), line_of("f\"receipt:")]) {
