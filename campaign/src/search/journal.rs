@@ -139,12 +139,9 @@ impl<'o> Journal<'o> {
         checkpoint: Option<Checkpoint>,
         earlier: Option<State>,
     ) -> Self {
-        let fresh = State {
-            search: Searched { next: options.seeds.start, ..Searched::default() },
-            ..State::default()
-        };
+        let search = Searched { next: options.seeds.start, ..Searched::default() };
         let is_resumed = earlier.is_some();
-        let state = earlier.unwrap_or(fresh);
+        let state = earlier.unwrap_or(State { search, ..State::default() });
         let left = AtomicUsize::new(MOST_SHRUNK.saturating_sub(state.logs.len()));
         let state = Mutex::new(state);
         Journal { scenario, options, state, is_resumed, checkpoint, left }
