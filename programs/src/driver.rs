@@ -64,6 +64,16 @@ where
         false
     }
 
+    /// See [`LastRequests::early`](stormglass_simulator::internal::LastRequests::early).
+    fn early(&self, _request: &Q) -> Option<Q> {
+        None
+    }
+
+    /// See [`LastRequests::have_sufficed`](stormglass_simulator::internal::LastRequests::have_sufficed).
+    fn have_sufficed(&self, _ghost: &C) -> bool {
+        false
+    }
+
     /// The rules by which requests wait and faults pause.
     fn pacing(&self) -> Option<&dyn Pacing<Program<Q, A>, C>> {
         None

@@ -23,7 +23,7 @@ pub use self::{
     results::{Made, Results},
     scheduler::{Progress, Rules, Run, Scheduler, Tried, Work},
     searcher::{
-        Cell, Claim, Coverage, Hazard, NewSearcher, Places, Proposal, Row, Searcher, Target,
+        Cell, Claim, Coverage, Hazard, NewSearcher, Pass, Places, Proposal, Row, Searcher, Target,
     },
     system::{Depth, System},
 };

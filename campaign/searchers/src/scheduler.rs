@@ -16,7 +16,7 @@ use stormglass_simulator::internal::execution::End;
 #[cfg(doc)]
 use stormglass_simulator::internal::execution::Observed;
 
-use crate::{Cell, Coverage, Made, NewSearcher, Proposal, Results, Searcher, System};
+use crate::{Cell, Coverage, Made, NewSearcher, Pass, Proposal, Results, Searcher, System};
 
 /// Within a time limit, a head start is so many times shorter, so that seeds run in a short campaign, too.
 const HASTE: u64 = 10;
@@ -87,6 +87,9 @@ pub struct Progress {
     pub weights: [u64; 2],
     /// For each type of request, the number of its runs that may be left, and of those that have failed.
     pub unsettled: BTreeMap<u32, [u64; 2]>,
+    /// For each [`Pass`], the number of its runs that have a result, and of those that are left.
+    #[serde(default)]
+    pub passes: [[u64; 2]; Pass::ALL.len()],
 }
 
 /// A run in the table of a reduced sweep.
@@ -216,6 +219,9 @@ impl Account {
             if let Some(target) = proposal.target.as_ref().filter(|_| !proposal.is_sample) {
                 *targets.entry(target.number).or_insert(false) |= is_left;
             }
+            if let Some(pass) = proposal.pass() {
+                all.passes[pass as usize][usize::from(is_left)] += 1;
+            }
             if let Some(request) = proposal.request {
                 let [left, failed] = all.unsettled.entry(request).or_default();
                 (*left, *failed) = (
@@ -236,10 +242,12 @@ impl Account {
         (self.observed..end).find(|it| self.runs[*it].1 == state)
     }
 
-    /// The cost that the seeds may have for its cost beyond its head start.
+    /// The cost that the seeds may have for its cost beyond its head start. A time limit shortens that only after the races.
     fn debt(&self, rules: &Rules) -> i128 {
         let whole = self.searcher.head_start();
-        let head_start = if rules.is_timed { LONGEST_HEAD_START.min(whole / HASTE) } else { whole };
+        let pass = self.runs.get(self.observed).and_then(|(proposal, _)| proposal.pass());
+        let is_hurried = rules.is_timed && pass.is_none_or(|it| it == Pass::Rest);
+        let head_start = if is_hurried { LONGEST_HEAD_START.min(whole / HASTE) } else { whole };
         (i128::from(self.cost) - i128::from(head_start)) * 100 / i128::from(self.searcher.share())
     }
 }

@@ -71,6 +71,11 @@ impl Proposal {
         Proposal { is_sample: true, ..Proposal::new(spec, target) }
     }
 
+    /// The pass of a reduced sweep to which it belongs.
+    pub(crate) fn pass(&self) -> Option<Pass> {
+        self.target.as_ref()?.pass
+    }
+
     /// Its expected time, in tenths of a run without faults.
     pub fn weight(&self) -> u64 {
         let of_fault = |it: &StepFault| match it.repetition {
@@ -79,6 +84,7 @@ impl Proposal {
         };
         match self.spec.end {
             End::Reaction => 2,
+            _ if self.spec.schedule().is_some_and(|it| it.is_brief) => WHOLE / 2,
             _ => WHOLE + self.spec.faults.iter().map(of_fault).sum::<u64>(),
         }
     }
@@ -97,6 +103,25 @@ pub struct Target {
     pub name: String,
     /// The place of its run in the table of a reduced sweep.
     pub cell: Option<Cell>,
+    /// The pass of its run in such a sweep.
+    #[serde(default)]
+    pub pass: Option<Pass>,
+}
+
+/// A part of a reduced sweep. The passes follow each other in this order, so that a short campaign makes the best runs.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub enum Pass {
+    /// Each commit, write and outside call of the application fails, and loses its answer.
+    Effects,
+    /// Requests overlap, or a user leaves the course of a flow.
+    Races,
+    /// Kills, outages, other statements, and the work that the idle system has, too.
+    Rest,
+}
+
+impl Pass {
+    /// All of them, in their order.
+    pub const ALL: [Pass; 3] = [Pass::Effects, Pass::Races, Pass::Rest];
 }
 
 /// The place of a run in the table of effects and faults.

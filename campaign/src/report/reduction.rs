@@ -3,6 +3,7 @@
 use std::fmt::{self, Formatter};
 
 use stormglass_replay::shown;
+use stormglass_searchers::Pass;
 use stormglass_simulator::internal::CounterKind;
 
 use super::data::Report;
@@ -35,7 +36,7 @@ impl Report {
             SweptPart::FIGURES.map(|it| self.of_sweep(it).total);
         let [probes, omitted, millis] = SweptPart::OF_REDUCTION.map(|it| self.of_sweep(it).total);
         let runs = made.saturating_sub(probes).saturating_sub(omitted);
-        write!(out, "  sweep: {} and {}", counted(runs, "whole run"), counted(probes, "probe"))?;
+        write!(out, "  sweep: {} and {}", counted(runs, "run"), counted(probes, "probe"))?;
         if omitted > 0 {
             write!(out, ", and {omitted} of the runs that it omits")?;
         }
@@ -51,11 +52,29 @@ impl Report {
             )?,
             _ => writeln!(out, "; the rest would take about {}", rounded(millis as f64 / 1e3))?,
         }
+        if left > 0 {
+            Pass::ALL.into_iter().try_for_each(|pass| self.write_pass(pass, out))?;
+        }
         for name in self.reduced_requests() {
             writeln!(out, "    {}", self.claim(name, unlisted == 0))?;
         }
         self.figures_after(SweptPart::MISSED)
             .try_for_each(|it| writeln!(out, "    only a run that it omits shows: {}", shown(it)))
+    }
+
+    /// The line that says how far a pass has got.
+    fn write_pass(&self, pass: Pass, out: &mut Formatter<'_>) -> fmt::Result {
+        let subject = match pass {
+            Pass::Effects => "an error at each commit and outside call",
+            Pass::Races => "races between requests, and users who give up",
+            Pass::Rest => "kills, outages, polls and all other statements",
+        };
+        match SweptPart::of_pass(pass).map(|it| self.of_sweep(&it).total) {
+            [0, 0] => Ok(()),
+            [_, 0] => writeln!(out, "    complete: {subject}"),
+            [0, _] => writeln!(out, "    not begun: {subject}"),
+            [made, left] => writeln!(out, "    {made} of {} runs: {subject}", made + left),
+        }
     }
 
     /// The sentence on a type of request.

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::as_list;
-use stormglass_searchers::{Claim, Depth, Places, Progress, Results, Tried};
+use stormglass_searchers::{Claim, Depth, Pass, Places, Progress, Results, Tried};
 use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::{Signature, Tally};
 
@@ -87,6 +87,11 @@ impl SweptPart {
     /// The beginning of the name of a failure that only samples show.
     pub(crate) const MISSED: &str = "missed by the reduction: ";
 
+    /// The names of the figures of a pass: its runs so far, and those that are left.
+    pub(crate) fn of_pass(pass: Pass) -> [String; 2] {
+        ["runs", "runs left"].map(|figure| format!("{figure} in pass {}", pass as usize + 1))
+    }
+
     /// The figures of a reduced sweep, with their names.
     fn figures_of_reduction(&self) -> Vec<(String, u64)> {
         let Progress { coverage, probes, samples, weights: [made, left], unsettled, .. } =
@@ -105,7 +110,9 @@ impl SweptPart {
             );
             names.into_iter().zip(effects.into_iter().chain(faults).chain([left, failing, skips]))
         };
-        let all = own.chain(coverage.claims.iter().flat_map(of_request));
+        let passes = Pass::ALL.into_iter().zip(self.progress.passes);
+        let passes = passes.flat_map(|(pass, runs)| Self::of_pass(pass).into_iter().zip(runs));
+        let all = own.chain(passes).chain(coverage.claims.iter().flat_map(of_request));
         all.filter(|_| !coverage.claims.is_empty()).collect()
     }
 

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId, Time};
+use stormglass_oracle::finding::{Finding, ONCE};
+use stormglass_oracle::thresholds::QUIET;
 use stormglass_outside::Repetition;
 use stormglass_process::Program;
 use stormglass_process::internal::Peers as _;
@@ -26,8 +28,6 @@ use crate::operators::Progress;
 use crate::requests::{Answer, Request, Text};
 use crate::work::Work;
 use crate::{Manifest, outside};
-use stormglass_oracle::finding::Finding;
-use stormglass_oracle::finding::ONCE;
 
 /// The machine of each node.
 pub(crate) type Node = Program<Request, Answer>;
@@ -90,6 +90,10 @@ pub(crate) struct Checkers {
     recovering: Option<NodeId>,
     /// The time at which the system has had its `recovery` after the faults and the last change.
     quiet: Time,
+    /// The time at which the work of the latest request is at rest, unless the data show more of it.
+    rested: Time,
+    /// An early check has left no doubt, so the run needs no last requests.
+    pub(crate) is_conclusive: bool,
     /// The nodes of checks whose command has ended.
     ended: BTreeSet<NodeId>,
     /// The servers that have exited for good, with their statuses.
@@ -117,6 +121,13 @@ impl Checkers {
         self.quiet = self.quiet.max(healed.map_or(Time::ZERO, |it| it.recovered));
         self.has_recovered = is_past(manifest.phases.recovery) || cluster.early_checks().is_some();
         match event {
+            Event::Input { node, input: Input::Request { request: Request::EarlyCheck, .. } }
+                if manifest.data_checker() == Some(node)
+                    && self.writing.is_empty()
+                    && healed.is_some() =>
+            {
+                self.working.insert(node);
+            }
             // A final check may rely on the clients being done.
             Event::Input { node, input: Input::Request { .. } }
                 if manifest.node(node).0 == Role::Finally
@@ -212,6 +223,7 @@ impl Checkers {
             }
             self.ended.extend(unread.is_none().then_some(node));
             self.recovering = continues.then_some(node);
+            self.is_conclusive = notes.is_conclusive;
             let finding = notes.finding(self.watch.is_calm(), self.watch.has_only_stalled());
             let may_be_undone = finding.is_some_and(|it| it.property == ONCE)
                 && with_sqlite.iter().any(|it| self.have_lost.contains(it));
@@ -257,6 +269,7 @@ impl Checkers {
             }
             ClientEvent::Completed { .. } | ClientEvent::Failed | ClientEvent::GaveUp => {
                 self.has_succeeded |= matches!(event, ClientEvent::Completed { .. });
+                self.rested = now + QUIET;
                 if self.writing.remove(&client) && self.has_recovered {
                     self.quiet = self.quiet.max(now + manifest.phases.recovery);
                 }
@@ -271,6 +284,7 @@ impl Checkers {
             || !self.working.is_empty()
             || next.is_none() && self.recovering.is_some()
             || next == Some(&Request::Check) && now < self.quiet
+            || next == Some(&Request::EarlyCheck) && now < self.rested
     }
 
     /// Counts the scope of the automatic checks in this run.

@@ -11,7 +11,7 @@ use stormglass_simulator::internal::execution::{Example, Variation};
 use stormglass_simulator::{Asked, Verdict};
 
 use crate::checkers::PROGRESS;
-use crate::flows::double;
+use crate::flows::{double, notes};
 use crate::manifest::{Clients, Manifest};
 use crate::protocol::body;
 use crate::requests::{Answer, Request};
@@ -119,13 +119,16 @@ impl LastWorkload<Request, Answer> for Clients {
 
     fn variations(&self) -> Vec<Variation> {
         let flows = if self.has_flows { self.examples(0) } else { Vec::new() };
-        (0..).zip(flows).map(|(kind, (name, _))| double::variation(kind, &name)).collect()
+        let of_flow = |(kind, (name, _)): (u32, (String, _))| {
+            [double::variation(kind, &name), notes::stop(kind, &name)]
+        };
+        (0..).zip(flows).flat_map(of_flow).collect()
     }
 
     fn vary(&self, request: &Request, note: &str) -> Option<Request> {
         match note {
             double::KEY => double::double_click(request),
-            _ => crate::flows::notes::with_note(request, note),
+            _ => notes::with_note(request, note),
         }
     }
 

@@ -91,6 +91,7 @@ pub(crate) fn body(request: &Request) -> Option<Value> {
             serde_json::from_str(text).ok().filter(|body: &Value| body["type"].is_string())?
         }
         Request::Check
+        | Request::EarlyCheck
         | Request::Operator(_)
         | Request::Compare
         | Request::Health

@@ -443,6 +443,19 @@ impl Driver<Request, Answer, Checkers> for Manifest {
             || !checkers.signs.is_out_for_good() && has_commands()
     }
 
+    fn early(&self, request: &Request) -> Option<Request> {
+        match request {
+            _ if !self.checks_only_data() => None,
+            Request::Check => Some(Request::EarlyCheck),
+            Request::Listed(_) => Some(request.clone()),
+            _ => None,
+        }
+    }
+
+    fn have_sufficed(&self, checkers: &Checkers) -> bool {
+        checkers.is_conclusive
+    }
+
     fn pacing(&self) -> Option<&dyn Pacing<checkers::Node, Checkers>> {
         Some(self)
     }

@@ -259,4 +259,12 @@ where
     fn delays(&self, ghost: &C, now: Time, next: Option<&Q>) -> bool {
         self.driver.as_ref().is_some_and(|driver| driver.delays(ghost, now, next))
     }
+
+    fn early(&self, request: &Q) -> Option<Q> {
+        self.driver.as_ref()?.early(request)
+    }
+
+    fn have_sufficed(&self, ghost: &C) -> bool {
+        self.driver.as_ref().is_some_and(|driver| driver.have_sufficed(ghost))
+    }
 }

@@ -72,6 +72,8 @@ pub enum Request {
     Failover(Text),
     /// A step of a deploy or a failover, in words. No log has it.
     Step(Text),
+    /// Compares the data of flows before the usual time. Wrong data still get all their time to heal.
+    EarlyCheck,
 }
 
 /// The result of a [`Request`].

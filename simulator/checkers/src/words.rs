@@ -41,7 +41,7 @@ impl Debug for Request {
             Request::Step(Text(words)) => out.write_str(words),
             Request::Health => out.write_str("run the health check"),
             Request::Compare => out.write_str("run `equal`"),
-            Request::Check => out.write_str("check"),
+            Request::Check | Request::EarlyCheck => out.write_str("check"),
         }
     }
 }

@@ -7,7 +7,7 @@ use stormglass_machine::{FaultSwitch, NodeId};
 
 use crate::faults::RequestOf;
 use crate::strategy::Strategy;
-use crate::strategy::times::fit_outages;
+use crate::strategy::times::{MILLISECOND, fit_outages};
 use crate::{Asked, Clog, Crash, Cut, Deviation, Pause, Scenario, Settings, Tuned, World};
 
 /// The workload and the surroundings of a run whose seed draws no faults by itself.
@@ -34,6 +34,9 @@ pub struct Schedule {
     /// Clients give up within most calls of one kind of request. The kinds count from 0, in the order of their first calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancelled_kind: Option<u32>,
+    /// The last requests follow the faults at once, if they all have an [early form](crate::internal::LastRequests::early).
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_brief: bool,
 }
 
 /// The places at which a [`Schedule`] holds the threads of a node.
@@ -179,6 +182,8 @@ pub enum Occasion {
     EachStatement(Stage),
     /// The sweep stalls any step of the request for a race. The note goes to the second client's own node.
     EachStall,
+    /// An effect fails in a [brief](Schedule::is_brief) run. The note ends the request after its current step.
+    EachEffect,
     /// This step fails between two effects.
     Failure(Stage),
     /// A transaction is stalled between two equal writes.
@@ -232,6 +237,9 @@ impl Schedule {
         if let Some(kind) = self.last_kind {
             asked.retain(|it| last.type_of(&it.request).is_none_or(|own| own == kind));
         }
+        if self.is_brief {
+            hasten(asked, settings.storm + self.extension, |request| last.early(request));
+        }
         let request = |ask: &Ask, earlier: &[Asked<_>]| match *ask {
             Ask::Request(example) => last.example(example),
             Ask::Fresh(example) => last.fresh(example, earlier),
@@ -276,6 +284,16 @@ impl Schedule {
             && (&self.random_families, &self.holds) == (&other.random_families, &other.holds)
             && self.cancelled_kind == other.cancelled_kind
             && episodes.all(|it| it.deviation().at() > Some(until))
+    }
+}
+
+/// Moves the requests that follow the `end` of the faults up to that end, unless one of them has no `early` form.
+fn hasten<Q>(asked: &mut [Asked<Q>], end: Duration, early: impl Fn(&Q) -> Option<Q>) {
+    let last = Vec::from_iter(asked.iter_mut().filter(|it| it.at > end));
+    let forms: Option<Vec<Q>> = last.iter().map(|it| early(&it.request)).collect();
+    let Some((forms, first)) = forms.zip(last.iter().map(|it| it.at).min()) else { return };
+    for (asked, form) in last.into_iter().zip(forms) {
+        (asked.at, asked.request) = (end + MILLISECOND + (asked.at - first), form);
     }
 }
 

@@ -50,6 +50,9 @@ impl<S: Scenario> Run<'_, '_, S> {
                 if clients.last.unmet.is_some() || !clients.are_idle() {
                     return;
                 }
+                if rules.have_sufficed(&self.ghost) {
+                    return self.world.cluster.clients.last.queued.clear();
+                }
                 if self.awaits_programs(QueuedEvent::FollowUp(None)) {
                     return;
                 }

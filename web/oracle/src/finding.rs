@@ -84,3 +84,8 @@ impl Finding {
         self
     }
 }
+
+/// A time in whole minutes, as in `5 minutes`.
+pub(crate) fn minutes(time: std::time::Duration) -> String {
+    format!("{} minutes", time.as_secs() / 60)
+}

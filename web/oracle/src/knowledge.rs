@@ -1,6 +1,7 @@
 //! The results of a study on which verdicts rest.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_flows::{Replay, Sign, shows};
@@ -12,6 +13,7 @@ use crate::footprints::model::Footprints;
 use crate::references::References;
 use crate::steps::StepId;
 use crate::thresholds::SHORTEST_NAME;
+use crate::thresholds::{CATCH_UP, LATE};
 
 #[derive(Default, Serialize, Deserialize)]
 pub struct Knowledge {
@@ -30,6 +32,17 @@ pub struct Knowledge {
 }
 
 impl Knowledge {
+    /// The time in which the system must make its data right.
+    pub fn time_to_catch_up(&self) -> Duration {
+        if self.has_late_work { CATCH_UP + 2 * LATE } else { CATCH_UP }
+    }
+
+    /// The next write after a step before which a reference run has stopped. Late work would need a longer run than that write.
+    pub fn next_stop(&self, StepId { flow, step }: StepId) -> Option<usize> {
+        let known = self.references.flows.get(flow).filter(|_| !self.has_late_work)?;
+        known.writes.iter().copied().find(|write| *write > step && known.before(*write).is_some())
+    }
+
     pub fn status_of_repetition(&self, step: StepId) -> Option<u16> {
         self.repetitions.iter().find(|(its, _)| *its == step).map(|(_, status)| *status)
     }

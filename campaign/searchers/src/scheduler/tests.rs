@@ -87,7 +87,7 @@ fn searchers_share_the_cost() {
     impl Searcher for Seeds {
         fn propose(&mut self) -> Vec<Proposal> {
             let seeds = 0..if std::mem::take(&mut self.0) { 6 } else { 0 };
-            let target = Target { number: 0, name: "a seed".to_owned(), cell: None };
+            let target = Target { number: 0, name: "a seed".to_owned(), cell: None, pass: None };
             let proposal = |seed| Proposal::new(RunSpec::of_seed(seed), Some(target.clone()));
             seeds.map(proposal).collect()
         }

@@ -39,6 +39,8 @@ pub(super) struct Trial {
     pub(super) operator: Option<u32>,
     /// The last requests repeat only its own type, since that needs no others.
     pub(super) is_alone: bool,
+    /// It ends as soon as its data are right.
+    pub(super) is_brief: bool,
     pub(super) faults: Vec<StepFault>,
     /// The requests and faults that follow its first fault.
     pub(super) script: Script,
@@ -98,7 +100,7 @@ impl Trial {
         let last_kind = self.request.filter(|_| self.is_alone && system.workload.is_self_contained);
         let (extension, episodes) = (self.extension(system), Vec::from_iter(self.episode(system)));
         system.with_lossy_episodes(
-            Schedule { asks, last_kind, extension, ..Schedule::default() },
+            Schedule { asks, last_kind, extension, is_brief: self.is_brief, ..Schedule::default() },
             episodes,
         )
     }

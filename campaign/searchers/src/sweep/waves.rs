@@ -6,7 +6,7 @@ use super::general::{General, operators};
 use super::lists::Listed;
 use super::reduced::{Reduction, drop_needless};
 use super::trial::{Trial, spec_of};
-use crate::{Coverage, Depth, Proposal, Searcher, System, Target};
+use crate::{Coverage, Depth, Pass, Proposal, Searcher, System, Target};
 
 /// The cost of about fifteen seconds, in which the sweep finds most bugs of clients.
 const HEAD_START: u64 = 300_000;
@@ -42,6 +42,11 @@ pub(super) struct Planned {
 }
 
 impl Planned {
+    pub(super) fn in_pass(mut self, pass: Pass) -> Planned {
+        self.target.iter_mut().for_each(|target| target.pass = Some(pass));
+        self
+    }
+
     /// A run whose faults hit no single step.
     pub(super) fn of_schedule(schedule: Schedule, target: Option<Target>) -> Planned {
         Planned { trial: Trial::default(), spec: spec_of(schedule), target }
@@ -55,7 +60,7 @@ pub(super) struct Targets(usize);
 impl Targets {
     pub(super) fn add(&mut self, name: &str) -> Option<Target> {
         self.0 += 1;
-        Some(Target { number: self.0, name: name.to_owned(), cell: None })
+        Some(Target { number: self.0, name: name.to_owned(), cell: None, pass: None })
     }
 }
 

@@ -143,6 +143,11 @@ impl Manifest {
         self.data_checker().is_some() && !has_old_side
     }
 
+    /// True if the comparison of data is the only check after the faults.
+    pub(crate) fn checks_only_data(&self) -> bool {
+        self.compares_data() && self.nodes_of(Role::Finally).len() == 1 && !self.has_own_checks()
+    }
+
     /// True if a command of the user judges runs. It would notice a change of the data that no client has made.
     pub(crate) fn has_own_checks(&self) -> bool {
         let checks =

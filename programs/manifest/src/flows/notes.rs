@@ -1,11 +1,25 @@
-//! The notes in requests that ask a client for a part of a [script](Script).
+//! The notes in requests that ask a client for a part of a [script](Script), or for the end of a replay.
 
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use stormglass_oracle::script::Script;
+use stormglass_simulator::internal::execution::{Occasion, Variation};
 
 use crate::protocol::body;
 use crate::requests::{Request, Text};
+
+/// The key with which a request ends the open replay of its number before the next write. Logs contain it.
+const STOP: &str = "stop";
+
+/// The variation whose user stops after the step that meets a fault.
+pub(crate) fn stop(kind: u32, flow: &str) -> Variation {
+    let (name, note) = (format!("an early end of `{flow}`"), serde_json::json!({ STOP: true }));
+    Variation { kind, name, occasion: Occasion::EachEffect, notes: vec![note.to_string()] }
+}
+
+pub(super) fn asks_to_stop(fields: &Value) -> bool {
+    fields[STOP] == true
+}
 
 /// Logs contain these names, so they are final.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -57,6 +57,12 @@ pub trait LastRequests<M: Machine, G> {
 
     /// True if this last request must still wait. `None` stands for the end of the run.
     fn delays(&self, ghost: &G, now: Time, next: Option<&M::Request>) -> bool;
+
+    /// The form that a last request has in a [brief](crate::execution::Schedule::is_brief) run.
+    fn early(&self, request: &M::Request) -> Option<M::Request>;
+
+    /// True if the last requests so far have made the others needless.
+    fn have_sufficed(&self, ghost: &G) -> bool;
 }
 
 /// A request that must succeed.

@@ -10,13 +10,14 @@ use stormglass_http::Response;
 use super::recorded::Record;
 use super::run::{Observation, Run};
 use crate::excuses::{Doubt, Excuse, Reason};
-use crate::finding::{Complaint, Finding, WHOLE};
+use crate::finding::{Complaint, Finding, WHOLE, minutes};
 use crate::footprints::model::Measure;
 use crate::footprints::states::Signs;
 use crate::ledger::Stranded;
 use crate::status::{CONFLICT, DENIED, INTERNAL_ERROR, LOCKED};
 use crate::steps::StepId;
 use crate::sums::Span;
+use crate::thresholds::STALE;
 use crate::totals::difference::Difference;
 use crate::totals::outcomes::Equation;
 
@@ -124,7 +125,7 @@ impl Run<'_> {
         let stranded = self.ledger.first_stranded()?;
         let (step, status) = (stranded.step, stranded.failed_retry(self.end)?.status);
         self.blocks(step, status).then(|| {
-            let fact = format!("a retry still gets status {status} after five minutes");
+            let fact = format!("a retry still gets status {status} after {}", minutes(STALE));
             let complaint = Complaint::new(
                 Flaw::Blocked,
                 step,

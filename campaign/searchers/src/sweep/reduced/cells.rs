@@ -9,9 +9,13 @@ use crate::sweep::trial::Trial;
 use crate::{Cell, Hazard, Row};
 
 impl Use<'_> {
-    /// Gives the runs of an item their cells.
+    /// Gives the runs of an item their cells. The table lacks the idle system, and the uses after a preparation.
     pub(super) fn place(&self, item: &Item, entries: &mut [Entry]) {
         let Some(request) = self.trial.request else { return };
+        entries.iter_mut().for_each(|entry| entry.item = Some(*item));
+        if self.trial.variation.is_some() {
+            return;
+        }
         let (flow, job) = (&self.system.workload.requests[request as usize], self.job(item));
         let first = self.items.iter().find(|it| it.kind == Kind::Request && self.job(it) == job);
         let message = match (job, first) {
@@ -46,7 +50,7 @@ impl Use<'_> {
         Row::Effect { is_of_first_use: self.trial.later.is_none(), position, name }
     }
 
-    fn hazard(&self, item: &Item, trial: &Trial) -> Hazard {
+    pub(super) fn hazard(&self, item: &Item, trial: &Trial) -> Hazard {
         let fault = trial.faults[0];
         let is_at_sender = fault.step.node == self.step(item).id.node;
         match fault.way {

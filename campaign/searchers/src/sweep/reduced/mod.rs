@@ -10,6 +10,7 @@
 //! | `services` | the requests between two services that cause effects |
 //! | `uses` | one use of a request |
 //! | `plan` | the runs that its work gets |
+//! | `passes` | the order of the runs, and the runs that are brief |
 //! | `variations` | the runs in which a user leaves the course of a flow |
 //! | `links` | the runs that each connection between two nodes gets once |
 //! | `embedded` | the crashes between two commits of SQLite |
@@ -22,6 +23,7 @@ mod commits;
 mod embedded;
 mod gaps;
 mod links;
+mod passes;
 mod plan;
 mod reactions;
 mod services;
@@ -40,7 +42,8 @@ use stormglass_simulator::internal::strategy::whole_millis;
 
 use self::gaps::Gaps;
 use self::links::Links;
-use self::reactions::{Phase, Reaction, Site};
+use self::reactions::{Phase, Reaction, Site, has_effect};
+use self::trace::Item;
 pub(super) use self::trace::{drop_needless, has_stock_database};
 use self::uses::Use;
 use super::lists::Listed;
@@ -48,7 +51,7 @@ use super::procedures::procedures;
 use super::trial::Trial;
 use super::waves::{Planned, Targets};
 use crate::searcher::{RESTART, WHOLE};
-use crate::{Claim, Coverage, Hazard, System};
+use crate::{Claim, Coverage, Hazard, Pass, System};
 
 /// The time from the end of a first use to the beginning of a later one.
 const PAUSE: Duration = Duration::from_millis(500);
@@ -56,19 +59,33 @@ const PAUSE: Duration = Duration::from_millis(500);
 /// A run of the first wave, with the runs that may follow from its result.
 struct Entry {
     run: Planned,
+    /// The work that its fault hits.
+    item: Option<Item>,
+    pass: Pass,
     /// The number of the earlier predictions of its kind, if its list predicts a bug.
     prediction: Option<usize>,
     /// The place of its error, if it lists the reaction.
     site: Option<Site>,
-    /// For a probe, the whole run. For a lost answer, the kill after the same effect.
+    /// For a probe or a brief run, the whole run. For a lost answer, the kill after the same effect.
     follow_up: Option<Planned>,
+    /// That kill leaves the same data, and is needless, unless the reaction to the lost answer has an effect.
+    needs_reaction: bool,
     /// For a probe, the run that repeats its error.
     repetition: Option<Planned>,
 }
 
 impl Entry {
     fn of(run: Planned) -> Entry {
-        Entry { run, prediction: None, site: None, follow_up: None, repetition: None }
+        Entry {
+            run,
+            item: None,
+            pass: Pass::Rest,
+            prediction: None,
+            site: None,
+            follow_up: None,
+            needs_reaction: false,
+            repetition: None,
+        }
     }
 
     fn is_probe(&self) -> bool {
@@ -125,8 +142,8 @@ impl Reduction {
         }
     }
 
-    /// The first wave. The predicted bugs come first. The other runs follow in the order of their faults, so that each continues
-    /// from a snapshot of the one before.
+    /// The first wave. In each pass, the predicted bugs come first. The other runs follow in the order of their faults, so that each
+    /// continues from a snapshot of the one before.
     pub(super) fn plan(
         &mut self,
         system: &System,
@@ -167,14 +184,15 @@ impl Reduction {
             all.extend(own);
         }
         all.sort_by_key(|it| it.prediction.unwrap_or(usize::MAX));
-        self.entries = early
-            .into_iter()
-            .chain(variations::alone(system, targets))
-            .map(Entry::of)
+        let scripts = variations::alone(system, targets).into_iter();
+        self.entries = scripts
+            .map(|run| Entry { pass: Pass::Races, ..Entry::of(run) })
+            .chain(early.into_iter().map(Entry::of))
             .chain(all)
             .chain(late.into_iter().map(Entry::of))
             .collect();
-        self.entries.iter().map(|it| it.run.clone()).collect()
+        self.entries.sort_by_key(|it| it.pass);
+        self.entries.iter().map(|it| it.run.clone().in_pass(it.pass)).collect()
     }
 
     /// Adds the gaps of the uses that have no list. A first use without a whole list already makes the sweep incomplete.
@@ -200,7 +218,8 @@ impl Reduction {
             entry.site.map(|site| (Reaction::of(&mut observed.steps, &site, &self.idle), site));
         let class = reaction.as_ref().map(|(it, site)| it.class(site));
         // A kill would leave the same data as the lost answer, and so end with the same failure.
-        let follow_up = entry.follow_up.take().filter(|_| !has_failed);
+        let is_needless = entry.needs_reaction && !has_effect(&mut observed.steps, &self.idle);
+        let follow_up = entry.follow_up.take().filter(|_| !has_failed && !is_needless);
         if !entry.is_probe() || has_failed {
             self.classes.extend(class);
         }
@@ -218,12 +237,16 @@ impl Reduction {
         self.entries.clear();
         let all = std::mem::take(&mut self.follow_ups).into_iter();
         let new = all.filter(|(class, _)| class.is_none_or(|it| self.classes.insert(it)));
-        new.map(|(_, run)| run).collect()
+        new.map(|(_, run)| run.in_pass(Pass::Rest)).collect()
     }
 
     pub(super) fn coverage(&self) -> Coverage {
-        let kills =
-            self.entries.iter().filter(|it| !it.is_probe() && it.follow_up.is_some()).count();
+        let kills = self
+            .entries
+            .iter()
+            .filter(|it| !it.is_probe() && !it.needs_reaction)
+            .flat_map(|it| &it.follow_up)
+            .count();
         let sites = self.entries.iter().filter(|it| it.is_probe() && it.follow_up.is_some());
         // Most stretches between two effects have one reaction.
         let stretches =

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_simulator::internal::execution::{End, RunSpec};
-use stormglass_simulator::internal::steps::{Action, Actor, Listing, StepFault, Way};
+use stormglass_simulator::internal::steps::{Action, Actor, StepFault, Way};
 
 use super::Entry;
 use super::gaps::Gaps;
@@ -16,8 +16,6 @@ use crate::sweep::faults::fitting;
 use crate::sweep::script::Script;
 use crate::sweep::waves::{Planned, Targets};
 
-/// Of the equal steps of a reaction, so many are listed.
-const PASSES_OF_REACTION: u32 = 4;
 /// Number of the system calls before which a change of a file is stalled.
 const HOLDS: usize = 2;
 /// The time within which a database passes a commit on.
@@ -125,10 +123,8 @@ impl<'p> Plan<'p> {
             statement: fault.step.key,
             phase: Phase::of(&used.steps()[..=item.exchange?.sent])?,
         };
-        let reaction = Some(used.time_of_reaction(received));
-        let listing = Some(Listing { first: PASSES_OF_REACTION, reaction, ..Listing::default() });
         let mut run = used.run((fault, Script::default()), &target);
-        run.spec.listing = listing;
+        run.spec.listing = Some(used.listing_of_reaction(received));
         let repeated = used.breaker(received).repeated(fault).filter(|_| way == Way::Error);
         let repetition = repeated.map(|it| used.run(it, &target));
         Some(Entry { site: Some(site), repetition, ..Entry::of(run) })

@@ -74,6 +74,12 @@ fn is_effect(step: &Step) -> bool {
     is_own && step.actor == Actor::Server && step.meaning.is_effect()
 }
 
+/// True if the steps after an error have an effect. It removes the other steps, and those with the keys of the `idle` system.
+pub(super) fn has_effect(steps: &mut Vec<Step>, idle: &BTreeSet<u64>) -> bool {
+    steps.retain(|it| is_effect(it) && !idle.contains(&it.id.key));
+    !steps.is_empty()
+}
+
 impl Reaction {
     /// Reads the steps after an error, and removes the others. Those with the keys of the `idle` system do not count.
     pub(super) fn of(steps: &mut Vec<Step>, site: &Site, idle: &BTreeSet<u64>) -> Reaction {

@@ -9,7 +9,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 use stormglass_machine::internal::hash_of;
 use stormglass_simulator::internal::steps::{
-    Action, Actor, Meaning, Protocol, Step, StepFault, Way,
+    Action, Actor, Listing, Meaning, Protocol, Step, StepFault, Way,
 };
 
 use super::Entry;
@@ -25,6 +25,8 @@ use crate::sweep::trial::{FIRST_PASSES, Trial};
 use crate::sweep::waves::{Planned, Targets};
 use crate::{Claim, System, Target};
 
+/// Of the equal steps of a reaction, so many are listed.
+const PASSES_OF_REACTION: u32 = 4;
 /// A reaction may take so much longer than the rest of its request, as for a new connection.
 const GRACE: Duration = Duration::from_millis(300);
 /// The time in which background work reacts. It may first wait for its next poll.
@@ -42,7 +44,7 @@ pub(super) enum Job {
 
 pub(super) struct Use<'u> {
     pub(super) system: &'u System,
-    lists: &'u [Listed],
+    pub(super) lists: &'u [Listed],
     pub(super) trial: Trial,
     listed: &'u Listed,
     pub(super) items: Vec<Item>,
@@ -264,7 +266,7 @@ impl<'u> Use<'u> {
                 plan.add_variations(job, &items);
             }
         }
-        plan.entries
+        self.in_passes(plan.entries)
     }
 
     pub(super) fn breaker(&self, position: usize) -> Breaker<'u> {
@@ -290,8 +292,8 @@ impl<'u> Use<'u> {
         Planned { spec: trial.spec(self.system), trial, target: target.clone() }
     }
 
-    /// The time in which the application reacts to an error at a step.
-    pub(super) fn time_of_reaction(&self, position: usize) -> Duration {
+    /// The listing of the steps with which the application reacts to an error at a step.
+    pub(super) fn listing_of_reaction(&self, position: usize) -> Listing {
         let (step, later) = (&self.steps()[position], &self.steps()[position..]);
         let is_answer =
             |it: &&Step| it.actor == Actor::Client && matches!(it.action, Action::Receives(_));
@@ -299,7 +301,9 @@ impl<'u> Use<'u> {
             .iter()
             .find(is_answer)
             .filter(|it| it.request == step.request && it.request.is_some());
-        answer.map_or(REACTION_OF_BACKGROUND, |it| (it.at.saturating_sub(step.at)) * 2 + GRACE)
+        let time =
+            answer.map_or(REACTION_OF_BACKGROUND, |it| (it.at.saturating_sub(step.at)) * 2 + GRACE);
+        Listing { first: PASSES_OF_REACTION, reaction: Some(time), ..Listing::default() }
     }
 
     /// True if the work of another type of request conflicts with a statement.

@@ -70,9 +70,10 @@ pub(super) fn prepared(system: &System, later: &[Trial]) -> Vec<Trial> {
 
 /// Adds the variations that get no run. `has_use` tells if the preparation of a variation has been listed.
 pub(super) fn find_gaps(system: &System, has_use: impl Fn(u32) -> bool, gaps: &mut Gaps) {
-    // The variations of each stall are among the races, which one client never has.
-    let is_left_out =
-        |it: &Variation| !matches!(it.occasion, Occasion::Alone | Occasion::EachStall);
+    // The variations of each stall are among the races, which one client never has. Those of each effect only save time.
+    let is_left_out = |it: &Variation| {
+        !matches!(it.occasion, Occasion::Alone | Occasion::EachStall | Occasion::EachEffect)
+    };
     if !system.workload.has_second_client() && system.workload.variations.iter().any(is_left_out) {
         gaps.add("the scripts that need a second client are left out", "raise `clients.count`");
     }
@@ -182,7 +183,7 @@ impl Use<'_> {
         {
             self.trial.variation.into_iter().for_each(|it| plan.add_variation(it, &items));
         }
-        let ranked = plan.entries.into_iter().enumerate();
+        let ranked = self.in_passes(plan.entries).into_iter().enumerate();
         ranked.map(|(nth, it)| Entry { prediction: Some(nth), ..it }).collect()
     }
 }
@@ -196,7 +197,10 @@ impl Plan<'_> {
             | Occasion::EachStatement(own)
             | Occasion::Failure(own) => Some(own) == stage,
             Occasion::EqualWrites => stage.is_some(),
-            Occasion::Alone | Occasion::EachStall | Occasion::Prepared(_) => false,
+            Occasion::Alone
+            | Occasion::EachStall
+            | Occasion::EachEffect
+            | Occasion::Prepared(_) => false,
         };
         for (nth, _) in
             all(used.system).filter(|it| Some(it.1.kind) == used.trial.request && fits(it.1))
@@ -238,9 +242,7 @@ impl Plan<'_> {
                     (fault, Script::last_note(used.system, nth)),
                     &self.target(item.position),
                 ))];
-                if used.trial.variation.is_none() {
-                    used.place(item, &mut entry);
-                }
+                used.place(item, &mut entry);
                 self.entries.extend(entry);
             }
         }

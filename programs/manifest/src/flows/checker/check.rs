@@ -11,7 +11,7 @@ use stormglass_oracle::gaps::Gap;
 use stormglass_oracle::ledger::Stranded;
 use stormglass_oracle::rules::Judgement;
 use stormglass_oracle::steps::StepId;
-use stormglass_oracle::thresholds::{ATTEMPTS, CATCH_UP, LATE, PAUSE, QUIET, STALE};
+use stormglass_oracle::thresholds::{ATTEMPTS, PAUSE, QUIET, STALE};
 
 use super::round::Round;
 use super::{Checker, Task};
@@ -24,6 +24,8 @@ pub(super) struct Check {
     pub(super) id: RequestId,
     /// The time from which the pauses between its rounds grow.
     since: Time,
+    /// The further time that the data get, if it is early.
+    head_start: Option<Duration>,
     stage: Stage,
     /// Number of the rounds with retries.
     attempts: u32,
@@ -43,10 +45,11 @@ enum Stage {
 }
 
 impl Check {
-    pub(super) fn new(id: RequestId, now: Time) -> Check {
+    pub(super) fn new(id: RequestId, now: Time, head_start: Option<Duration>) -> Check {
         Check {
             id,
             since: now,
+            head_start,
             stage: Stage::CatchesUp,
             attempts: 0,
             logged_out: None,
@@ -65,8 +68,7 @@ impl Checker {
         match finding.and_then(|it| it.flaw) {
             Some(Flaw::Foreign | Flaw::Expiry | Flaw::Repetition | Flaw::Jam) => Duration::ZERO,
             Some(Flaw::Stale | Flaw::Lost) => STALE,
-            _ if self.studied.knowledge.has_late_work => CATCH_UP + 2 * LATE,
-            _ => CATCH_UP,
+            _ => self.studied.knowledge.time_to_catch_up(),
         }
     }
 
@@ -86,7 +88,7 @@ impl Checker {
             judged.as_ref().ok().and_then(|(it, _)| it.findings.first().or(it.open.first()));
         let end = match check.stage {
             Stage::AwaitsJobs(end) => end,
-            _ => check.since + self.time_for(first),
+            _ => check.since + check.head_start.unwrap_or_default() + self.time_for(first),
         };
         let is_final = judged.as_ref().is_ok_and(|(judgement, _)| judgement.is_final());
         if !is_final && self.begins < end {
@@ -107,10 +109,17 @@ impl Checker {
             }
         };
         let Some(finding) = judgement.findings.first() else {
+            self.notes.is_conclusive = check.head_start.is_some()
+                && is_final
+                && check.suspicion.is_none()
+                && observation.ledger.first_stranded().is_none();
             let healed =
                 check.suspicion.and_then(|(it, _)| it.findings.into_iter().next()?.residue);
             judgement.excuses.extend(healed.map(|residue| Reason::Healed.of(residue.tables)));
-            self.await_recovery(&judgement, observation.snapshot.clone(), observation.ledger, now);
+            if !self.notes.is_conclusive {
+                let snapshot = observation.snapshot.clone();
+                self.await_recovery(&judgement, snapshot, observation.ledger, now);
+            }
             return Some(self.conclude(judgement, &observation.snapshot));
         };
         let users = self.run(&observation, |run| run.users_who_may_heal(finding));
@@ -152,7 +161,10 @@ impl Checker {
         } else {
             Stage::Retries(users)
         };
-        self.continue_at(Check { since: now, stage, attempts, ..check }, now + PAUSE)
+        self.continue_at(
+            Check { since: now, head_start: None, stage, attempts, ..check },
+            now + PAUSE,
+        )
     }
 
     /// Ends a check whose data have not healed. They might have, had a user not been `logged_out`.

@@ -49,6 +49,8 @@ pub(crate) struct Checker {
     client: Option<ClientId>,
     /// A command of the manifest judges the data, too, so no user comes back to a run that passes.
     has_own_checks: bool,
+    /// The time by which an early check precedes the usual one.
+    head_start: Duration,
     studied: Studied,
     /// Each flow in the reading that works.
     read: Steps,
@@ -89,6 +91,7 @@ impl Checker {
             servers: manifest.nodes_of(Role::Server).into_iter().map(named).collect(),
             logins: manifest.logins(),
             has_own_checks: manifest.has_own_checks(),
+            head_start: manifest.time_of_finally(),
             studied: Studied::default(),
             read: Steps::default(),
             notes: Notes::default(),
@@ -275,11 +278,13 @@ impl Agent<Request, Answer> for Checker {
 
     fn take(&mut self, id: RequestId, request: Request, kernel: &mut Kernel) -> bool {
         let now = kernel.now();
-        (self.task, self.begins) = (Task::Checks(Box::new(Check::new(id, now))), now + AT_ONCE);
+        let is_early = request == Request::EarlyCheck;
+        let check = Check::new(id, now, is_early.then_some(self.head_start));
+        (self.task, self.begins) = (Task::Checks(Box::new(check)), now + AT_ONCE);
         if let Some(Ok(Round { session: Some(session), .. })) = &mut self.round.take() {
             session.close(kernel);
         }
-        request == Request::Check
+        is_early || request == Request::Check
     }
 
     fn advance(

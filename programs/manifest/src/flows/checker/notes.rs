@@ -27,6 +27,8 @@ pub(crate) struct Notes {
     pub(super) omissions: BTreeSet<Omission>,
     /// It checks the recovery after its answer, so the run must go on.
     pub(crate) continues: bool,
+    /// An early check has found the data right, and no user who has left after an error.
+    pub(crate) is_conclusive: bool,
     /// See [`Judgement::copy`].
     pub(crate) copy: Option<Effect>,
     pub(crate) calm_copy: Option<Effect>,

@@ -21,7 +21,7 @@ use stormglass_stores::Address;
 use self::scripts::{Casting, Player, remark};
 use super::detours::Detour;
 use super::double::DoubleClick;
-use super::notes::Note;
+use super::notes::{Note, asks_to_stop};
 use super::study::Studied;
 use super::{Flows, unix_time};
 use crate::Manifest;
@@ -483,6 +483,8 @@ impl Agent<Request, Answer> for Client {
         let new = self.begin(id, flow, Replay::new(self.read[flow].clone(), number), now);
         if DoubleClick::is_asked_by(&fields) {
             self.double_clicks.push(DoubleClick::new(id, (flow, number), now, now + self.patience));
+        } else if asks_to_stop(&fields) {
+            self.stop(&new);
         } else if let Some(note) = Note::of(&fields) {
             self.take_note(new, Some(note));
         } else if let Some(detour) = Detour::of(&fields) {

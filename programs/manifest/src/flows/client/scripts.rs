@@ -108,6 +108,17 @@ impl Client {
         }
     }
 
+    /// Lets the open replay with the number of a `new` one end before its next write.
+    pub(super) fn stop(&mut self, new: &Open) {
+        let open = self.open.iter_mut().find(|it| (it.flow, it.number) == (new.flow, new.number));
+        if let Some(open) = open.filter(|it| it.role.is_none())
+            && let Some(step) = open.step()
+        {
+            open.until = self.studied.knowledge.next_stop(step).unwrap_or(open.until);
+        }
+        self.player.answers.push((new.id, remark("the user stops after this step")));
+    }
+
     pub(super) fn note_of(&self, detour: Detour, new: &Open) -> Option<Note> {
         let open = self.open.iter().find(|it| (it.flow, it.number) == (new.flow, new.number));
         let known = self.studied.knowledge.references.flows.get(new.flow)?;

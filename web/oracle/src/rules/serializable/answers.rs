@@ -3,7 +3,7 @@
 use stormglass_findings::Flaw;
 use stormglass_flows::{Replay, Sign};
 
-use crate::finding::{Complaint, Finding, HONEST};
+use crate::finding::{Complaint, Finding, HONEST, minutes};
 use crate::knowledge::Knowledge;
 use crate::ledger::{BadAnswer, Scripted};
 use crate::references::pages::PageChange;
@@ -13,7 +13,7 @@ use crate::rules::run::Run;
 use crate::script::Action;
 use crate::status::{NOT_FOUND, UNAUTHORIZED};
 use crate::steps::StepId;
-use crate::thresholds::{BURST, QUIET};
+use crate::thresholds::{BURST, QUIET, STALE};
 
 impl Knowledge {
     /// The requests with which the checker reads the pages of a script's first user, and that of the user before.
@@ -173,19 +173,22 @@ impl Run<'_> {
     ) -> Option<Finding> {
         let (script, id) = (&scripted.script, |step| StepId { flow: scripted.flow, step });
         let writes = Vec::from_iter(script.racing_steps().filter(|it| known.writes.contains(it)));
-        let (earliest, write) = (*writes.iter().min()?, id(*writes.iter().max()?));
+        let (earliest, latest) = (*writes.iter().min()?, *writes.iter().max()?);
         let after = Vec::from_iter(references.iter().filter_map(|it| it.signs(read, position)));
-        let before = known.before(earliest)?.signs(read, 0).filter(|_| position == 0);
-        let change =
-            PageChange::of(before, &after, self.context.knowledge.shared.contains(&id(read)))?;
+        let is_shared = self.context.knowledge.shared.contains(&id(read));
         let signs = replays[position].signs(self.end.answers.get(&(replays[0].number(), read))?);
         // After an error, a redirect may lead to its message.
         let is_unseen =
             script.gives_up() && scripted.replies[0].last().is_some_and(|it| it.status >= 300);
         let is_written =
             scripted.has_succeeded(&known.writes) && !is_unseen && after.len() == references.len();
-        let (flaw, sign) = change.flaw(&signs, is_written)?;
-        let page = self.steps.operation(id(read));
+        // The page may have stayed as it was before either write.
+        let (change, (flaw, sign)) = [earliest, latest].into_iter().find_map(|write| {
+            let before = known.before(write)?.signs(read, 0).filter(|_| position == 0);
+            let change = PageChange::of(before, &after, is_shared)?;
+            change.flaw(&signs, is_written).map(|flaw| (change, flaw))
+        })?;
+        let (write, page) = (id(latest), self.steps.operation(id(read)));
         let sign = match sign {
             Sign::Status(status) => format!("status {status}"),
             Sign::Text(nth) => format!("{:?}", replays[position].texts().get(nth)?.1),
@@ -199,17 +202,18 @@ impl Run<'_> {
             Flaw::Access => (
                 format!("does not end the access to {page}"),
                 format!(
-                    "{page} still gets {sign} after two minutes, and in a serial run it gets {}",
+                    "{page} still gets {sign} after {}, and in a serial run it gets {}",
+                    minutes(self.context.knowledge.time_to_catch_up()),
                     change.after
                 ),
             ),
             Flaw::Stale => (
                 format!("leaves {page} out of date"),
-                format!("{page} still has {sign} after five minutes"),
+                format!("{page} still has {sign} after {}", minutes(STALE)),
             ),
             _ => (
                 "loses a value".to_owned(),
-                format!("{page} still lacks {sign} after five minutes"),
+                format!("{page} still lacks {sign} after {}", minutes(STALE)),
             ),
         };
         // A record excuses only a flaw that a failed write may leave.
