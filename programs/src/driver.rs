@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind, NodeId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
-use stormglass_simulator::internal::strategy::{Damage, Operator};
+use stormglass_simulator::internal::strategy::{Damage, Ignored, Operator};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, LoggedRequest, Tuned};
 
 use crate::Program;
@@ -72,6 +72,11 @@ where
     /// See [`LastRequests::have_sufficed`](stormglass_simulator::internal::LastRequests::have_sufficed).
     fn have_sufficed(&self, _ghost: &C) -> bool {
         false
+    }
+
+    /// The data whose steps get no faults in a sweep.
+    fn ignored(&self) -> Ignored {
+        Ignored::default()
     }
 
     /// The rules by which requests wait and faults pause.

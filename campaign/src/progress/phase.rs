@@ -30,27 +30,46 @@ struct State {
     /// Number of the progress bars on the terminal.
     bars: u32,
     is_terminal: bool,
+    /// Each activity gets its line at once.
+    is_eager: bool,
     /// The phases that have had a line, without their figures.
     shown: BTreeSet<String>,
 }
 
 impl State {
     fn new(is_terminal: bool) -> State {
-        let (last_line, phase, activity, bars, shown) = Default::default();
-        State { time: Stopwatch::start(), last_line, phase, activity, bars, is_terminal, shown }
+        let (last_line, phase, activity, bars, is_eager, shown) = Default::default();
+        State { time: Stopwatch::start(), last_line, phase, activity, bars, is_terminal, is_eager, shown }
     }
 
     fn line_if_due(&mut self, now: Duration) -> Option<String> {
         let text = self.activity.as_ref().or(self.phase.as_ref()).filter(|_| self.bars == 0)?;
-        let name = text.split(':').next().unwrap_or(text);
+        let name = name_of(text);
         let is_awaited = self.is_terminal && now <= ATTENDED || !self.shown.contains(name);
         if now + POLL < self.last_line + if is_awaited { SHORT } else { LONG } {
             return None;
         }
         self.shown.insert(name.to_owned());
         self.last_line = now;
-        Some(format!("Stormglass {} ({:.0}s)", shown_line(text), now.as_secs_f64()))
+        Some(line(text, now))
     }
+
+    /// Sets the activity, and returns its line if that is due at once.
+    fn interrupt(&mut self, activity: Option<&str>, now: Duration) -> Option<String> {
+        self.activity = activity.map(str::to_owned);
+        let text = activity.filter(|_| self.is_eager && now >= SHORT)?;
+        self.shown.insert(name_of(text).to_owned());
+        self.last_line = now;
+        Some(line(text, now))
+    }
+}
+
+fn name_of(phase: &str) -> &str {
+    phase.split(':').next().unwrap_or(phase)
+}
+
+fn line(phase: &str, now: Duration) -> String {
+    format!("Stormglass {} ({:.0}s)", shown_line(phase), now.as_secs_f64())
 }
 
 fn state() -> MutexGuard<'static, Option<State>> {
@@ -75,7 +94,14 @@ pub fn begin(phase: &str) -> bool {
 
 /// Begins or ends an activity within the phase.
 pub fn interrupt(activity: Option<&str>) {
-    show(|state| state.activity = activity.map(str::to_owned));
+    let mut line = None;
+    show(|state| line = state.interrupt(activity, state.time.elapsed()));
+    line.inspect(|line| say_now(line));
+}
+
+/// Prints each activity at once, if the command has already taken some seconds.
+pub fn show_each_activity() {
+    state().iter_mut().for_each(|state| state.is_eager = true);
 }
 
 /// Ends the phase, since the command prints its result or waits for its user.
@@ -123,6 +149,19 @@ mod tests {
         assert_eq!(lines(&mut state, 30..100), ["Stormglass searches: 9 seeds (65s)"]);
         state.phase = Some("shrinks".to_owned());
         assert_eq!(lines(&mut state, 100..150), ["Stormglass shrinks (100s)"]);
+    }
+
+    #[test]
+    fn only_an_eager_and_slow_command_prints_each_activity() {
+        let (mut state, late) = (State::new(false), Duration::from_secs(6));
+        assert_eq!(state.interrupt(Some("replays: step 1"), late), None);
+        state.is_eager = true;
+        assert_eq!(state.interrupt(Some("replays: step 2"), Duration::from_secs(1)), None);
+        for step in [3, 4] {
+            let line = state.interrupt(Some(&format!("replays: step {step}")), late);
+            assert_eq!(line, Some(format!("Stormglass replays: step {step} (6s)")));
+        }
+        assert!(lines(&mut state, 6..60).is_empty());
     }
 
     #[test]

@@ -48,6 +48,7 @@ impl Hash for Manifest {
             varied,
             known,
             is_draft,
+            is_only_viewed,
             set_up,
             phases,
             faults,
@@ -57,7 +58,7 @@ impl Hash for Manifest {
         } = self;
         (named_files, folder, text, compose, name, groups, replicas).hash(into);
         (clients, http, flows, work, outside, checks, operators, varied, known).hash(into);
-        (is_draft, set_up, phases, faults, switches, options, settings).hash(into);
+        (is_draft, is_only_viewed, set_up, phases, faults, switches, options, settings).hash(into);
     }
 }
 

@@ -65,6 +65,8 @@ pub struct Manifest {
     pub(crate) known: Vec<Defect>,
     /// A [gap](crate::gaps) fails its campaigns.
     pub(crate) is_draft: bool,
+    /// Its flows are only listed, so their study needs no scripts.
+    pub(crate) is_only_viewed: bool,
     pub(crate) set_up: Option<SetUp>,
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,
@@ -200,6 +202,8 @@ pub(crate) struct Checks {
     pub(crate) automatic: Automatic,
     /// The servers whose data are compared, in place of those that are found. An empty list says that there are no data.
     pub(crate) stores: Option<Vec<stormglass_stores::Address>>,
+    /// The names of the tables and the groups of nodes whose data are neither swept nor compared.
+    pub(crate) ignored: Vec<String>,
 }
 
 impl Default for Checks {
@@ -212,6 +216,7 @@ impl Default for Checks {
             history: None,
             automatic: Automatic::default(),
             stores: None,
+            ignored: Vec::new(),
         }
     }
 }

@@ -12,7 +12,7 @@ use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Build, Listed};
 use stormglass_simulator::internal::Pacing;
 use stormglass_simulator::internal::Witness;
-use stormglass_simulator::internal::strategy::{Damage, Operator};
+use stormglass_simulator::internal::strategy::{Damage, Ignored, Operator};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Scenario, Settings, Tuned};
 
 use crate::audit::Audit;
@@ -454,6 +454,10 @@ impl Driver<Request, Answer, Checkers> for Manifest {
 
     fn have_sufficed(&self, checkers: &Checkers) -> bool {
         checkers.is_conclusive
+    }
+
+    fn ignored(&self) -> Ignored {
+        self.ignored_data()
     }
 
     fn pacing(&self) -> Option<&dyn Pacing<checkers::Node, Checkers>> {

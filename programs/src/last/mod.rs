@@ -125,6 +125,7 @@ where
         Workload {
             requests: examples.map(|(name, _)| name).collect(),
             variations: studied.into_iter().flatten().chain(unstudied).collect(),
+            ignored: self.driver.as_ref().map(|it| it.ignored()).unwrap_or_default(),
             is_drawn: false,
             jobs: Vec::new(),
             cancels_calls: false,

@@ -171,9 +171,9 @@ impl Prepared {
             let problem =
                 failed_start(all, rehearsal, stage, steps).map(|it| rehearsal.trace.add_to(it));
             let study = stage.study.filter(|_| problem.is_none());
-            study.inspect(|_| steps.show("replays the flows without faults".to_owned()));
+            let show = &mut |activity| steps.show(activity);
             let studied = study
-                .map(|it| Laboratory::run(it, rehearsal, all, stage.least_warm_up))
+                .map(|it| Laboratory::run(it, rehearsal, all, stage.least_warm_up, show))
                 .transpose()?;
             Ok((ready, problem, (stormglass_host::scans(), studied, Sources::of(layouts, began))))
         });

@@ -60,6 +60,7 @@ pub struct Laboratory<'l> {
     rehearsal: &'l mut Rehearsal,
     all: &'l [Versions],
     node: NodeId,
+    show: &'l mut dyn FnMut(String),
 }
 
 impl Laboratory<'_> {
@@ -68,9 +69,10 @@ impl Laboratory<'_> {
         rehearsal: &mut Rehearsal,
         all: &[Versions],
         warm_up: Duration,
+        show: &mut dyn FnMut(String),
     ) -> Result<String, Unprepared> {
         let (now, mut laboratory) =
-            (rehearsal.now, Laboratory { rehearsal, all, node: study.node() });
+            (rehearsal.now, Laboratory { rehearsal, all, node: study.node(), show });
         let begins = now.max(Time::ZERO + warm_up.min(LONGEST_WARM_UP));
         // At least once, since the clock of the node is that of its last step.
         laboratory.wait(begins)?;
@@ -88,6 +90,11 @@ impl Laboratory<'_> {
     /// If the computer cannot copy the nodes, or if the copy dies.
     pub fn branch(&mut self) -> Result<Branch, String> {
         self.rehearsal.branch()
+    }
+
+    /// Tells the user what the study is doing, in words such as `replays the flows`. Details may follow a colon.
+    pub fn show(&mut self, activity: String) {
+        (self.show)(activity);
     }
 
     /// The kernel of the study's node.

@@ -23,6 +23,7 @@ mod few;
 pub(crate) mod guide;
 mod holds;
 mod idle;
+mod ignored;
 mod limits;
 pub mod places;
 mod profile;
@@ -38,6 +39,7 @@ use stormglass_machine::{FaultSwitch, NodeId, Rng};
 
 pub use self::added::Occasion;
 pub use self::baseline::{Baseline, Learner};
+pub use self::ignored::{Ignored, matches_pattern};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
@@ -163,6 +165,8 @@ pub struct Workload {
     pub operators: Vec<Operator>,
     /// The ways in which requests of several steps can leave their usual course.
     pub variations: Vec<crate::execution::Variation>,
+    /// The data whose steps get no faults.
+    pub ignored: Ignored,
 }
 
 impl Workload {

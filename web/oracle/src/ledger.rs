@@ -129,13 +129,15 @@ pub struct Reply {
     pub success: Option<Replay>,
 }
 
-/// Each replay of both sides of a race, as the side has it that has got further.
+/// Each replay of both sides of a race, as the side has it that has got further. It has the values of both sides.
 pub fn furthest([first, second]: &[Vec<Replay>; 2]) -> Vec<Replay> {
     let progress = |replay: &&Replay| replay.step().unwrap_or(usize::MAX);
     let of = |position| {
-        [second, first].into_iter().filter_map(|it| it.get(position)).max_by_key(progress)
+        let copies = || [second, first].into_iter().filter_map(|it| it.get(position));
+        let ahead = copies().max_by_key(progress)?.clone();
+        Some(copies().fold(ahead, |ahead, copy| ahead.with_values_of(copy)))
     };
-    (0..first.len().max(second.len())).filter_map(of).cloned().collect()
+    (0..first.len().max(second.len())).filter_map(of).collect()
 }
 
 impl Scripted {

@@ -33,6 +33,7 @@ pub(crate) fn flow(
     } else if let Some(name) = only.as_ref().filter(|it| !manifest.has_flow(it)) {
         return Err(problem(&format!("has no flow `{name}`; leave out --only to list all")));
     }
+    phase::show_each_activity();
     let (mut flows, failure) = manifest.view_flows();
     phase::end();
     flows.retain(|it| only.as_ref().is_none_or(|name| it.name == *name));

@@ -11,7 +11,7 @@ pub(crate) mod watch;
 use std::collections::BTreeSet;
 
 use stormglass_decoders::secrets::masked;
-use stormglass_simulator::internal::strategy::Damage;
+use stormglass_simulator::internal::strategy::{Damage, matches_pattern};
 use stormglass_simulator::internal::{NAMELY, ScopePart};
 use stormglass_simulator::{Counters, GapKind, Violation};
 
@@ -97,7 +97,7 @@ pub(crate) fn broad(name: &str) -> &str {
 
 /// True if a line of `accept` names a finding, with or without its particulars.
 fn hides(line: &str, name: &str) -> bool {
-    matches(line, broad(name)) || line.contains(NAMELY) && matches(line, name)
+    matches_pattern(line, broad(name)) || line.contains(NAMELY) && matches_pattern(line, name)
 }
 
 /// The names of the findings of a run that do not fail it.
@@ -122,14 +122,4 @@ impl Warnings {
             counters.raise(GapKind::Other.of(&format!("a run has a further warning: {name}"), ""));
         }
     }
-}
-
-/// True if a pattern describes the whole name.
-fn matches(pattern: &str, name: &str) -> bool {
-    let Some((first, rest)) = pattern.split_once('*') else { return pattern == name };
-    let (middle, last) = rest.rsplit_once('*').unwrap_or(("", rest));
-    name.strip_prefix(first)
-        .and_then(|it| it.strip_suffix(last))
-        .and_then(|it| middle.split('*').try_fold(it, |it, part| Some(it.split_once(part)?.1)))
-        .is_some()
 }

@@ -11,6 +11,7 @@ use stormglass_kernel::internal::Dialed;
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Peers;
+use stormglass_simulator::internal::strategy::Ignored;
 use stormglass_stores::{
     Address, Contents, Counted, Error, Identity, Kind, Read, Reader, is_sqlite, read_sqlite,
 };
@@ -34,6 +35,8 @@ pub(crate) struct Stores {
     pub(crate) files: BTreeMap<String, (u32, Vec<u8>)>,
     /// The large tables.
     pub(crate) counted: Counted,
+    /// The names of the tables that the manifest ignores.
+    pub(crate) ignored: Vec<String>,
 }
 
 /// A database that is read over the network.
@@ -79,6 +82,14 @@ impl Manifest {
             || self.nodes().any(|it| names_both(it.1)) && !is_pooler(0) && !is_pooler(1)
     }
 
+    /// The key `checks.ignore`. A name stands for a table unless a group of servers has it.
+    pub(crate) fn ignored_data(&self) -> Ignored {
+        let (mut tables, mut nodes) = (self.checks.ignored.clone(), self.nodes_of(Role::Server));
+        nodes.retain(|node| tables.contains(&self.group_of(*node).name));
+        tables.retain(|name| nodes.iter().all(|node| self.group_of(*node).name != *name));
+        Ignored { tables, nodes }
+    }
+
     /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.
     pub(crate) fn logins(&self) -> Vec<Address> {
         if let Some(listed @ [_, ..]) = self.checks.stores.as_deref() {
@@ -111,6 +122,24 @@ impl Manifest {
 impl Stores {
     pub(crate) fn addresses(&self, logins: &[Address]) -> Vec<Address> {
         self.servers.iter().map(|server| server.address(logins)).collect()
+    }
+
+    /// Removes the ignored tables from a snapshot, and returns the names in the manifest that stand for them.
+    pub(crate) fn remove_ignored(&self, snapshot: &mut Snapshot) -> BTreeSet<String> {
+        let ignored = Ignored { tables: self.ignored.clone(), nodes: Vec::new() };
+        let mut used = BTreeSet::new();
+        let mut stays = |table: &String| {
+            ignored.name_of(table).map(|name| used.insert(name.to_owned())).is_none()
+        };
+        for store in snapshot.stores.values_mut().filter(|_| !self.ignored.is_empty()) {
+            let Contents { tables, counts, unread, expiring, .. } =
+                Arc::make_mut(&mut store.contents);
+            tables.retain(|table, _| stays(table));
+            counts.retain(|table, _| stays(table));
+            unread.retain(&mut stays);
+            expiring.retain(&mut stays);
+        }
+        used
     }
 
     /// Lets each table of a snapshot count once, although several of its servers have read it.

@@ -101,7 +101,7 @@ impl Manifest {
     #[doc(hidden)]
     pub fn view_flows(&self) -> (Vec<FlowView>, Option<Error>) {
         let Some(flows) = &self.flows else { return Default::default() };
-        let programs = self.programs();
+        let programs = Manifest { is_only_viewed: true, ..self.clone() }.programs();
         let studied = programs.studied().map(Studied::read).unwrap_or_default();
         let all = studied.read_flows(flows).0.into_iter().enumerate();
         (

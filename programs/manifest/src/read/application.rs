@@ -102,9 +102,9 @@ pub(super) fn complete(
         if automatic.mode == Mode::Warn {
             automatic.mode = Mode::Fail;
         }
-    } else if let Some(stores) = checks.and_then(|it| it.get("stores")) {
+    } else if let Some(key) = checks.and_then(|it| it.get("stores").or(it.get("ignore"))) {
         return Err(
-            stores.error("only the data of flows are compared; add `clients.flows`, or remove it")
+            key.error("only the data of flows are compared; add `clients.flows`, or remove it")
         );
     }
     await_ports(manifest, servers);

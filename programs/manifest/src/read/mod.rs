@@ -123,6 +123,7 @@ const CHECK_KEYS: &[&str] = &[
     "accept",
     "fail_on",
     "stores",
+    "ignore",
 ];
 const FAULT_KEYS: &[&str] =
     &["lasts", "recovery", "latency", "on", "off", "only", "at_most", "aim"];
@@ -240,6 +241,7 @@ fn of_tables(
         varied,
         known,
         is_draft: top.read("draft", Value::boolean)?.unwrap_or(false),
+        is_only_viewed: false,
         set_up: None,
         phases: phases(&top, clients, checks, faults)?,
         faults: allowed,
@@ -423,6 +425,7 @@ fn checks(table: &Table) -> Result<Checks, Error> {
         history: None,
         automatic,
         stores: flows::stores(table)?,
+        ignored: messages("ignore")?,
     })
 }
 

@@ -36,6 +36,14 @@ impl Replay {
         })
     }
 
+    /// The same users, who also know the values that a copy of them has got meanwhile, such as the token of a login.
+    #[must_use]
+    pub fn with_values_of(&self, copy: &Replay) -> Replay {
+        let mut taken = copy.taken.clone();
+        taken.extend(self.taken.clone());
+        Replay { taken, ..self.clone() }
+    }
+
     /// The same users, who go back to a step to make another item. The number decides the values that they type from there on.
     pub fn another(&self, from: usize, number: u64) -> Option<Replay> {
         let (draw, stem) = (Draw { number, ..self.draw }, Some((from, self.draw)));

@@ -9,6 +9,11 @@ use super::trace::{Item, Kind, share_input};
 use super::uses::Use;
 use crate::sweep::faults::fitting;
 
+/// True if a commit is a write to a log. A rollback journal commits by its removal or its truncation.
+fn is_appended(commit: &Step) -> bool {
+    commit.action == Action::WritesFile
+}
+
 impl Use<'_> {
     /// The positions of the commits of an embedded database in the input of a step.
     pub(super) fn commits_beside(&self, step: &Step) -> Vec<usize> {
@@ -22,7 +27,7 @@ impl Use<'_> {
         let steps = (kill.way == Way::Kill).then(|| self.steps())?;
         let killed = steps.iter().position(|it| it.id == kill.step)?;
         let mut commits = self.commits_beside(&steps[killed]).into_iter();
-        let commit = commits.find(|it| *it > killed && steps[*it].object.ends_with("-wal"))?;
+        let commit = commits.find(|it| *it > killed && is_appended(&steps[*it]))?;
         Some(match self.hold_before(commit) {
             Some(hold) => vec![kill, StepFault { lasts: kill.lasts, ..hold }],
             None => vec![self.fault(Some(commit), Way::PowerFailure)?],
@@ -33,7 +38,7 @@ impl Use<'_> {
     pub(super) fn is_inseparable(&self, commit: &Item) -> bool {
         let (step, position) = (self.step(commit), Some(commit.position));
         commit.kind == Kind::EmbeddedCommit
-            && step.object.ends_with("-wal")
+            && is_appended(step)
             && self.commits_beside(step).first() != Some(&commit.position)
             && self.fault(position, Way::Kill).is_some()
             && self

@@ -190,7 +190,7 @@ fn stores(steps: &[Step]) -> BTreeSet<NodeId> {
 }
 
 /// [Settles](commits::settle) the commits of databases. It then removes the steps of stores on their own files, apart from those of
-/// the commits and the [samples].
+/// the commits and the [samples], and the steps on data that the test ignores.
 pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
     let of_commits = commits::settle(steps);
     let (stores, samples) = (stores(steps), samples(steps, system));
@@ -200,6 +200,7 @@ pub(in crate::sweep) fn drop_needless(steps: &mut Vec<Step>, system: &System) {
         .enumerate()
         .map(|(nth, is_sample)| is_sample || of_commits.contains(&nth));
     steps.retain(|it| needed.next() == Some(true) || !is_inner(it));
+    steps.retain(|it| !system.workload.ignored.has_step(it));
 }
 
 /// The work in a list of steps, in its order.

@@ -219,6 +219,7 @@ impl Checker {
             }
             Ok(true) => {
                 stores.count_once(&mut round.observation.snapshot, &self.logins);
+                stores.remove_ignored(&mut round.observation.snapshot);
                 round.observation.day = day(kernel);
                 Some(Ok(round))
             }

@@ -155,6 +155,10 @@ impl<'s, 'l> Bench<'s, 'l> {
         self.laboratory.delay_requests(&self.manifest.nodes_of(Role::Server), delay);
     }
 
+    pub(super) fn show(&mut self, activity: &str) {
+        self.laboratory.show(masked(activity));
+    }
+
     pub(super) fn branch(&mut self) -> Result<Branch, String> {
         self.laboratory.branch()
     }

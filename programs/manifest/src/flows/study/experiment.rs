@@ -18,7 +18,7 @@ use crate::error::excerpt;
 use crate::flows::Flows;
 use stormglass_oracle::data::census::Column;
 use stormglass_oracle::data::files::FileColumns;
-use stormglass_oracle::data::snapshot::Row;
+use stormglass_oracle::data::snapshot::{Change, Row};
 use stormglass_oracle::footprints::learning::Trials;
 use stormglass_oracle::gaps::{Gap, Trial};
 use stormglass_oracle::ledger::Ledger;
@@ -27,6 +27,8 @@ use stormglass_oracle::references::{OfFlow, Reference};
 use stormglass_oracle::script::Script;
 use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::{LONGEST_WORD, MOST_WRITES};
+
+pub(super) const REPLAYS: &str = "replays the flows without faults";
 
 pub(super) struct Experiment<'s, 'l> {
     pub(super) flows: &'s Flows,
@@ -82,6 +84,7 @@ impl<'s, 'l> Experiment<'s, 'l> {
     }
 
     pub(super) fn run(mut self, compares: bool, patience: Duration) -> Result<Studied, String> {
+        self.bench.show(REPLAYS);
         let idle = self.bench.idle()?;
         self.bench.behaviour.restless.extend(idle.quantities());
         self.bench.behaviour.restless_tables = idle.tables;
@@ -93,9 +96,13 @@ impl<'s, 'l> Experiment<'s, 'l> {
             return Ok(Studied { extent: Extent::with_old_side(), ..self.studied });
         }
         let (rows, late) = self.make_trials()?;
+        self.bench.show("makes the reference runs");
         self.learn_footprints(late);
         self.make_references(&rows);
-        (0..self.read.len()).for_each(|flow| self.write_scripts(flow));
+        if !self.bench.manifest.is_only_viewed {
+            self.bench.show("makes the reference runs of races");
+            (0..self.read.len()).for_each(|flow| self.write_scripts(flow));
+        }
         self.reduce_references(true);
         let columns = self.studied.knowledge.references.columns.all().map(|(column, _)| column);
         self.studied.extent.add_columns(columns.chain(self.kept.iter().flatten().cloned()));
@@ -112,6 +119,7 @@ impl<'s, 'l> Experiment<'s, 'l> {
         self.count_large_tables()?;
         all().try_for_each(|flow| self.step_by_step(flow))?;
         let mut rows = self.bench.latest.written_since(&self.bench.survey.base);
+        self.bench.show("repeats steps, and lets users take turns");
         all().try_for_each(|flow| self.with_retries(flow))?;
         // Repetitions may have left unusual values, or have removed the files of their first requests.
         let repeated = self.bench.latest.clone();
@@ -359,6 +367,7 @@ impl<'s, 'l> Experiment<'s, 'l> {
             let (response, course, change) =
                 watched.map_err(|stuck| self.account_of_later(step, &replay, stuck))?;
             self.note_answer(step, &response);
+            self.show_change(step, &change);
             self.bench.behaviour.add(step, &course);
             self.changes
                 .extend((is_write || self.bench.behaviour.is_significant(&change)).then_some(step));
@@ -379,6 +388,15 @@ impl<'s, 'l> Experiment<'s, 'l> {
             self.trials.add_step(step, change);
         }
         Ok(())
+    }
+
+    fn show_change(&mut self, step: StepId, change: &Change) {
+        let tables = change.tables.difference(&self.bench.behaviour.restless_tables);
+        let tables = Vec::from_iter(tables.map(String::as_str)).join(", ");
+        if !tables.is_empty() {
+            let step = self.flows.describe(step);
+            self.bench.show(&format!("reads the data after each commit: {step} changes {tables}"));
+        }
     }
 
     /// Sends each step twice, and goes on as a client whose first answer was lost.

@@ -25,6 +25,11 @@ pub(crate) struct Extent {
     /// The reason why the study has found nothing to compare.
     nothing: Option<Nothing>,
     gaps: BTreeSet<Gap>,
+    /// The columns that steps update, and whose totals differ between equal replays. Only the study needs them.
+    #[serde(skip)]
+    pub(super) irregular: BTreeSet<Column>,
+    /// The names of `checks.ignore` that stand for no table.
+    unmatched: BTreeSet<String>,
 }
 
 /// The reason why data are not compared.
@@ -54,6 +59,7 @@ pub(super) enum Reason {
     Optional,
     Accepted,
     Wrong,
+    Ignored,
 }
 
 #[derive(Clone, Copy, Serialize, Deserialize)]
@@ -92,6 +98,7 @@ impl fmt::Display for Reason {
             Reason::Optional => "a request writes them only while a worker is still busy",
             Reason::Accepted => "`checks.accept` names them",
             Reason::Wrong => "they are wrong without any fault",
+            Reason::Ignored => "`checks.ignore` takes them out of the checks and the sweep",
         })
     }
 }
@@ -114,6 +121,9 @@ impl Extent {
     pub(super) fn of(bench: &Bench<'_, '_>, trials: &Trials, footprints: &Footprints) -> Extent {
         let (survey, behaviour) = (&bench.survey, &bench.behaviour);
         let (mut compared, mut left_out) = (BTreeSet::new(), survey.unread.clone());
+        let ignored = bench.manifest.checks.ignored.iter().filter(|it| !survey.unmatched.contains(*it));
+        left_out.extend(ignored.map(|name| (name.clone(), Reason::Ignored)));
+        let mut irregular = BTreeSet::new();
         let (changed, measured) =
             (trials.quantities(), || footprints.measures.iter().map(|it| &it.quantity));
         for (name, store) in survey.base.stores.iter().chain(&bench.latest.stores) {
@@ -149,6 +159,8 @@ impl Extent {
             };
             let is_restless = behaviour.restless.iter().any(|it| it.place() == place);
             let is_countable = changed.iter().any(|it| it.place() == place);
+            let is_irregular = is_countable && !is_restless && name == place;
+            irregular.extend(quantity.column().filter(|_| is_irregular).cloned());
             left_out.entry(name).or_insert(match () {
                 () if is_restless => Reason::Restless,
                 () if is_countable => Reason::Irregular,
@@ -164,7 +176,7 @@ impl Extent {
         let large = survey.stores.counted.iter();
         let large = large.filter(|table| changed.iter().any(|it| it.owner() == *table));
         let gaps = large.cloned().map(Gap::LargeTable).collect();
-        let mut extent = Extent { compared, left_out, nothing, gaps };
+        let mut extent = Extent { compared, left_out, nothing, gaps, irregular, unmatched: survey.unmatched.clone() };
         footprints.measures.iter().for_each(|measure| extent.leave_out_some_runs(measure));
         extent
     }
@@ -193,11 +205,6 @@ impl Extent {
 
     pub(super) fn leave_out_irregular(&mut self, quantity: &Quantity) {
         self.left_out.insert(quantity.subject(), Reason::Irregular);
-    }
-
-    /// True if steps update a column, and its totals differ between equal replays.
-    pub(super) fn is_irregular(&self, column: &Column) -> bool {
-        matches!(self.left_out.get(&column.to_string()), Some(Reason::Irregular))
     }
 
     pub(super) fn add_gaps(&mut self, gaps: impl Iterator<Item = Gap>) {
@@ -276,6 +283,10 @@ impl Extent {
     /// Adds it to the scope of a run. A campaign that compares nothing fails, unless its manifest expects that.
     pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
         self.gaps.iter().for_each(|gap| gap.count(counters));
+        for name in &self.unmatched {
+            let text = format!("no table and no group of nodes has the name `{name}` of `checks.ignore`");
+            counters.raise(CounterKind::Warning(&text));
+        }
         self.compared
             .iter()
             .for_each(|(name, store)| counters.raise(ScopePart::Compared.of(name, store)));

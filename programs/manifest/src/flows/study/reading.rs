@@ -12,7 +12,7 @@ use stormglass_http::Response;
 use stormglass_process::internal::HttpRequest;
 
 use super::bench::Stuck;
-use super::experiment::Experiment;
+use super::experiment::{Experiment, REPLAYS};
 use super::waiting::Waiting as _;
 use stormglass_oracle::data::snapshot::Change;
 use stormglass_oracle::ledger::Ledger;
@@ -226,7 +226,13 @@ impl Experiment<'_, '_> {
         let (mut replay, mut answers, mut stuck) = (self.begin(flow.clone()), Vec::new(), None);
         while replay.step().is_some() && stuck.is_none() {
             match self.bench.step(&mut replay)? {
-                Ok(answer) => answers.push(answer),
+                Ok(answer) => {
+                    if answers.len() >= search.passed[1] {
+                        let step = self.flows.describe(StepId { flow: search.flow, step: answers.len() });
+                        self.bench.show(&format!("{REPLAYS}: {step} gets status {}", answer.status));
+                    }
+                    answers.push(answer);
+                }
                 Err(it) => {
                     answers.extend(it.answer.clone());
                     let output = self.bench.state_of_server(&it);

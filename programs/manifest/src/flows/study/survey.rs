@@ -34,6 +34,8 @@ pub(super) struct Survey {
     /// The other nodes have gone on during a reading, as they must if the server is a proxy.
     pub(super) has_thawed: bool,
     pub(super) gaps: BTreeSet<Gap>,
+    /// The names of `checks.ignore` that no table has had so far.
+    pub(super) unmatched: BTreeSet<String>,
     longest_hold: Duration,
     pub(super) logins: Vec<Address>,
     outside: Option<NodeId>,
@@ -51,12 +53,16 @@ impl Survey {
         manifest: &Manifest,
         laboratory: &mut Laboratory<'_>,
     ) -> Result<Survey, String> {
+        let ignored = manifest.ignored_data();
         let servers = manifest.nodes_of(Role::Server).into_iter();
+        let servers = servers.filter(|node| !ignored.nodes.contains(node));
         let first_files =
             servers.filter_map(|it| Some((it, manifest.host(it), laboratory.peers().files(it)?)));
         let (first_files, logins) = (first_files.collect(), manifest.logins());
         let outside = manifest.nodes_of(Role::Outside).pop();
         let mut survey = Survey {
+            stores: Stores { ignored: ignored.tables.clone(), ..Stores::default() },
+            unmatched: ignored.tables.into_iter().collect(),
             longest_hold: manifest.phases.latency * HELD_LATENCIES,
             first_files,
             logins,
@@ -64,6 +70,7 @@ impl Survey {
             ..Survey::default()
         };
         survey.find_servers(laboratory, manifest)?;
+        survey.stores.remove_ignored(&mut survey.base);
         survey.base.calls = survey.calls(laboratory);
         Ok(survey)
     }
@@ -98,6 +105,7 @@ impl Survey {
             }
         }
         self.stores.count_once(&mut snapshot, &self.logins);
+        self.unmatched = &self.unmatched - &self.stores.remove_ignored(&mut snapshot);
         Ok(snapshot)
     }
 
@@ -115,6 +123,7 @@ impl Survey {
             add_server(snapshot, &address, contents);
         }
         self.stores.count_once(snapshot, &self.logins);
+        self.stores.remove_ignored(snapshot);
         Ok(true)
     }
 
@@ -125,6 +134,7 @@ impl Survey {
                 snapshot.add(name.clone(), contents, true);
             }
         }
+        self.stores.remove_ignored(snapshot);
     }
 
     /// Only counts the large tables from now on. Those that have changed stay, as far as the limit allows.
@@ -176,6 +186,7 @@ impl Survey {
                 self.names.insert((*node, path.clone()), shared.map_or(&name, |it| it.0).clone());
                 if shared.is_none() {
                     self.base.add(name.clone(), base, true);
+                    self.stores.remove_ignored(&mut self.base);
                     self.stores.files.insert(name, (node.0, path));
                 }
             }
@@ -189,8 +200,9 @@ impl Survey {
         manifest: &Manifest,
     ) -> Result<(), String> {
         let is_listed = manifest.checks.stores.as_ref().is_some_and(|it| !it.is_empty());
-        let replicas = manifest.replicas.keys().map(|it| manifest.host(*it));
-        let replicas = Vec::from_iter(replicas.map(|it| laboratory.kernel().look_up(&it)));
+        let mut address = |node: &NodeId| laboratory.kernel().look_up(&manifest.host(*node));
+        let replicas = Vec::from_iter(manifest.replicas.keys().map(&mut address));
+        let ignored = Vec::from_iter(manifest.ignored_data().nodes.iter().map(address));
         let (logins, mut seen, mut first) = (self.logins.clone(), BTreeSet::new(), 0);
         let (mut found, mut unread) = (Vec::new(), Vec::new());
         for group in logins
@@ -199,7 +211,8 @@ impl Survey {
             let server = (laboratory.kernel().look_up(&group[0].host), group[0].port);
             let positions = first..first + group.len();
             first = positions.end;
-            if (!seen.insert(server) || replicas.contains(&server.0)) && !is_listed {
+            let is_copy = !seen.insert(server) || replicas.contains(&server.0);
+            if is_copy && !is_listed || ignored.contains(&server.0) {
                 continue;
             }
             for (database, (position, reading)) in self.read_server(laboratory, positions)? {
