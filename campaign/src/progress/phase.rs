@@ -39,7 +39,16 @@ struct State {
 impl State {
     fn new(is_terminal: bool) -> State {
         let (last_line, phase, activity, bars, is_eager, shown) = Default::default();
-        State { time: Stopwatch::start(), last_line, phase, activity, bars, is_terminal, is_eager, shown }
+        State {
+            time: Stopwatch::start(),
+            last_line,
+            phase,
+            activity,
+            bars,
+            is_terminal,
+            is_eager,
+            shown,
+        }
     }
 
     fn line_if_due(&mut self, now: Duration) -> Option<String> {

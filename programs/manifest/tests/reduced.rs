@@ -59,6 +59,43 @@ fn a_correct_application_survives_the_faults_at_its_commit() {
 
 #[test]
 #[ignore = "slow"]
+fn a_short_sweep_names_its_complete_passes() {
+    let report = tickets("none", "'connection reset', 'delay', 'crash'").swept_at_most(9);
+    let text = report.whole_scope();
+    assert!(text.contains("complete: an error at each commit and outside call"), "{text}");
+    assert!(text.contains("not begun: kills, outages, polls and all other statements"), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_brief_run_finds_half_done_work() {
+    let project = tickets("half", "'connection reset'");
+    let report = project.swept();
+    let log = report.failures[0].log.as_ref().expect("it has a log");
+    let text = std::fs::read_to_string(log).expect("it is text");
+    assert!(report.failures[0].signature.contains("half done: POST /"), "{report}");
+    assert!(text.contains("\"EarlyCheck\""), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn an_ignored_table_is_neither_swept_nor_compared() {
+    let ignoring = |names: &str| {
+        let rest = format!("checks.ignore = [{names}]");
+        let project = tickets("half", "");
+        project.with("stormglass.toml", manifest("half", "'connection reset'", &rest)).swept()
+    };
+    let report = ignoring("'pay*', 'typo'");
+    assert!(report.passed, "{report}");
+    assert_eq!(claim(&report, "buy"), "the 1 commit of `buy` survives lost connections");
+    let text = report.to_string();
+    assert!(text.contains("`checks.ignore` takes them out of the checks and the sweep"), "{text}");
+    assert!(text.contains("has the name `typo` of `checks.ignore`"), "{text}");
+    assert!(ignoring("'db'").to_string().contains("no data are compared"));
+}
+
+#[test]
+#[ignore = "slow"]
 fn probes_find_a_victim_without_a_rollback_and_an_ignored_error() {
     let project = tickets("aborted", "'deadlock victim'");
     project.assert_swept(&["victim of a deadlock"]);

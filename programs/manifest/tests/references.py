@@ -19,6 +19,7 @@ sqlite3.connect("/tmp/app.db").executescript("""
     create table if not exists releases(id integer primary key, is_live, edited);
     insert or ignore into releases values (1, 0, 0);
     create table if not exists mails(id integer primary key, state);
+    create table if not exists accounts(id integer primary key, token);
     create table if not exists totals as select 0 as invoices;
 """)
 turn, pool, jobs = threading.Lock(), threading.Semaphore(10), queue.Queue()
@@ -131,6 +132,31 @@ def order(name, _):
     for _ in baskets.pop(name, []):
         sql("insert into invoices (cents) values (5)")
     return 201, {}
+
+
+def account(*_):
+    return 201, {"id": sql("insert into accounts values (null, ?) returning id", "a" + os.urandom(16).hex())[0][0]}
+
+
+def login(key, _):
+    """Saves the whole account again, and so may undo its revocation."""
+    with locked():
+        tokens = sql("select token from accounts where id = ? and token like 'a%'", key)
+        if not tokens:
+            return 401, {}
+        time.sleep(0.1)
+        sql("update accounts set token = ? where id = ?", tokens[0][0], key)
+    return 200, {"token": tokens[0][0]}
+
+
+def profile(token, _):
+    return (200 if sql("select 1 from accounts where token = ?", token) else 401), {}
+
+
+def revoke(key, _):
+    with locked():
+        sql("update accounts set token = ? where id = ?", "b" + os.urandom(16).hex(), key)
+    return 200, {}
 
 
 def mail(*_):

@@ -121,7 +121,8 @@ impl Extent {
     pub(super) fn of(bench: &Bench<'_, '_>, trials: &Trials, footprints: &Footprints) -> Extent {
         let (survey, behaviour) = (&bench.survey, &bench.behaviour);
         let (mut compared, mut left_out) = (BTreeSet::new(), survey.unread.clone());
-        let ignored = bench.manifest.checks.ignored.iter().filter(|it| !survey.unmatched.contains(*it));
+        let ignored =
+            bench.manifest.checks.ignored.iter().filter(|it| !survey.unmatched.contains(*it));
         left_out.extend(ignored.map(|name| (name.clone(), Reason::Ignored)));
         let mut irregular = BTreeSet::new();
         let (changed, measured) =
@@ -176,7 +177,14 @@ impl Extent {
         let large = survey.stores.counted.iter();
         let large = large.filter(|table| changed.iter().any(|it| it.owner() == *table));
         let gaps = large.cloned().map(Gap::LargeTable).collect();
-        let mut extent = Extent { compared, left_out, nothing, gaps, irregular, unmatched: survey.unmatched.clone() };
+        let mut extent = Extent {
+            compared,
+            left_out,
+            nothing,
+            gaps,
+            irregular,
+            unmatched: survey.unmatched.clone(),
+        };
         footprints.measures.iter().for_each(|measure| extent.leave_out_some_runs(measure));
         extent
     }
@@ -284,7 +292,8 @@ impl Extent {
     pub(crate) fn count(&self, manifest: &Manifest, counters: &mut Counters) {
         self.gaps.iter().for_each(|gap| gap.count(counters));
         for name in &self.unmatched {
-            let text = format!("no table and no group of nodes has the name `{name}` of `checks.ignore`");
+            let text =
+                format!("no table and no group of nodes has the name `{name}` of `checks.ignore`");
             counters.raise(CounterKind::Warning(&text));
         }
         self.compared

@@ -228,8 +228,10 @@ impl Experiment<'_, '_> {
             match self.bench.step(&mut replay)? {
                 Ok(answer) => {
                     if answers.len() >= search.passed[1] {
-                        let step = self.flows.describe(StepId { flow: search.flow, step: answers.len() });
-                        self.bench.show(&format!("{REPLAYS}: {step} gets status {}", answer.status));
+                        let step =
+                            self.flows.describe(StepId { flow: search.flow, step: answers.len() });
+                        self.bench
+                            .show(&format!("{REPLAYS}: {step} gets status {}", answer.status));
                     }
                     answers.push(answer);
                 }

@@ -88,7 +88,8 @@ impl Experiment<'_, '_> {
         });
         let (columns, extent) = (&mut knowledge.references.columns, &self.studied.extent);
         let literal = columns.all().filter(|(_, comparison)| *comparison == Comparison::Literal);
-        let noise = Vec::from_iter(literal.map(|(it, _)| it).filter(|it| extent.irregular.contains(it)));
+        let noise =
+            Vec::from_iter(literal.map(|(it, _)| it).filter(|it| extent.irregular.contains(it)));
         columns.retain(|column| !noise.contains(column));
         for (flow, crowd) in crowds.into_iter().enumerate() {
             let Some(whole) = self.known(flow).before(usize::MAX).cloned() else { continue };
