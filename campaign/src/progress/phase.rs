@@ -30,7 +30,7 @@ struct State {
     /// Number of the progress bars on the terminal.
     bars: u32,
     is_terminal: bool,
-    /// Each activity gets its line at once.
+    /// Each activity with details gets its line at once.
     is_eager: bool,
     /// The phases that have had a line, without their figures.
     shown: BTreeSet<String>,
@@ -66,7 +66,7 @@ impl State {
     /// Sets the activity, and returns its line if that is due at once.
     fn interrupt(&mut self, activity: Option<&str>, now: Duration) -> Option<String> {
         self.activity = activity.map(str::to_owned);
-        let text = activity.filter(|_| self.is_eager && now >= SHORT)?;
+        let text = activity.filter(|_| self.is_eager && now >= SHORT).filter(|it| name_of(it) != *it)?;
         self.shown.insert(name_of(text).to_owned());
         self.last_line = now;
         Some(line(text, now))
@@ -108,7 +108,7 @@ pub fn interrupt(activity: Option<&str>) {
     line.inspect(|line| say_now(line));
 }
 
-/// Prints each activity at once, if the command has already taken some seconds.
+/// Prints each activity that has details at once, if the command has already taken some seconds.
 pub fn show_each_activity() {
     state().iter_mut().for_each(|state| state.is_eager = true);
 }
@@ -166,6 +166,7 @@ mod tests {
         assert_eq!(state.interrupt(Some("replays: step 1"), late), None);
         state.is_eager = true;
         assert_eq!(state.interrupt(Some("replays: step 2"), Duration::from_secs(1)), None);
+        assert_eq!(state.interrupt(Some("starts the nodes"), late), None);
         for step in [3, 4] {
             let line = state.interrupt(Some(&format!("replays: step {step}")), late);
             assert_eq!(line, Some(format!("Stormglass replays: step {step} (6s)")));

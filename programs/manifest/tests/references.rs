@@ -82,7 +82,8 @@ fn a_user_goes_on_after_a_race_that_only_a_later_step_shows() {
 #[test]
 #[ignore = "slow"]
 fn a_page_that_needs_a_value_of_the_overtaken_write_is_compared() {
-    let steps = "'POST /account/0', 'POST /login/{1.id}', 'GET /profile/{2.token}', 'POST /revoke/{1.id}'";
+    let steps =
+        "'POST /account/0', 'POST /login/{1.id}', 'GET /profile/{2.token}', 'POST /revoke/{1.id}'";
     let project = service("unlocked", HOLDS, steps);
     project.assert_swept(&["[access: POST /revoke/{1.id}, namely GET /profile/"]);
 }

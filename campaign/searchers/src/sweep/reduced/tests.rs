@@ -343,8 +343,12 @@ fn the_commits_that_an_idle_worker_makes_too_come_last() {
     let poll = |steps: Vec<Step>| {
         let mut trace = Trace { now: steps.last().map_or(Duration::ZERO, |it| it.at), steps };
         let writes = ["jobs".to_owned()].into();
-        let commit =
-            Meaning { protocol: Protocol::Postgres, change: Change::Durable, writes, ..Meaning::default() };
+        let commit = Meaning {
+            protocol: Protocol::Postgres,
+            change: Change::Durable,
+            writes,
+            ..Meaning::default()
+        };
         trace.message("POLL", [WORKER, DB], false, &commit);
         trace.message("POLL", [DB, WORKER], true, &commit);
         trace.steps
@@ -352,7 +356,8 @@ fn the_commits_that_an_idle_worker_makes_too_come_last() {
     let runs = search_with(&mut whole_sweep_of(&shop(&["buy"])), &[], |observed| {
         observed.steps = poll(std::mem::take(&mut observed.steps));
     });
-    let is_poll = |it: &&Run| it.proposal.target.as_ref().is_some_and(|it| it.name.contains("POLL"));
+    let is_poll =
+        |it: &&Run| it.proposal.target.as_ref().is_some_and(|it| it.name.contains("POLL"));
     let passes = BTreeSet::from_iter(runs.iter().filter(is_poll).map(|it| it.proposal.pass()));
     assert_eq!(passes, [Some(Pass::Rest)].into());
 }
