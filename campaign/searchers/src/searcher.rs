@@ -111,7 +111,7 @@ pub struct Target {
 /// A part of a reduced sweep. The passes follow each other in this order, so that a short campaign makes the best runs.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub enum Pass {
-    /// Each commit, write and outside call of the application fails, and loses its answer.
+    /// Each commit, write and outside call of the application fails. The last one of each step also loses its answer.
     Effects,
     /// Requests overlap, or a user leaves the course of a flow.
     Races,

@@ -84,7 +84,8 @@ impl Use<'_> {
                 } else if entry.follow_up.is_some() {
                     let answered = item.exchange.and_then(|it| it.answered);
                     entry.run.spec.listing = answered.map(|it| self.listing_of_reaction(it));
-                    entry.needs_reaction = true;
+                    // The error at the next effect leaves the same data.
+                    (entry.pass, entry.needs_reaction) = (Pass::Rest, true);
                 }
                 entry.run.trial.script = self.stop();
                 entry.run = self.brief(&entry.run);

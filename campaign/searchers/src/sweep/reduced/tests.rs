@@ -285,7 +285,7 @@ fn the_passes_follow_each_other_and_begin_with_their_predictions() {
     let runs = reduced(&[]);
     assert!(runs.iter().map(|it| it.proposal.pass()).is_sorted());
     let (effects, races) = (of_pass(&runs, Pass::Effects), of_pass(&runs, Pass::Races));
-    let names = ["INSERT order", "COMMIT stock", "reply to COMMIT stock", "reply to INSERT order"];
+    let names = ["INSERT order", "COMMIT stock", "reply to INSERT order"];
     assert_eq!(broken(&effects, Way::Error, false), names.map(|it| format!("receives {it}")));
     assert!(effects.len() == names.len() && effects.iter().all(is_brief));
     assert_eq!(broken(&races[..2], Way::Delay(DB), false), ["sends UPDATE stock"; 2]);
@@ -300,7 +300,8 @@ fn the_user_of_a_brief_run_stops_after_the_broken_step() {
         let asks = run.proposal.spec.schedule().and_then(|it| it.asks.as_deref());
         matches!(asks, Some([.., Ask::Varied(_, [0, 0])]))
     };
-    assert!(runs.iter().all(|it| has_note(it) == (it.proposal.pass() == Some(Pass::Effects))));
+    let stops = |run: &Run| is_brief(run) && run.proposal.spec.faults[0].way == Way::Error;
+    assert!(runs.iter().any(has_note) && runs.iter().all(|it| has_note(it) == stops(it)));
 }
 
 #[test]
