@@ -66,7 +66,8 @@ impl State {
     /// Sets the activity, and returns its line if that is due at once.
     fn interrupt(&mut self, activity: Option<&str>, now: Duration) -> Option<String> {
         self.activity = activity.map(str::to_owned);
-        let text = activity.filter(|_| self.is_eager && now >= SHORT).filter(|it| name_of(it) != *it)?;
+        let text =
+            activity.filter(|_| self.is_eager && now >= SHORT).filter(|it| name_of(it) != *it)?;
         self.shown.insert(name_of(text).to_owned());
         self.last_line = now;
         Some(line(text, now))
