@@ -138,6 +138,10 @@ impl Manifest {
                     format!("TLS hides the statements and messages from {from} to {to}"),
                     "turn TLS off there, so that checks and findings can read them",
                 ),
+                Undecoded::Records => (
+                    format!("the topics and offsets that {from} uses in {to} are not compared"),
+                    "if no database shows their effects, check them with a `finally` command",
+                ),
                 Undecoded::Protocol => (
                     format!("the messages from {from} to {to} have a protocol that is not decoded"),
                     "if they store data, check those with a `finally` command",

@@ -25,9 +25,11 @@ pub struct Conversation {
     is_encrypted: bool,
 }
 
-/// The reason why the messages of a connection have no meaning.
+/// The part of the messages of a connection that has no meaning, the smallest first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Undecoded {
+    /// The requests are known, but not the records that they carry to and from a broker.
+    Records,
     /// No reader knows the protocol, or its reader has lost track of it.
     Protocol,
     /// The connection has TLS.
@@ -79,6 +81,7 @@ impl Conversation {
         match self.state {
             State::Unknown if self.is_encrypted => Some(Undecoded::Encrypted),
             State::Unknown => Some(Undecoded::Protocol),
+            State::Known(ref reader) if reader.carries_records() => Some(Undecoded::Records),
             State::Opening { .. } | State::Known(_) => None,
         }
     }

@@ -31,6 +31,10 @@ pub(crate) struct Kafka {
 }
 
 impl Reader for Kafka {
+    fn carries_records(&self) -> bool {
+        true
+    }
+
     fn read_request(&mut self, mut bytes: &[u8]) -> Result<Message, Lost> {
         let is_within_message = self.requests.is_within_frame();
         let mut segment = Segment::new(Protocol::Kafka, false);

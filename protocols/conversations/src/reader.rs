@@ -11,6 +11,11 @@ pub(crate) trait Reader: Send {
 
     fn is_in_transaction(&self) -> bool;
 
+    /// True if its server keeps records that no check reads.
+    fn carries_records(&self) -> bool {
+        false
+    }
+
     /// False if stored logs know its messages by the words of their first bytes, like those of an unknown protocol.
     fn has_own_words(&self) -> bool {
         true

@@ -135,6 +135,14 @@ fn a_story_names_a_request_without_its_password() {
 }
 
 #[test]
+fn the_records_of_a_broker_stay_undecoded() {
+    let mut conversation = Conversation::default();
+    conversation.read(&produce(1, 9), false);
+    conversation.read(&response(1, 9, ProduceResponse::default()), true);
+    assert_eq!(conversation.undecoded(), Some(Undecoded::Records));
+}
+
+#[test]
 fn another_protocol_with_lengths_is_not_taken_for_kafka() {
     // ZooKeeper reads a node: the number and the kind of the request, and the path.
     let other = b"\0\0\0\x0f\0\0\0\x05\0\0\0\x04\0\0\0\x02/a\0";
