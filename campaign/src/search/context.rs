@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use stormglass_searchers::{Depth, Run, Tried};
 use stormglass_simulator::Signature;
+use stormglass_simulator::internal::cancel;
 
 use super::deadline::Deadline;
-use super::diagnosis::Diagnoser;
+use super::diagnosis::{Diagnoser, Diagnosis};
 use super::journal::Journal;
 use crate::limit::Limit;
 use crate::options::Options;
@@ -104,6 +105,23 @@ impl<'c> Campaign<'c> {
     /// True if the command will explain a failure in the terms of its application.
     pub(crate) fn explains(&self, signature: &Signature) -> bool {
         self.extras.has_pages && self.scenario.hooks().explains(&signature.property)
+    }
+
+    /// Lets the command explain the log of a failure. Returns nothing if it cannot, or if its runs are cancelled.
+    pub(super) fn diagnose(&self, signature: &Signature, log: Option<&Path>) -> Option<Diagnosis> {
+        let diagnoser = self.extras.diagnoser.filter(|_| self.explains(signature))?;
+        cancel::catch(|| diagnoser.diagnose(log?))?
+    }
+
+    /// Explains the first log of a failure, and prints the result.
+    pub(super) fn diagnose_at_once(
+        &self,
+        signature: &Signature,
+        print: &dyn Fn(String),
+    ) -> Option<Diagnosis> {
+        let diagnosis = self.diagnose(signature, self.journal.log(signature).as_deref())?;
+        diagnosis.text.lines().for_each(|line| print(format!("  {line}")));
+        Some(diagnosis)
     }
 
     /// True for a swept run with one fault, if the command will explain it. It is as small as that explanation needs it.

@@ -104,12 +104,10 @@ pub(super) struct Reduction {
     claims: Vec<Claim>,
     gaps: Gaps,
     entries: Vec<Entry>,
-    /// The classes of the errors that have had a whole run.
+    /// The classes of the errors that have had a run to their end, and the paths of those that get a repetition.
     classes: BTreeSet<u64>,
     /// The runs that may follow, each with the class of its error.
     follow_ups: Vec<(Option<u64>, Planned)>,
-    /// The paths of errors that get a repetition.
-    paths: BTreeSet<u64>,
 }
 
 impl Reduction {
@@ -226,9 +224,14 @@ impl Reduction {
         self.follow_ups.extend(follow_up.map(|it| (class.filter(|_| entry.is_probe()), it)));
         if let Some((reaction, site)) = reaction.filter(|_| !has_failed)
             && let Some(repetition) = entry.repetition.take()
-            && self.paths.insert(reaction.path(&site))
         {
-            self.follow_ups.push((None, repetition));
+            let path = reaction.path(&site);
+            // Commits come first, but a statement inside their transaction stands for more code.
+            if !entry.is_probe() && site.phase == Phase::WithinTransaction {
+                self.follow_ups.push((Some(path), repetition));
+            } else if self.classes.insert(path) {
+                self.follow_ups.push((None, repetition));
+            }
         }
     }
 

@@ -8,7 +8,8 @@ use stormglass_simulator::internal::execution::{Ask, Occasion};
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol, Step, Way};
 
 use super::{
-    Trace, broken, execute, reduced, scheduler, search, search_with, shop, variation, whole_sweep_of,
+    Trace, broken, execute, reduced, scheduler, search, search_with, shop, variation,
+    whole_sweep_of,
 };
 use crate::toy_system::{DB, unlimited};
 use crate::{Depth, Pass, Results, Rules, Run, Work};
@@ -50,7 +51,8 @@ fn each_kind_of_race_in_a_step_has_one_whole_run() {
     let mut races = of_pass(&reduced(&[]), Pass::Races);
     races.retain(|it| it.proposal.spec.faults[0].step.nth == 1);
     let (brief, whole): (Vec<Run>, Vec<Run>) = races.into_iter().partition(is_brief);
-    assert_eq!(broken(&brief, Way::Delay(DB), false), ["sends UPDATE stock"; 2]);
+    let earlier = ["sends UPDATE stock", "sends UPDATE stock", "sends COMMIT stock"];
+    assert_eq!(broken(&brief, Way::Delay(DB), false), earlier);
     assert_eq!(broken(&whole, Way::Delay(DB), false), ["sends INSERT order"; 2]);
 }
 
