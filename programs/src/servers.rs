@@ -74,6 +74,6 @@ pub(crate) struct Directed {
     pub(crate) least_events: u64,
     /// The number of seeds that fit into the usual time of a test, if the user has named none.
     pub(crate) affordable_seeds: Option<u64>,
-    /// The run is made for an [`Outline`](crate::testing::outline::Outline), so it notes the threads of its nodes.
+    /// The run is made for the outline of a test, so it notes the threads of its nodes.
     pub(crate) is_outline: bool,
 }

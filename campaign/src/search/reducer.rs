@@ -118,7 +118,7 @@ impl<'r> Reducer<'r> {
                 && if attempts == 0 { log.deviations == first.plan } else { !keep_going() }
         };
         let method = match self.only_removes {
-            true => Method::Remove { clues },
+            true => Method::Remove { clues: clues.map(Box::new) },
             false => Method::Simplify { others: others.to_vec() },
         };
         let written = journal.read(world, signature);

@@ -50,7 +50,7 @@ pub(crate) enum Method {
     /// Removes and simplifies deviations, also those of these further seeds of the failure.
     Simplify { others: Vec<u64> },
     /// [Only removes](super::removal) deviations. The clues of the failing run save a run.
-    Remove { clues: Option<Clues> },
+    Remove { clues: Option<Box<Clues>> },
 }
 
 /// Shrinks a failing run, or a smaller one that fails in the same way.
@@ -73,7 +73,7 @@ pub(crate) fn smallest_run(
         Method::Simplify { others } => others,
         Method::Remove { clues } => {
             let run = (first.seed, first.plan);
-            return remove_only((scenario, runs), run, clues.clone(), budget, observer);
+            return remove_only((scenario, runs), run, clues.as_deref().cloned(), budget, observer);
         }
     };
     // Only a world beyond tolerance could record its other seeds, and a small budget is not worth dividing.

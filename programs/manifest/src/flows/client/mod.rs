@@ -43,6 +43,8 @@ pub(crate) struct Client {
     mask: Mask,
     index: usize,
     patience: Duration,
+    /// No check of the user needs the later steps of a flow.
+    may_stop: bool,
     studied: Studied,
     /// Each flow in the reading that works.
     read: Steps,
@@ -134,6 +136,7 @@ impl Client {
             mask: manifest.mask(),
             index,
             patience,
+            may_stop: manifest.checks_only_data(),
             studied,
             read,
             mail,

@@ -111,7 +111,7 @@ impl Client {
     /// Lets the open replay with the number of a `new` one end before its next write.
     pub(super) fn stop(&mut self, new: &Open) {
         let open = self.open.iter_mut().find(|it| (it.flow, it.number) == (new.flow, new.number));
-        if let Some(open) = open.filter(|it| it.role.is_none())
+        if let Some(open) = open.filter(|it| self.may_stop && it.role.is_none())
             && let Some(step) = open.step()
         {
             open.until = self.studied.knowledge.next_stop(step).unwrap_or(open.until);
