@@ -181,6 +181,6 @@ pub struct Entry {
     pub name: Bytes,
     /// Number of the inode.
     pub inode: Ino,
-    /// The type, such as [`S_IFREG`](super::S_IFREG), [`S_IFDIR`] or [`S_IFLNK`](super::S_IFLNK).
+    /// The type, such as [`S_IFREG`], [`S_IFDIR`] or [`S_IFLNK`].
     pub file_type: u32,
 }

@@ -344,7 +344,7 @@ pub(crate) enum Hold {
 pub(crate) struct Pending {
     pub(crate) change: Change,
     pub(crate) serial: Serial,
-    /// The [time](crate::disk::ages::DiskTime) at which the program has made it.
+    /// The time at which the program has made it.
     pub(crate) made: Duration,
     pub(crate) hold: Hold,
     /// It is a part of a write with `O_DIRECT`.
