@@ -44,6 +44,8 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
+//! The [`Handle`] also works [from async code](Handle#async-code), on any executor.
+//!
 //! # Messages
 //!
 //! Each message has a checksum. A corrupted message closes its connection and is counted in
@@ -86,6 +88,8 @@ mod handle;
 mod incoming;
 mod link;
 mod outgoing;
+mod queue;
+mod reply;
 pub mod ring;
 mod store;
 mod timers;
@@ -114,6 +118,7 @@ use serde::de::DeserializeOwned;
 use self::engine::Engine;
 use self::incoming::Incoming;
 use self::outgoing::Outgoing;
+use self::queue::Queue;
 use self::ring::Recorder;
 use self::store::Store;
 use self::transport::{Tcp, Transport};
@@ -122,7 +127,7 @@ use crate::{Machine, NodeId, Rng};
 pub use self::codec::MAX_ENCODED_BYTES;
 #[doc(hidden)]
 pub use self::codec::{decode, encode_into};
-pub use self::error::{DriverError, Stopped};
+pub use self::error::{DriverError, RequestError, Stopped};
 pub use self::handle::Handle;
 pub use self::ring::Ring;
 pub use self::store::Recovery;
@@ -292,7 +297,7 @@ impl Driver {
         let recovery = store.recovery();
         let traffic = Arc::new(traffic::Counters::default());
         let (to_messages, messages) = mpsc::sync_channel(INPUT_QUEUE);
-        let (to_events, events) = mpsc::sync_channel(INPUT_QUEUE);
+        let (to_events, events) = Queue::open(INPUT_QUEUE);
         let handle = Handle::new(to_messages, to_events, entropy()? >> 1, traffic.clone());
 
         // If a later line fails, `Drop` stops the threads that are already running.

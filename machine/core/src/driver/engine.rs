@@ -4,7 +4,7 @@ use alloc::collections::BTreeMap;
 use alloc::vec::Vec;
 use core::mem;
 use core::time::Duration;
-use std::sync::mpsc::{Receiver, Sender};
+use std::sync::mpsc::Receiver;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -13,6 +13,8 @@ use super::clock::Clock;
 use super::flush::flush;
 use super::handle::{Event, Watcher};
 use super::outgoing::Outgoing;
+use super::queue::Consumer;
+use super::reply::Reply;
 use super::ring::{Recorder, State};
 use super::store::Store;
 use super::timers::Timers;
@@ -38,7 +40,7 @@ pub struct Engine<M: Machine> {
     timers: Timers<M::Timer>,
     /// Empty between steps. Kept to reuse its memory.
     effects: Vec<Effect<M>>,
-    requests: BTreeMap<RequestId, Sender<M::Response>>,
+    requests: BTreeMap<RequestId, Reply<M::Response>>,
     watchers: Vec<Watcher<M>>,
     messages_ahead: u32,
     recorder: Option<Recorder<M>>,
@@ -84,7 +86,7 @@ where
     pub fn run(
         mut self,
         messages: &Receiver<Option<Event<M>>>,
-        events: &Receiver<Event<M>>,
+        events: &Consumer<Event<M>>,
     ) -> Result<M, DriverError> {
         self.record_state(true);
         self.step(Input::Start)?;
@@ -124,7 +126,7 @@ where
     fn next_event(
         &mut self,
         messages: &Receiver<Option<Event<M>>>,
-        events: &Receiver<Event<M>>,
+        events: &Consumer<Event<M>>,
     ) -> Option<Event<M>> {
         if self.messages_ahead < MAX_MESSAGES_AHEAD
             && let Some(message) = messages.try_iter().flatten().next()
@@ -133,7 +135,7 @@ where
             return Some(message);
         }
         self.messages_ahead = 0;
-        if let Ok(event) = events.try_recv() {
+        if let Some(event) = events.pop() {
             return Some(event);
         }
         if let Some(recorder) = &mut self.recorder {
@@ -143,10 +145,12 @@ where
         messages.recv_timeout(wait).ok().flatten()
     }
 
-    fn open_request(&mut self, id: RequestId, reply: Sender<M::Response>) {
+    fn open_request(&mut self, id: RequestId, reply: Reply<M::Response>) {
         self.requests.insert(id, reply);
-        if self.requests.len() > MAX_OPEN_REQUESTS {
-            self.requests.pop_first();
+        if self.requests.len() > MAX_OPEN_REQUESTS
+            && let Some((_, oldest)) = self.requests.pop_first()
+        {
+            oldest.evict();
         }
     }
 
@@ -203,8 +207,7 @@ where
             Effect::Flush => self.flush()?,
             Effect::Respond { id, response } => {
                 if let Some(reply) = self.requests.remove(&id) {
-                    // The caller may have stopped waiting.
-                    let _ = reply.send(response);
+                    reply.send(response);
                 }
             }
         }

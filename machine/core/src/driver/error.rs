@@ -182,3 +182,24 @@ impl DriverError {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("the machine has stopped; `Running::stop` returns the reason")]
 pub struct Stopped;
+
+/// The reason why a request gets no response. The request may have taken effect.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
+#[non_exhaustive]
+pub enum RequestError {
+    /// The machine has stopped.
+    #[error("{}", Stopped)]
+    Stopped,
+    /// The driver has forgotten the request, since 65,536 later ones are open.
+    #[error(
+        "the machine has not responded, and too many later requests are open; send fewer requests \
+         at a time"
+    )]
+    Evicted,
+}
+
+impl From<Stopped> for RequestError {
+    fn from(Stopped: Stopped) -> RequestError {
+        RequestError::Stopped
+    }
+}

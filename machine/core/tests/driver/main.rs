@@ -5,6 +5,7 @@ mod corruption;
 mod data_file;
 mod echo;
 mod engine;
+mod futures;
 mod network;
 mod recording;
 mod tls;
