@@ -10,6 +10,7 @@ const PACKAGES: &[&str] = &[
     "linux/kernel",
     "linux/symbols",
     "programs",
+    "programs/manifest",
     "protocols/conversations",
     "protocols/decoders",
     "protocols/http",

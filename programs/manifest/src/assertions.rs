@@ -13,8 +13,9 @@ use stormglass_simulator::internal::{AssertionResult, CounterKind};
 use stormglass_simulator::{Counters, Signature, Verdict, Violation};
 
 use crate::Manifest;
-use crate::checkers::{ASSERTIONS, Node};
 use crate::error::excerpt;
+use crate::properties::ASSERTIONS;
+use crate::requests::Node;
 
 /// Most assertions of a run that have counters of their own.
 const MOST_COUNTED: usize = 1_000;

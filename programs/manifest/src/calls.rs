@@ -4,8 +4,8 @@ use stormglass_machine::NodeId;
 use stormglass_replay::RawLog;
 use stormglass_simulator::{Cluster, Event, Watch, World};
 
-use crate::checkers::Node;
 use crate::logs::Replay;
+use crate::requests::Node;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};
 

@@ -7,7 +7,6 @@ use stormglass_machine::{Effect, Input, NodeId, Time};
 use stormglass_oracle::finding::{Finding, ONCE};
 use stormglass_oracle::thresholds::QUIET;
 use stormglass_outside::Repetition;
-use stormglass_process::Program;
 use stormglass_process::internal::Peers as _;
 use stormglass_simulator::internal::{CounterKind, NO_SUCCESS, ScopePart, UNJUDGED};
 use stormglass_simulator::{
@@ -22,46 +21,17 @@ use crate::automatic::timers::Timers;
 use crate::automatic::watch::Watch;
 use crate::flows::checker::Notes;
 use crate::gaps::Usage;
+use crate::healed::Healed;
 use crate::known::Signs;
 use crate::manifest::Role;
 use crate::operators::Progress;
-use crate::requests::{Answer, Request, Text};
+use crate::properties::{ASSERTIONS, CHECKS, CHECKS_END, OUTSIDE_ONCE, PROGRESS, PROTOCOL};
+use crate::requests::{Answer, Node, Request, Text};
 use crate::work::Work;
 use crate::{Manifest, outside};
 
-/// The machine of each node.
-pub(crate) type Node = Program<Request, Answer>;
-
-pub(crate) const ASSERTIONS: &str = "assertions hold";
-pub(crate) const CHECKS: &str = "checks pass";
-pub(crate) const CHECKS_END: &str = "checks end in time";
-pub(crate) const PROTOCOL: &str = "clients follow the protocol";
-pub(crate) const PROGRESS: &str = "reads complete after the faults";
-
 const UNDONE_COMMITS: &str = "\nA power failure can undo the last commits of SQLite, unless `PRAGMA synchronous` is EXTRA, \
     or FULL with a WAL. To tolerate that, add to [faults]: off = [\"power failure\"]";
-
-/// The times after the faults from which a system must work.
-#[derive(Clone, Copy)]
-pub(crate) struct Healed {
-    /// All nodes have had their warm-up.
-    pub(crate) ready: Time,
-    /// The system has also had its `recovery`.
-    pub(crate) recovered: Time,
-}
-
-impl Healed {
-    /// `None` during the faults.
-    pub(crate) fn of(
-        manifest: &Manifest,
-        warm_up: Duration,
-        cluster: &Cluster<Node>,
-    ) -> Option<Healed> {
-        let end_of_faults = cluster.now().since(Time::ZERO + cluster.time_in_recovery()?);
-        let ready = Time::ZERO + end_of_faults + warm_up;
-        Some(Healed { ready, recovered: ready + manifest.phases.recovery })
-    }
-}
 
 /// The ghost state of a run.
 #[derive(Default)]
@@ -219,7 +189,7 @@ impl Checkers {
                 && (call.repetition == Repetition::Harmful || self.watch.is_calm())
             {
                 let cause = "the same requests make it less often in a serial run";
-                self.report(outside::ONCE, outside::repetition(manifest, cluster, call, cause));
+                self.report(OUTSIDE_ONCE, outside::repetition(manifest, cluster, call, cause));
             }
             self.ended.extend(unread.is_none().then_some(node));
             self.recovering = continues.then_some(node);

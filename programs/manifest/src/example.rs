@@ -1,6 +1,7 @@
 use std::path::Path;
 
-use crate::{Error, read};
+use crate::Error;
+use crate::manifest::check_name;
 
 /// The files of the example, with `new-project` in place of its name.
 const FILES: [(&str, &str); 4] = [
@@ -16,6 +17,6 @@ const FILES: [(&str, &str); 4] = [
 ///
 /// If a manifest cannot have this name.
 pub fn example(name: &str) -> Result<Vec<(&'static str, String)>, Error> {
-    read::check_name(name).map_err(|remedy| Error::new(Path::new(name), None, remedy))?;
+    check_name(name).map_err(|remedy| Error::new(Path::new(name), None, remedy))?;
     Ok(FILES.map(|(file, text)| (file, text.replace("new-project", name))).into())
 }

@@ -13,9 +13,9 @@ use stormglass_replay::internal::is_disk_full;
 use stormglass_replay::{RawLog, Timeline};
 use stormglass_simulator::{Cluster, Event, Watch};
 
-use crate::checkers::Node;
 use crate::error::{excerpt, remedy};
 use crate::logs::Replay;
+use crate::requests::Node;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};
 

@@ -3,16 +3,17 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use stormglass_flows::{Dropped, Flow, Obstacle};
 use stormglass_kernel::Segment;
 use stormglass_machine::{Effect, NodeId};
 use stormglass_process::internal::{Undecoded, undecoded_connections};
-use stormglass_simulator::internal::CounterKind;
+use stormglass_simulator::internal::{CounterKind, ScopePart};
 use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, GapKind};
 
-use crate::checkers::Node;
+use crate::flows::Flows;
 use crate::manifest::{Manifest, Role};
 use crate::protocol::body;
-use crate::requests::Request;
+use crate::requests::{Node, Request};
 use crate::workload::type_of;
 
 /// The methods of HTTP that change nothing, by RFC 9110, section 9.2.1.
@@ -116,6 +117,25 @@ impl Usage {
                 && !self.talks.iter().any(|(from, to)| is_member(from) != is_member(to))
         });
         unused.map(|group| &*group.name).collect()
+    }
+}
+
+impl Flows {
+    /// Adds the recorded requests that are no steps to the scope of a run.
+    pub(crate) fn count_dropped(&self, counters: &mut Counters) {
+        for Dropped { label, obstacle, is_write } in
+            BTreeSet::from_iter(self.all().flat_map(Flow::dropped))
+        {
+            counters.raise(ScopePart::Dropped.of(label, &obstacle.to_string()));
+            let gap = match obstacle {
+                Obstacle::WebSocket => {
+                    format!("the messages of the WebSocket {label} are not replayed")
+                }
+                _ if *is_write => format!("the recorded write {label} is not replayed"),
+                _ => continue,
+            };
+            warn(counters, GapKind::Unreplayed, &gap);
+        }
     }
 }
 

@@ -53,12 +53,12 @@ impl Hash for Manifest {
             phases,
             faults,
             switches,
-            options,
+            options: _,
             settings,
         } = self;
         (named_files, folder, text, compose, name, groups, replicas).hash(into);
         (clients, http, flows, work, outside, checks, operators, varied, known).hash(into);
-        (is_draft, is_only_viewed, set_up, phases, faults, switches, options, settings).hash(into);
+        (is_draft, is_only_viewed, set_up, phases, faults, switches, settings).hash(into);
     }
 }
 

@@ -10,9 +10,9 @@ use stormglass_simulator::internal::CounterKind;
 use stormglass_simulator::internal::execution::{Example, Variation};
 use stormglass_simulator::{Asked, Verdict};
 
-use crate::checkers::PROGRESS;
 use crate::flows::{double, notes};
 use crate::manifest::{Clients, Manifest};
+use crate::properties::PROGRESS;
 use crate::protocol::body;
 use crate::requests::{Answer, Request};
 use crate::workload::{Workload, numbered, type_of};

@@ -35,6 +35,7 @@ mod files;
 mod findings;
 mod flows;
 mod gaps;
+mod healed;
 mod http;
 mod images;
 mod json;
@@ -45,9 +46,12 @@ mod logs;
 mod manifest;
 mod mask;
 mod operators;
+mod options;
 mod outside;
 mod parent_files;
+mod placeholders;
 mod platform;
+mod properties;
 mod protocol;
 mod read;
 mod requests;
@@ -76,8 +80,9 @@ pub mod internal {
     pub use crate::findings::Explained;
     pub use crate::flows::view::{FlowView, StepView};
     pub use crate::images::{Pinned, configure_images, image_store};
+    pub use crate::placeholders::without_placeholders;
     pub use crate::read::env_file::variables_of;
-    pub use crate::read::{tables_of, without_placeholders};
+    pub use crate::read::tables_of;
     pub use crate::transcript::{Concurrency, Transcript};
 }
 

@@ -14,10 +14,10 @@ use stormglass_replay::{Comparison, LogOf, RawLog, Timeline, Verdict};
 use stormglass_simulator::internal::execution::Branch;
 use stormglass_simulator::{Cluster, Deviation, Outcome, Watch, World};
 
-use crate::checkers::Node;
 use crate::error::excerpt;
 use crate::images::{Images, Pinned};
 use crate::manifest::Content;
+use crate::requests::Node;
 use crate::scenario::Simulated;
 use crate::{Error, Manifest};
 

@@ -1,8 +1,7 @@
 //! The content of a manifest, with all placeholders filled in.
 
 use std::collections::BTreeMap;
-use std::fs::{self, File};
-use std::io::Read;
+use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
@@ -16,21 +15,24 @@ use stormglass_simulator::{Faults, Settings};
 use crate::antithesis::SetUp;
 use crate::automatic::Automatic;
 use crate::change::Change;
-use crate::compose::{self, Compose};
-use crate::flows::Flows;
-use crate::http::client::Endpoints;
-use crate::images::Images;
+use crate::compose::Compose;
+use crate::flows::{CHECKER, Flows};
+use crate::http::Endpoints;
 use crate::known::Defect;
 use crate::operators::Operators;
+use crate::options::ClusterOption;
 use crate::outside::Outside;
-use crate::scenario::Simulated;
 use crate::settings::Setting;
 use crate::work::Work;
 use crate::workload::Workload;
-use crate::{Error, read};
 
-/// Largest manifest, in bytes.
-const LARGEST: usize = 64 * 1024;
+/// The working folder of each node, which shows the folder of the manifest.
+pub(crate) const FOLDER: &str = "/project";
+
+/// The home folder of each node.
+pub(crate) const HOME: &str = "/tmp";
+
+const LONGEST_NAME: usize = 40;
 
 /// A checked `stormglass.toml` or Compose file.
 #[derive(Clone, Debug)]
@@ -71,7 +73,7 @@ pub struct Manifest {
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,
     pub(crate) switches: Vec<FaultSwitch>,
-    pub(crate) options: Change<Simulated>,
+    pub(crate) options: Vec<ClusterOption>,
     pub(crate) settings: Change<Settings>,
 }
 
@@ -238,73 +240,6 @@ pub(crate) struct Phases {
 }
 
 impl Manifest {
-    /// Reads a manifest, or a Compose file if the name ends with `.yaml` or `.yml`. Its paths are relative to its folder.
-    ///
-    /// # Errors
-    ///
-    /// If the file cannot be read, or is no valid manifest.
-    pub fn open(file: &Path) -> Result<Manifest, Error> {
-        Manifest::open_with(file, Images::default())
-    }
-
-    pub(crate) fn open_with(file: &Path, images: Images) -> Result<Manifest, Error> {
-        let unreadable = |error| {
-            let remedy = "check the path; `stormglass new NAME --executables` writes an example";
-            Error::new(file, None, format!("{error}; {remedy}"))
-        };
-        // Opening a named pipe would wait for ever.
-        if !fs::metadata(file).map_err(unreadable)?.is_file() {
-            return Err(Error::new(file, None, "is no regular file; name a stormglass.toml"));
-        }
-        let mut bytes = Vec::new();
-        let opened = File::open(file).map_err(unreadable)?;
-        opened.take(compose::LARGEST as u64 + 1).read_to_end(&mut bytes).map_err(unreadable)?;
-        let folder = file.parent().filter(|folder| !folder.as_os_str().is_empty());
-        Manifest::parse_with(file, None, &bytes, folder.unwrap_or(Path::new(".")), images)
-    }
-
-    /// Reads a manifest whose paths are relative to `folder`. `file` is its name in errors and logs.
-    ///
-    /// # Errors
-    ///
-    /// If it is no valid manifest.
-    pub fn parse(file: &Path, bytes: &[u8], folder: &Path) -> Result<Manifest, Error> {
-        Manifest::parse_with(file, None, bytes, folder, Images::default())
-    }
-
-    /// `name` is that of the file in its folder, if `file` does not end with it.
-    pub(crate) fn parse_with(
-        file: &Path,
-        name: Option<&str>,
-        bytes: &[u8],
-        folder: &Path,
-        images: Images,
-    ) -> Result<Manifest, Error> {
-        let name = &*name
-            .map_or_else(|| file.file_name().unwrap_or_default().to_string_lossy(), Into::into);
-        let (largest, problem) = match compose::is_compose(name.as_ref()) {
-            true => (compose::LARGEST, compose::TOO_LARGE),
-            false => (LARGEST, "a manifest has at most 64 KiB; move long texts to files"),
-        };
-        if bytes.len() > largest {
-            return Err(Error::new(file, None, problem));
-        }
-        let text = stormglass_replay::internal::unicode(bytes.to_vec()).map_err(|before| {
-            let line = before.matches('\n').count() + 1;
-            Error::new(file, Some(line), "the text is not UTF-8; save the file in that encoding")
-        })?;
-        let folder = fs::canonicalize(folder).map_err(|error| {
-            Error::new(file, None, format!("its folder cannot be read: {error}; check the path"))
-        })?;
-        read::manifest(
-            file,
-            name,
-            &text.trim_start_matches('\u{feff}').replace("\r\n", "\n"),
-            folder,
-            images,
-        )
-    }
-
     /// The name of its scenario.
     pub fn name(&self) -> &str {
         &self.name
@@ -351,6 +286,81 @@ impl Manifest {
     pub(crate) fn nodes(&self) -> impl Iterator<Item = (Role, &Node)> {
         self.groups.iter().flat_map(|group| group.nodes.iter().map(|node| (group.role, node)))
     }
+
+    /// The nodes that have this role.
+    pub(crate) fn nodes_of(&self, role: Role) -> Vec<NodeId> {
+        let all = (0..).map(NodeId).zip(self.nodes());
+        all.filter_map(|(node, (its, _))| (its == role).then_some(node)).collect()
+    }
+
+    /// The numbers of the nodes of clients. All nodes before them are servers.
+    pub(crate) fn client_nodes(&self) -> Range<u32> {
+        let [servers, clients] =
+            [Role::Server, Role::Client].map(|it| self.nodes_of(it).len() as u32);
+        servers..servers + clients
+    }
+
+    pub(crate) fn has_finally(&self) -> bool {
+        self.nodes().any(|(role, _)| role == Role::Finally)
+    }
+
+    /// Earliest time after the faults at which `finally` commands begin. They also wait for the clients.
+    pub(crate) fn time_of_finally(&self) -> Duration {
+        let Phases { recovery, patience, .. } = self.phases;
+        if self.clients.is_some() { recovery + patience } else { recovery }
+    }
+
+    /// The further clients of the simulator with which the nodes of clients have several requests in flight.
+    pub(crate) fn concurrent_clients(&self) -> Range<u32> {
+        let nodes = self.client_nodes();
+        let first = self.nodes().count() as u32 - nodes.start;
+        let further = self.clients.as_ref().map_or(0, |it| it.concurrency - 1);
+        first..first + further * nodes.len() as u32
+    }
+
+    /// True if a client of the simulator sends the requests of the workload.
+    pub(crate) fn is_client(&self, client: u32) -> bool {
+        (client as usize) < self.client_nodes().len() || self.concurrent_clients().contains(&client)
+    }
+
+    /// The clients that send the requests of the workload, each with its node.
+    pub(crate) fn all_senders(&self) -> Vec<(u32, NodeId)> {
+        let nodes = self.client_nodes();
+        let clients = (0..nodes.len() as u32).chain(self.concurrent_clients());
+        clients.zip(nodes.map(NodeId).cycle()).collect()
+    }
+
+    /// The work that a node judges. These nodes follow those of the `finally` commands.
+    pub(crate) fn work_of(&self, node: NodeId) -> Option<&Arc<Work>> {
+        let mut all = self.nodes_of(Role::Finally).into_iter().rev().zip(self.work.iter().rev());
+        all.find_map(|(its, work)| (its == node).then_some(work))
+    }
+
+    /// True if all runs have the code that the study has seen, and their data are compared.
+    pub(crate) fn compares_data(&self) -> bool {
+        let has_old_side =
+            self.operators.platform.deploy.as_ref().is_some_and(|it| it.has_old_side);
+        self.data_checker().is_some() && !has_old_side
+    }
+
+    /// True if the comparison of data is the only check after the faults.
+    pub(crate) fn checks_only_data(&self) -> bool {
+        self.compares_data() && self.nodes_of(Role::Finally).len() == 1 && !self.has_own_checks()
+    }
+
+    /// True if a command of the user judges runs. It would notice a change of the data that no client has made.
+    pub(crate) fn has_own_checks(&self) -> bool {
+        let checks =
+            self.groups.iter().filter(|it| matches!(it.role, Role::Anytime | Role::Finally));
+        checks.flat_map(|it| &it.nodes).any(|it| !it.run.words.is_empty())
+    }
+
+    /// The node that compares the data with the footprints of the flows.
+    pub(crate) fn data_checker(&self) -> Option<NodeId> {
+        self.flows.as_ref()?;
+        let position = self.groups.iter().rposition(|group| group.name == CHECKER)?;
+        Some(NodeId(self.groups[..position].iter().map(|group| group.nodes.len() as u32).sum()))
+    }
 }
 
 impl Group {
@@ -368,6 +378,18 @@ pub(crate) fn hosts_of(
     (0..count).map(move |index| {
         if is_service && count == 1 { group.to_owned() } else { format!("{group}-{index}") }
     })
+}
+
+/// Checks a name that becomes a part of host names and file names.
+pub(crate) fn check_name(name: &str) -> Result<&str, String> {
+    let is_part = |letter| matches!(letter, 'a'..='z' | '0'..='9' | '-' | '_');
+    let begins_well = name.starts_with(|letter: char| letter.is_ascii_lowercase());
+    match begins_well && name.chars().all(is_part) && name.len() <= LONGEST_NAME {
+        true => Ok(name),
+        false => Err(format!(
+            "write a name that begins with a letter, and has at most {LONGEST_NAME} of a-z, 0-9, - and _"
+        )),
+    }
 }
 
 impl Node {

@@ -11,8 +11,7 @@ use stormglass_process::Executable;
 use stormglass_process::internal::Installations;
 
 use crate::Manifest;
-use crate::manifest::{Command, Node};
-use crate::scenario::{FOLDER, HOME};
+use crate::manifest::{Command, FOLDER, HOME, Node};
 
 /// `/parent/N` shows the folder that lies N levels above that of the manifest.
 const PARENT: &str = "/parent";

@@ -7,7 +7,7 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::internal::{CounterKind, ScopePart};
 use stormglass_simulator::{Cluster, Counters, Event, GapKind, Scenario as _, Watch, World};
 
-use crate::checkers::Node;
+use crate::requests::Node;
 use crate::{Error, Manifest};
 
 /// Least number of bytes that are kept of the end of the output.

@@ -7,8 +7,7 @@ use std::path::{Path, PathBuf};
 use stormglass_images::resolve;
 use stormglass_process::Executable;
 
-use crate::manifest::{Content, Node};
-use crate::scenario::FOLDER;
+use crate::manifest::{Content, FOLDER, Node};
 
 /// The paths of a node, without links and the first slash. Each has the real file or folder that it shows, if any.
 pub(super) struct Files(Vec<(PathBuf, Option<PathBuf>)>);

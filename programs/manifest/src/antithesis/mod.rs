@@ -2,6 +2,7 @@
 
 mod draw;
 mod files;
+mod pacing;
 mod templates;
 mod timeline;
 

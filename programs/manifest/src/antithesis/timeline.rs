@@ -7,14 +7,12 @@ use std::time::Duration;
 
 use stormglass_machine::{Effect, Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Job, JobEnd, Wanted};
-use stormglass_simulator::internal::{Admission, PacedRequest, Pacing, UNJUDGED};
+use stormglass_simulator::internal::{Admission, UNJUDGED};
 use stormglass_simulator::{Attempt, ClientEvent, Cluster, Counters, Event, Violation};
 
 use super::{Kind, SetUp};
 use crate::Manifest;
-use crate::checkers::{Checkers, Node};
-use crate::requests::{Answer, Request, Text};
-use crate::scenario::Simulated;
+use crate::requests::{Answer, Node, Request, Text};
 
 pub(crate) const SUCCEED: &str = "test commands succeed";
 
@@ -36,16 +34,16 @@ struct Open {
 /// The ghost state of a set-up. Numbers are the positions of its commands.
 #[derive(Default)]
 pub(crate) struct Timeline {
-    is_set_up: bool,
+    pub(super) is_set_up: bool,
     open: BTreeMap<RequestId, Open>,
     /// The commands that have begun. All are of one template.
-    begun: BTreeSet<usize>,
-    succeeded: BTreeSet<usize>,
+    pub(super) begun: BTreeSet<usize>,
+    pub(crate) succeeded: BTreeSet<usize>,
     overdue: BTreeSet<usize>,
     /// A command has not ended by itself.
     is_interrupted: bool,
     has_crashed: bool,
-    violation: Option<Violation>,
+    pub(crate) violation: Option<Violation>,
 }
 
 fn answer(end: JobEnd) -> Answer {
@@ -57,12 +55,16 @@ fn answer(end: JobEnd) -> Answer {
 }
 
 impl SetUp {
-    fn position(&self, request: &Request) -> Option<usize> {
+    pub(super) fn position(&self, request: &Request) -> Option<usize> {
         let Request::Command(Text(name)) = request else { return None };
         self.commands.binary_search_by(|it| it.name.cmp(name)).ok()
     }
 
-    fn has_any(&self, commands: &BTreeSet<usize>, is_wanted: impl Fn(Kind) -> bool) -> bool {
+    pub(super) fn has_any(
+        &self,
+        commands: &BTreeSet<usize>,
+        is_wanted: impl Fn(Kind) -> bool,
+    ) -> bool {
         commands.iter().any(|it| is_wanted(self.commands[*it].kind))
     }
 }
@@ -170,7 +172,7 @@ impl Timeline {
     }
 
     /// Decides on a command. `is_late` is true after the fault phase.
-    fn admission(&self, set_up: &SetUp, command: usize, is_late: bool) -> Admission {
+    pub(super) fn admission(&self, set_up: &SetUp, command: usize, is_late: bool) -> Admission {
         let (kind, template) = (set_up.commands[command].kind, set_up.commands[command].template());
         let has = |is_wanted: fn(Kind) -> bool| {
             set_up.commands.iter().any(|it| is_wanted(it.kind) && it.template() == template)
@@ -210,7 +212,7 @@ impl Timeline {
     }
 
     /// True once the workload has begun. Without a command for it, it is the main process of a container.
-    fn has_workload(&self, set_up: &SetUp) -> bool {
+    pub(super) fn has_workload(&self, set_up: &SetUp) -> bool {
         set_up.commands.is_empty()
             || set_up.has_any(&self.begun, Kind::meets_faults)
             || !self.succeeded.is_empty() && !self.template_has(set_up, Kind::meets_faults)
@@ -245,81 +247,5 @@ impl Timeline {
         };
         counters.add(&format!("{UNJUDGED}{problem}"), 1);
         counters.add(problem, 1);
-    }
-}
-
-impl Pacing<Node, Checkers> for Manifest {
-    fn paces(&self, request: &Request) -> bool {
-        matches!(request, Request::Command(_) | Request::Step(_))
-    }
-
-    fn paced_request(
-        &self,
-        checkers: &mut Checkers,
-        cluster: &Cluster<Node>,
-    ) -> Option<PacedRequest<Request>> {
-        let is_operated = checkers.operators.is_at_work();
-        checkers.operators.rollout.paced_request(self, cluster, is_operated)
-    }
-
-    fn version(&self, checkers: &Checkers, node: NodeId) -> Option<u16> {
-        checkers
-            .operators
-            .rollout
-            .has_replaced(node)
-            .then_some(1)
-            .filter(|_| self.node(node).1.old.is_some())
-    }
-
-    fn admission(
-        &self,
-        checkers: &Checkers,
-        cluster: &Cluster<Node>,
-        client: u32,
-        node: NodeId,
-        request: &Request,
-    ) -> Admission {
-        // A log may have the requests of other images.
-        let found = self.set_up.as_ref().and_then(|it| Some((it, it.position(request)?)));
-        let Some((set_up, command)) = found.filter(|(it, command)| {
-            it.commands[*command].nodes.contains_key(&node)
-                && self.node_of_shell(client) == Some(node)
-        }) else {
-            return Admission::Never;
-        };
-        let is_late = cluster.time_in_recovery().is_some_and(|it| !it.is_zero());
-        let is_operated =
-            set_up.commands[command].kind.is_last() && checkers.operators.is_at_work();
-        match checkers.timeline.admission(set_up, command, is_late) {
-            Admission::Now if is_operated || !cluster.is_up(node) => Admission::Later,
-            admission => admission,
-        }
-    }
-
-    fn pauses_faults(&self, checkers: &Checkers, now: Time) -> bool {
-        let Checkers { timeline, assertions, setting_up, .. } = checkers;
-        if !setting_up.is_empty() || checkers.operators.rollout.is_migrating() {
-            return true;
-        }
-        self.set_up.as_ref().is_some_and(|set_up| {
-            !timeline.is_set_up
-                || !timeline.has_workload(set_up)
-                || set_up.has_any(&timeline.begun, Kind::is_last)
-                || now < assertions.quiet_until
-                || assertions.open_pauses > 0
-        })
-    }
-}
-
-impl Manifest {
-    /// Adds the properties of test commands.
-    pub(crate) fn with_set_up(&self, mut programs: Simulated) -> Simulated {
-        let Some(set_up) = &self.set_up else { return programs };
-        for (nth, command) in set_up.commands.iter().enumerate() {
-            let property: &str = format!("`{}` succeeds", command.name).leak();
-            programs = programs
-                .sometimes(property, move |it, _| it.ghost().timeline.succeeded.contains(&nth));
-        }
-        programs.always(SUCCEED, |it, _| it.ghost().timeline.violation.clone().map_or(Ok(()), Err))
     }
 }

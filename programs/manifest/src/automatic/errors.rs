@@ -11,9 +11,9 @@ use super::races::Races;
 use super::traffic::{Change, Connection, HttpCall};
 use super::{REQUESTS, unit_of};
 use crate::Manifest;
-use crate::checkers::Node;
 use crate::findings::{Cause, RequestError};
 use crate::http::Meaning;
+use crate::requests::Node;
 
 /// The status with which a server may shed load on purpose.
 const UNAVAILABLE: u16 = 503;

@@ -8,8 +8,7 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::{ClientEvent, Cluster, Event, Fate};
 
 use super::races::Stall;
-use crate::checkers::Node;
-use crate::requests::Request;
+use crate::requests::{Node, Request};
 
 /// The families that neither fail nor delay anything, and so excuse no error.
 const HARMLESS: [Family; 6] = [

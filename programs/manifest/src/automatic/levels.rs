@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use stormglass_machine::NodeId;
 use stormglass_simulator::Cluster;
 
-use crate::checkers::Node;
+use crate::requests::Node;
 
 /// So many rises, each after a fault of its own, make a leak. A usual pool has ten places.
 const RISES: usize = 8;

@@ -7,14 +7,14 @@
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Time};
+use stormglass_oracle::ledger::{Attempt, Ledger, Refusal};
 use stormglass_process::internal::Peers as _;
 use stormglass_simulator::Cluster;
 
 use crate::Manifest;
-use crate::checkers::Node;
 use crate::findings::Cause;
 use crate::flows::ledger_of;
-use stormglass_oracle::ledger::{Attempt, Ledger, Refusal};
+use crate::requests::Node;
 
 /// No usual timeout of a lock or a pool is shorter.
 const SHORTEST_TIMEOUT: Duration = Duration::from_secs(1);

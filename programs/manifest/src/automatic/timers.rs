@@ -8,8 +8,7 @@ use stormglass_simulator::{Cluster, Event, Verdict};
 
 use super::Mode;
 use crate::Manifest;
-use crate::checkers::Node;
-use crate::scenario::Simulated;
+use crate::requests::Node;
 
 pub(crate) const TIMERS: &str = "timers keep firing";
 
@@ -86,7 +85,7 @@ impl Timers {
         })
     }
 
-    fn verdict(&self, manifest: &Manifest) -> Verdict {
+    pub(crate) fn verdict(&self, manifest: &Manifest) -> Verdict {
         let finding =
             self.findings(manifest).find(|(name, _)| !manifest.checks.automatic.accepts(name));
         finding.map_or(Ok(()), |(name, detail)| Err(super::violation(&name, &[], &detail)))
@@ -94,16 +93,7 @@ impl Timers {
 }
 
 impl Manifest {
-    fn checks_timers(&self) -> bool {
+    pub(crate) fn checks_timers(&self) -> bool {
         self.phases.warm_up > WEEK && self.checks.automatic.mode != Mode::Off
-    }
-
-    /// Adds the property of this checker, if nodes get old enough for it.
-    pub(crate) fn with_timers(&self, programs: Simulated) -> Simulated {
-        if !self.checks_timers() {
-            return programs;
-        }
-        let manifest = self.clone();
-        programs.finally(TIMERS, move |world| world.ghost().timers.verdict(&manifest))
     }
 }

@@ -7,7 +7,7 @@ use stormglass_kernel::{Packet, Segment};
 use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::Cluster;
 
-use crate::checkers::Node;
+use crate::requests::Node;
 
 /// The message `ReadyForQuery` of PostgreSQL, without its last byte. That tells if a transaction is open.
 const READY_FOR_QUERY: &[u8] = b"Z\0\0\0\x05";

@@ -11,22 +11,19 @@ use std::time::Duration;
 use stormglass_findings::ONLY_WARNS;
 use stormglass_machine::{Effect, NodeId, Time};
 use stormglass_process::internal::CHANGES;
-use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned};
+use stormglass_simulator::{ClientEvent, Cluster, Counters, Event, Tuned, Verdict};
 
 use super::errors::{Errors, Finding};
 use super::faults::Faults;
 use super::levels::{Levels, Resource};
 use super::races::Stall;
 use super::traffic::{Change, Connection, State, Traffic, Transaction};
-use super::{Mode, REQUESTS, Warnings, unit_of};
+use super::{REQUESTS, Warnings, unit_of};
 use crate::Manifest;
-use crate::checkers::{Checkers, Healed, Node, PROGRESS};
 use crate::findings::Cause;
-use crate::scenario::Simulated;
-
-pub(crate) const ANSWERED: &str = "requests are answered or closed";
-pub(crate) const CAUSED: &str = "errors have a cause";
-pub(crate) const NO_LEAK: &str = "nothing leaks";
+use crate::healed::Healed;
+use crate::properties::{NO_LEAK, PROGRESS};
+use crate::requests::Node;
 
 /// Time for which the end of a run waits for an answer or a release, unless `checks.within` is longer. It outlasts the
 /// usual timeouts of 60 s and 120 s, and the 127 s of a TCP connect.
@@ -112,7 +109,7 @@ pub(crate) struct Watch {
 
 impl Watch {
     /// Returns a race, or an error without a cause.
-    fn observe(
+    pub(crate) fn observe(
         &mut self,
         manifest: &Manifest,
         warm_up: Duration,
@@ -374,48 +371,23 @@ impl Watch {
         }
         warnings.count(counters);
     }
+
+    /// The verdict on hangs or on leaks at the end of a run.
+    pub(crate) fn verdict(&self, manifest: &Manifest, property: &str) -> Verdict {
+        let mut all = self.suspicions(manifest).into_iter();
+        let violation = all.find(|it| it.property == property).and_then(|it| {
+            manifest
+                .checks
+                .automatic
+                .report(&mut Warnings::default(), (&it.name, &[]), || it.detail)
+        });
+        violation.map_or(Ok(()), Err)
+    }
 }
 
 impl Manifest {
     /// The time after which a request without an answer hangs.
     pub(crate) fn wait(&self) -> Duration {
         WAIT.max(self.phases.check)
-    }
-
-    /// Shows an event to these checkers.
-    pub(crate) fn watch(
-        &self,
-        checkers: &mut Checkers,
-        warm_up: Duration,
-        cluster: &Cluster<Node>,
-        event: Event<'_, Node>,
-    ) {
-        if self.checks.automatic.mode != Mode::Off
-            && let Some((name, detail)) = checkers.watch.observe(self, warm_up, cluster, event)
-        {
-            checkers.find(self, CAUSED, &name, || detail);
-        }
-    }
-
-    /// Adds their properties, unless they only warn.
-    pub(crate) fn with_watch(&self, mut programs: Simulated) -> Simulated {
-        if !self.checks.automatic.fails() {
-            return programs;
-        }
-        for property in [ANSWERED, NO_LEAK] {
-            let manifest = self.clone();
-            programs = programs.finally(property, move |world| {
-                let mut all = world.ghost().watch.suspicions(&manifest).into_iter();
-                let violation = all.find(|it| it.property == property).and_then(|it| {
-                    manifest.checks.automatic.report(
-                        &mut Warnings::default(),
-                        (&it.name, &[]),
-                        || it.detail,
-                    )
-                });
-                violation.map_or(Ok(()), Err)
-            });
-        }
-        programs.always(CAUSED, |world, _| Checkers::verdict(world.ghost(), CAUSED))
     }
 }

@@ -4,7 +4,7 @@ use stormglass_process::Executable;
 
 use super::keys::refusal;
 use super::service::Service;
-use super::{Compose, declared};
+use super::{Compose, ContainerNames, declared};
 use crate::Error;
 use crate::change::Change;
 use crate::manifest::Group;
@@ -15,17 +15,6 @@ const GATEWAY: &str = "192.0.2.1";
 
 /// Most derived names of a container. Their number is the product of two lists.
 const MOST_DERIVED: usize = 100;
-
-/// The parts of the names that Docker derives for the containers of a service.
-#[derive(Clone, Debug, Hash)]
-pub(super) struct ContainerNames {
-    /// `PROJECT-SERVICE`, unless the service has a `container_name`.
-    prefix: Option<String>,
-    /// The name of the service, and its aliases.
-    shared: Vec<String>,
-    /// The real names of its networks, such as `PROJECT_default`.
-    networks: Vec<String>,
-}
 
 impl Compose {
     /// Lets `PROJECT-SERVICE-1` and `NAME.NETWORK` resolve. The project may have the name of its folder.

@@ -4,11 +4,11 @@ use std::path::Path;
 use std::time::Duration;
 
 use super::long_form::{inner_path, pairs};
-use super::network::ContainerNames;
+use super::notes::Notes;
 use super::project::{Loader, Project, pass_through};
 use super::scalars::timestamp;
 use super::variables::Values;
-use super::{Notes, declared, keys, words};
+use super::{ContainerNames, declared, keys, words};
 use crate::Error;
 use crate::tree::{Data, Origin, Tree};
 

@@ -5,6 +5,7 @@
 #![allow(clippy::disallowed_methods, clippy::disallowed_types, reason = "this is no simulated run")]
 
 mod proxy;
+mod results;
 mod sockets;
 mod trial;
 
@@ -14,16 +15,17 @@ use std::time::Duration;
 
 use stormglass_decoders::secrets::{add_secret, masked};
 use stormglass_findings::{Break, Harm, Recipe};
+use stormglass_oracle::steps::StepId;
 use stormglass_process::internal::Url;
 use stormglass_stores::Address;
 
 use self::proxy::Proxy;
+pub use self::results::{ConfirmError, Confirmation};
 use self::trial::Bench;
 use crate::Manifest;
 use crate::findings::Explained;
 use crate::flows::Flows;
 use crate::flows::study::Studied;
-use stormglass_oracle::steps::StepId;
 
 /// A running test system. No other address gets any traffic.
 pub struct RealSystem {
@@ -37,36 +39,6 @@ pub struct RealSystem {
     pub wait: Duration,
     /// The fault comes before the control, for a bug of the first use.
     pub has_control_last: bool,
-}
-
-/// The result on a real system, with its evidence in words.
-#[derive(Debug, PartialEq, Eq)]
-pub enum Confirmation {
-    /// The fault does the harm of the finding.
-    Shown(String),
-    /// The fault has occurred without that harm.
-    NotShown(String),
-}
-
-/// The reason why a finding cannot be tried on a real system.
-#[derive(Debug, PartialEq, Eq)]
-pub enum ConfirmError {
-    /// An option of the command is wrong. The message names that option.
-    Argument(String),
-    /// The finding does not suit the command or the system. The message does not name its log.
-    Finding(String),
-}
-
-impl From<String> for ConfirmError {
-    fn from(message: String) -> Self {
-        ConfirmError::Finding(message)
-    }
-}
-
-impl From<&str> for ConfirmError {
-    fn from(message: &str) -> Self {
-        ConfirmError::Finding(message.to_owned())
-    }
 }
 
 /// The recipe of a finding, if a proxy can make its fault and a client can see its harm.

@@ -9,21 +9,21 @@ use stormglass_decoders::secrets::masked;
 use stormglass_findings::account::Residue;
 use stormglass_findings::{Break, Harm, Recipe};
 use stormglass_http::Response;
+use stormglass_oracle::data::snapshot::Snapshot;
+use stormglass_oracle::footprints::model::Footprints;
+use stormglass_oracle::ledger::Ledger;
+use stormglass_oracle::steps::StepId;
 use stormglass_process::internal::{Agent as _, Failure, HttpRequest};
 use stormglass_stores::Address;
 
 use super::proxy::Proxy;
+use super::results::{ConfirmError, Confirmation};
 use super::sockets::{POLL, read_data, send};
-use super::{ConfirmError, Confirmation};
 use crate::Manifest;
 use crate::findings::{Explained, answer_in_words};
 use crate::flows::Flows;
 use crate::flows::client::Client;
 use crate::flows::study::Studied;
-use stormglass_oracle::data::snapshot::Snapshot;
-use stormglass_oracle::footprints::model::Footprints;
-use stormglass_oracle::ledger::Ledger;
-use stormglass_oracle::steps::StepId;
 
 /// A rival may wait for a lock of the held request. So it gets only this share of the time for an answer.
 const SHARE_OF_RIVAL: u32 = 4;

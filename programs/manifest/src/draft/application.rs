@@ -10,7 +10,8 @@ use super::process::{Build, Process, Role};
 use super::repository::Repository;
 use super::scripts::{self, PROCFILE};
 use super::servers::SERVERS;
-use super::{Draft, commented, frameworks, python};
+use super::text::{Draft, commented};
+use super::{frameworks, python};
 
 /// Most processes with tables. A manifest has a limited size.
 const PROCESSES: usize = 40;

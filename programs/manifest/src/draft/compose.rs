@@ -3,10 +3,10 @@
 use serde_json::{Map, Value, json};
 
 use super::application::Application;
-use super::flows::Recordings;
+use super::flows::{self, Recordings};
 use super::process::{Role, names_worker};
 use super::repository::Repository;
-use super::{DRAFT, Draft, LATENCY, flows, name_of};
+use super::text::{DRAFT, Draft, LATENCY, name_of};
 use crate::compose::{USUAL_FILES, with_override};
 use crate::read::tables_of;
 

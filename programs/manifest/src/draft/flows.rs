@@ -7,8 +7,9 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use serde_json::json;
 use stormglass_flows::Flow;
 
+use super::openapi;
 use super::repository::Repository;
-use super::{Draft, commented, openapi};
+use super::text::{Draft, commented};
 use crate::read::recording;
 
 const MOST_RECORDINGS: usize = 20;

@@ -3,6 +3,7 @@
 mod address;
 mod application;
 mod compose;
+mod dependencies;
 mod flows;
 mod frameworks;
 mod openapi;
@@ -12,6 +13,7 @@ mod repository;
 mod scripts;
 mod servers;
 mod services;
+mod text;
 mod trial;
 mod variables;
 
@@ -22,29 +24,18 @@ use self::application::Application;
 use self::flows::Recordings;
 use self::repository::Repository;
 use self::servers::{SERVERS, Server};
+pub use self::text::Draft;
+use self::text::{DRAFT, LATENCY, name_of};
 pub use self::trial::try_out;
 use self::variables::Variables;
+use crate::Error;
 use crate::servers::ReadyMade;
-use crate::{Error, read};
 
 /// Stands for an application whose commands were not found.
 const PLACEHOLDER: &str = "
 # A manifest needs a node. Remove this one when you have added yours.
 [nodes.app]
 run = \"sleep infinity\"
-";
-
-/// Follows the name of each draft.
-const DRAFT: &str = "\
-# With this line, the test fails if a server is never contacted, or if no request changes anything.
-draft = true
-";
-
-/// A request often makes hundreds of queries, so the default latency would let it miss its timeouts without a fault.
-const LATENCY: &str = "
-# The latency of a data centre. Faults add their delays to it.
-[faults]
-latency = \"500us\"
 ";
 
 const AGE_OF_NODE: &str = "\
@@ -54,22 +45,6 @@ age = \"20s\"
 
 /// The value of `--with` for a database without a server.
 const SQLITE: &str = "sqlite";
-
-/// Names of folders that say nothing about their application.
-const GENERIC_FOLDERS: [&str; 5] = ["docker", "compose", "docker-compose", "deploy", "deployment"];
-
-/// The first manifest of a repository.
-#[derive(Debug)]
-pub struct Draft {
-    /// The content of the file.
-    pub text: String,
-    /// Lines for the user: the processes that were found, and those that may be missing.
-    pub notes: Vec<String>,
-    /// It has processes of the application, and needs no images, so a trial is of use and downloads nothing.
-    pub can_be_tried: bool,
-    /// Its clients go through flows, so a campaign needs no number of seeds.
-    pub has_flows: bool,
-}
 
 /// Drafts a manifest for the application in an absolute folder, with the nodes of these servers. Without any, a
 /// Compose file brings the nodes, or else the dependencies of the application name the servers.
@@ -90,17 +65,17 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
         ReadyMade::named(name).map_err(refused)?;
         notes.push(format!("added {name}"));
     }
-    let (files, given) = (servers::sqlite_files(&repository), Variables::of(&repository));
+    let (files, given) = (dependencies::sqlite_files(&repository), Variables::of(&repository));
     let is_guessed = servers.is_empty();
     let servers = match servers {
-        [] => servers::used(&repository, &given, files.first().copied(), &mut notes),
+        [] => dependencies::used(&repository, &given, files.first().copied(), &mut notes),
         named => SERVERS
             .iter()
             .filter(|it| named.iter().any(|name| name == it.ready_made.name))
             .collect(),
     };
     let redirected = given.redirected(&servers, &mut notes);
-    notes.extend(servers::local_addresses(&repository));
+    notes.extend(dependencies::local_addresses(&repository));
     let names = Vec::from_iter(servers.iter().map(|server| server.ready_made.name));
     let mut application = Application::of(&repository, &names, recordings.port());
     application.caches_jobs = true;
@@ -147,17 +122,6 @@ pub fn draft(folder: &Path, servers: &[String]) -> Result<Draft, Error> {
     draft.text += LATENCY;
     flows::write(&recordings, application.address().as_deref(), false, &mut draft);
     Ok(draft)
-}
-
-fn commented(table: &str) -> String {
-    let sign = |line: &str| if line.is_empty() || line.starts_with('#') { "" } else { "# " };
-    String::from_iter(table.lines().map(|line| format!("{}{line}\n", sign(line))))
-}
-
-fn name_of(folder: &Path) -> String {
-    let mut names = folder.iter().rev().map(|it| it.to_string_lossy().to_lowercase());
-    let name = names.find(|it| !GENERIC_FOLDERS.contains(&&**it)).unwrap_or_default();
-    read::check_name(&name.replace([' ', '.'], "-")).unwrap_or("app").to_owned()
 }
 
 fn usual_variables(

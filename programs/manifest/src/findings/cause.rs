@@ -10,8 +10,7 @@ use stormglass_oracle::finding::SERIALIZABLE;
 use stormglass_simulator::internal::unlisted;
 
 use crate::automatic::broad;
-use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
-use crate::outside;
+use crate::properties::{ANSWERED, CAUSED, NO_LEAK, OUTSIDE_ONCE};
 
 /// The cause of a failure, without the particulars that may follow it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -99,7 +98,7 @@ impl Cause {
     /// Reads the stored cause of a failure. `None` for the failures of other checkers.
     pub fn read(property: &str, stored: &str) -> Option<Cause> {
         let text = broad(unlisted(stored));
-        if property == outside::ONCE {
+        if property == OUTSIDE_ONCE {
             return Some(Cause::RepeatedCall(text.to_owned()));
         }
         let (kind, rest) = text.split_once(": ")?;
@@ -132,7 +131,7 @@ impl Cause {
             Cause::Race(..) | Cause::Lag(..) | Cause::Error(..) => CAUSED,
             Cause::Hang(_) | Cause::MissingTimeout { .. } => ANSWERED,
             Cause::Leak(_) => NO_LEAK,
-            Cause::RepeatedCall(_) => outside::ONCE,
+            Cause::RepeatedCall(_) => OUTSIDE_ONCE,
             Cause::Flaw(..) => SERIALIZABLE,
         }
     }

@@ -9,7 +9,7 @@ use stormglass_machine::NodeId;
 use stormglass_simulator::{Cluster, Event};
 
 use super::witness::{Witness, broken};
-use crate::checkers::Node;
+use crate::requests::Node;
 
 /// A fault of a whole node hits its work within this time. It covers each hold of a thread, except at a stalled disk.
 const NEAR: Duration = Duration::from_millis(1_100);

@@ -10,13 +10,14 @@
 //! | `faults` | adds the faults to that account |
 //! | `exceptions` | reads the exceptions that an application prints |
 //! | `rows` | adds the rows that a statement has left |
-//! | `sources`, `source_maps` | turn stacks into lines of files |
+//! | `sources`, `source_maps`, `node_files` | turn stacks into lines of files |
 //! | `runtimes` | recognizes the standard library of a language |
 
 mod baseline;
 mod cause;
 mod exceptions;
 mod faults;
+mod node_files;
 mod rows;
 mod runtimes;
 mod severity;
@@ -37,9 +38,10 @@ use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Deviation, Failure, Signature};
 
 pub use self::cause::{Cause, RequestError};
+pub use self::node_files::NodeFiles;
 pub(crate) use self::severity::EXPLAINED;
 use self::severity::plain_signature;
-pub use self::sources::{NodeFiles, Sources};
+pub use self::sources::Sources;
 pub(crate) use self::steps::{names_steps, without_steps};
 pub(crate) use self::witness::{Witness, answer_in_words};
 use crate::Manifest;

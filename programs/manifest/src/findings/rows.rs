@@ -2,15 +2,15 @@
 
 use stormglass_decoders::secrets::masked;
 use stormglass_findings::account::{Residue, StoredRow, is_same_table};
+use stormglass_oracle::data::snapshot::Row;
 use stormglass_process::internal::Peers as _;
 use stormglass_simulator::Cluster;
 use stormglass_stores::Cell;
 
 use super::witness::Witness;
-use crate::checkers::Node;
 use crate::error::excerpt;
 use crate::flows::checker::Notes;
-use stormglass_oracle::data::snapshot::Row;
+use crate::requests::Node;
 
 /// A shorter text may be in a statement by chance.
 const SHORTEST: usize = 4;

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use stormglass_decoders::stacks::Caller;
 
-use super::sources::{INSTALLATIONS, NodeFiles};
+use super::node_files::{INSTALLATIONS, NodeFiles};
 
 /// The files that mark the folder of a standard library, by the extension of its sources. Python finds its own library by
 /// such a landmark, too.

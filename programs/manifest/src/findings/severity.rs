@@ -4,30 +4,20 @@
 //! when the baseline was written. So the same campaign then passes.
 
 use stormglass_findings::{Damage, Finding, Harm};
+use stormglass_oracle::finding::{HONEST, ONCE, SERIALIZABLE, WHOLE};
 use stormglass_process::internal::CHANGES;
 use stormglass_simulator::internal::{Excuse, unlisted};
 use stormglass_simulator::{Failure, NO_PANIC, Signature};
 
 use super::Cause;
 use super::steps::{with_each_step, without_steps};
-use crate::automatic::watch::{ANSWERED, CAUSED, NO_LEAK};
-use crate::checkers::{Checkers, PROGRESS};
-use crate::{Manifest, outside};
-use stormglass_oracle::finding::{HONEST, ONCE, SERIALIZABLE, WHOLE};
+use crate::Manifest;
+use crate::checkers::Checkers;
+use crate::properties::{ANSWERED, CAUSED, NO_LEAK, OUTSIDE_ONCE, PROGRESS};
 
 /// The properties that Stormglass checks by itself. All others are the user's own, or concern the test.
-pub(crate) const EXPLAINED: [&str; 10] = [
-    ONCE,
-    WHOLE,
-    HONEST,
-    SERIALIZABLE,
-    CAUSED,
-    ANSWERED,
-    NO_LEAK,
-    PROGRESS,
-    CHANGES,
-    outside::ONCE,
-];
+pub(crate) const EXPLAINED: [&str; 10] =
+    [ONCE, WHOLE, HONEST, SERIALIZABLE, CAUSED, ANSWERED, NO_LEAK, PROGRESS, CHANGES, OUTSIDE_ONCE];
 
 /// Joins the signatures of one finding in a line of `accept`. Baselines contain it, so it is final.
 pub(super) const AND: &str = " and ";

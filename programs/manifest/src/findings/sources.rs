@@ -7,15 +7,12 @@ use std::path::{Path, PathBuf};
 use stormglass_decoders::secrets::masked;
 use stormglass_decoders::stacks::Caller;
 use stormglass_findings::account::Frame;
-use stormglass_kernel::files::Files;
 
+use super::node_files::{INSTALLATIONS, NodeFiles};
 use super::runtimes::is_standard;
 use super::source_maps::{Original, SourceMap};
-use crate::scenario::FOLDER;
+use crate::manifest::FOLDER;
 
-/// The folders into which package managers install.
-pub(super) const INSTALLATIONS: [&str; 5] =
-    ["node_modules", "site-packages", "dist-packages", "gems", "vendor"];
 /// The folders of a module in which the packages of Java and Kotlin begin.
 const JAVA_ROOTS: [&str; 4] = ["", "src", "src/main/java", "src/main/kotlin"];
 /// A longer line is minified, and tells a reader nothing.
@@ -27,18 +24,6 @@ pub struct Sources<'s> {
     project: &'s Path,
     /// The source map of each script that has one.
     maps: BTreeMap<String, Option<SourceMap>>,
-}
-
-/// The files that a node sees.
-pub trait NodeFiles {
-    /// The content of a file, if the node can read it.
-    fn content(&self, path: &str) -> Option<Vec<u8>>;
-}
-
-impl NodeFiles for Files {
-    fn content(&self, path: &str) -> Option<Vec<u8>> {
-        self.load(path.as_bytes().into()).ok()
-    }
 }
 
 /// The path of a file that another one names.

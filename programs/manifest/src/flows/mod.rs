@@ -11,24 +11,19 @@ pub(crate) mod study;
 mod variations;
 pub(crate) mod view;
 
-use std::collections::BTreeSet;
 use std::ops::Deref;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use stormglass_decoders::secrets::in_base64;
-use stormglass_flows::{Dropped, Flow, Obstacle, Reading, Replay};
+use stormglass_flows::{Flow, Reading, Replay};
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, Time};
-use stormglass_process::internal::{HttpRequest, Peers};
-use stormglass_simulator::internal::ScopePart;
-use stormglass_simulator::{Counters, GapKind};
-
-use crate::Manifest;
-use crate::http::Endpoint;
-use crate::manifest::Role;
 use stormglass_oracle::ledger::Ledger;
 use stormglass_oracle::steps::Steps;
+use stormglass_process::internal::{HttpRequest, Peers};
+
+use crate::http::Endpoint;
 
 /// The group of the node that [compares the data](crate::flows::checker).
 pub(crate) const CHECKER: &str = "stormglass-data";
@@ -69,23 +64,6 @@ impl Flows {
             *latest = latest.read_as(reading).into();
         }
         latest.clone()
-    }
-
-    /// Adds the recorded requests that are no steps to the scope of a run.
-    pub(crate) fn count_dropped(&self, counters: &mut Counters) {
-        for Dropped { label, obstacle, is_write } in
-            BTreeSet::from_iter(self.all().flat_map(Flow::dropped))
-        {
-            counters.raise(ScopePart::Dropped.of(label, &obstacle.to_string()));
-            let gap = match obstacle {
-                Obstacle::WebSocket => {
-                    format!("the messages of the WebSocket {label} are not replayed")
-                }
-                _ if *is_write => format!("the recorded write {label} is not replayed"),
-                _ => continue,
-            };
-            crate::gaps::warn(counters, GapKind::Unreplayed, &gap);
-        }
     }
 
     /// The secrets as a login in Base64 has them, if a step sends such a login. Its user may be new in each replay.
@@ -133,32 +111,4 @@ pub(crate) fn ledger_of(peers: &dyn Peers, clients: impl IntoIterator<Item = Nod
         });
     }
     sum
-}
-
-impl Manifest {
-    /// True if all runs have the code that the study has seen, and their data are compared.
-    fn compares_data(&self) -> bool {
-        let has_old_side =
-            self.operators.platform.deploy.as_ref().is_some_and(|it| it.has_old_side);
-        self.data_checker().is_some() && !has_old_side
-    }
-
-    /// True if the comparison of data is the only check after the faults.
-    pub(crate) fn checks_only_data(&self) -> bool {
-        self.compares_data() && self.nodes_of(Role::Finally).len() == 1 && !self.has_own_checks()
-    }
-
-    /// True if a command of the user judges runs. It would notice a change of the data that no client has made.
-    pub(crate) fn has_own_checks(&self) -> bool {
-        let checks =
-            self.groups.iter().filter(|it| matches!(it.role, Role::Anytime | Role::Finally));
-        checks.flat_map(|it| &it.nodes).any(|it| !it.run.words.is_empty())
-    }
-
-    /// The node that compares the data with the footprints of the flows.
-    pub(crate) fn data_checker(&self) -> Option<NodeId> {
-        self.flows.as_ref()?;
-        let position = self.groups.iter().rposition(|group| group.name == CHECKER)?;
-        Some(NodeId(self.groups[..position].iter().map(|group| group.nodes.len() as u32).sum()))
-    }
 }

@@ -1,8 +1,6 @@
 //! The client that turns the requests of a workload into HTTP.
 
 use std::borrow::Cow;
-use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::{Value, json};
@@ -12,15 +10,12 @@ use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
 use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest};
 
-use super::{Endpoint, Meaning};
+use super::{Endpoint, Endpoints, Meaning};
 use crate::error::excerpt;
 use crate::json::{at, make_integers, parse, plain, write};
 use crate::mask::shown;
 use crate::protocol::{answer, body};
 use crate::requests::{Answer, Request, Text};
-
-/// The endpoint of each type of request.
-pub(crate) type Endpoints = Arc<BTreeMap<String, Endpoint>>;
 
 /// Number of characters that the history keeps of a page of text. A single line may be an id, and is kept whole.
 const KEPT: usize = 200;

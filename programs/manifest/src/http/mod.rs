@@ -4,6 +4,7 @@ pub(crate) mod client;
 pub(crate) mod placeholders;
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde_json::Value;
@@ -18,6 +19,9 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'_').remove(b
 
 /// The usual statuses with which a system says that its data do not allow a request.
 const CONFLICTS: [u16; 3] = [409, 410, 412];
+
+/// The endpoint of each type of request.
+pub(crate) type Endpoints = Arc<BTreeMap<String, Endpoint>>;
 
 /// A request with placeholders, and the meaning of its response.
 #[derive(Clone, Debug, Hash)]

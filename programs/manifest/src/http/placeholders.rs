@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use crate::error::{excerpt, remedy};
 use crate::json::{at, plain};
-use crate::read::fill_with;
+use crate::placeholders::fill_with;
 
 /// Fills in the placeholders of a text.
 pub(crate) fn fill(

@@ -1,31 +1,21 @@
 //! Judges if the health check of each server passes again after the faults.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use stormglass_machine::{NodeId, RequestId, Time};
 use stormglass_process::internal::Task;
 use stormglass_simulator::internal::strategy::effort::COMPLETED;
 use stormglass_simulator::{Cluster, Counters, Verdict, Violation};
 
+use super::HealthCheck;
 use crate::Manifest;
-use crate::checkers::Node;
+use crate::requests::Node;
 
 pub(crate) const HEALTHY: &str = "nodes become healthy after the faults";
 
-#[derive(Clone, Copy, Debug, Hash)]
-pub(crate) struct HealthCheck {
-    /// Its position among the inner commands of its node.
-    pub(crate) command: usize,
-    /// Time for one try.
-    pub(crate) timeout: Duration,
-    /// Time in which a try must succeed.
-    pub(crate) within: Duration,
-}
-
 /// The nodes whose checks have not passed yet. They repeat them.
 #[derive(Default)]
-pub(super) struct Unhealthy {
+pub(crate) struct Unhealthy {
     nodes: BTreeMap<NodeId, Tries>,
     /// Number of checks that have passed after a failed try.
     late: u64,
@@ -84,7 +74,7 @@ impl Unhealthy {
         self.nodes.values().any(|tries| now < tries.deadline)
     }
 
-    pub(super) fn verdict(&self, manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
+    pub(crate) fn verdict(&self, manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
         let Some((node, tries)) =
             self.nodes.iter().find(|(_, tries)| cluster.now() >= tries.deadline)
         else {

@@ -13,16 +13,15 @@ use stormglass_simulator::internal::UNJUDGED;
 use stormglass_simulator::{Cluster, Counters, Event, Verdict, Violation};
 
 use super::comparison::Comparison;
-use super::health::{HEALTHY, Unhealthy};
-use super::uptime::{UP, Uptime};
+use super::health::Unhealthy;
+use super::uptime::Uptime;
 use super::{Effect, Members, Operator};
 use crate::Manifest;
-use crate::checkers::{Healed, Node};
 use crate::error::{excerpt, without_middle};
+use crate::healed::Healed;
 use crate::manifest::Role;
 use crate::platform::Rollout;
-use crate::requests::{Answer, Request, Text};
-use crate::scenario::Simulated;
+use crate::requests::{Answer, Node, Request, Text};
 
 pub(crate) const FINISH: &str = "operators finish after the faults";
 pub(crate) const EQUAL: &str = "members become equal";
@@ -53,12 +52,12 @@ pub(crate) struct Progress {
     grace: Duration,
     /// By the positions of their groups.
     comparisons: BTreeMap<usize, Comparison>,
-    unhealthy: Unhealthy,
-    uptime: Uptime,
+    pub(crate) unhealthy: Unhealthy,
+    pub(crate) uptime: Uptime,
     healed: Option<Healed>,
     /// The time at which the system has recovered from the last operator.
     quiet: Time,
-    succeeded: BTreeSet<usize>,
+    pub(crate) succeeded: BTreeSet<usize>,
     /// The latest failure of each operator.
     failures: BTreeMap<usize, String>,
 }
@@ -285,7 +284,7 @@ impl Progress {
             && self.uptime.has_time(now)
     }
 
-    fn have_finished(&self, manifest: &Manifest, now: Time) -> Verdict {
+    pub(crate) fn have_finished(&self, manifest: &Manifest, now: Time) -> Verdict {
         let mut all = self.started.iter();
         let Some((node, stuck)) =
             all.find(|(_, it)| it.effect.is_some() && self.is_overdue(it, now))
@@ -300,7 +299,7 @@ impl Progress {
         Err(Violation::new(detail).because(name.clone()))
     }
 
-    fn are_equal(&self, manifest: &Manifest, now: Time) -> Verdict {
+    pub(crate) fn are_equal(&self, manifest: &Manifest, now: Time) -> Verdict {
         let mut all = self.comparisons.iter();
         let Some((group, open)) = all.find(|(_, it)| it.deadline.is_some_and(|time| now >= time))
         else {
@@ -328,41 +327,5 @@ impl Progress {
                 );
             }
         }
-    }
-}
-
-impl Manifest {
-    /// Adds the property that servers come back. It is the last one, since the others say more about a failure.
-    pub(crate) fn with_uptime(&self, programs: Simulated) -> Simulated {
-        if self.operators.recovering.is_empty() {
-            return programs;
-        }
-        let manifest = self.clone();
-        programs.finally(UP, move |it| it.ghost().operators.uptime.verdict(&manifest, it))
-    }
-
-    /// Adds the properties of operators and comparisons.
-    pub(crate) fn with_operators(&self, mut programs: Simulated) -> Simulated {
-        if self.operators.all.iter().any(|it| it.effect.is_some()) {
-            let manifest = self.clone();
-            programs = programs
-                .finally(FINISH, move |it| it.ghost().operators.have_finished(&manifest, it.now()));
-        }
-        if !self.operators.healthy.is_empty() {
-            let manifest = self.clone();
-            programs = programs
-                .finally(HEALTHY, move |it| it.ghost().operators.unhealthy.verdict(&manifest, it));
-        }
-        if !self.operators.compared.is_empty() {
-            let manifest = self.clone();
-            programs = programs
-                .finally(EQUAL, move |it| it.ghost().operators.are_equal(&manifest, it.now()));
-        }
-        for (nth, Operator { name, .. }) in self.operators.all.iter().enumerate() {
-            let property: &str = format!("the operator `{name}` succeeds").leak();
-            programs = programs
-                .sometimes(property, move |it, _| it.ghost().operators.succeeded.contains(&nth));
-        }
-        programs
     }
 }

@@ -10,7 +10,9 @@ use stormglass_process::internal::CHANGES;
 use stormglass_simulator::{Cluster, Event, Tuned, Verdict, Violation};
 
 use crate::Manifest;
-use crate::checkers::{Healed, Node, PROGRESS};
+use crate::healed::Healed;
+use crate::properties::PROGRESS;
+use crate::requests::Node;
 
 pub(crate) const UP: &str = "servers stay up after the faults";
 
@@ -22,7 +24,7 @@ const LOOP: u32 = 3;
 const OVERTIME: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
-pub(super) struct Uptime {
+pub(crate) struct Uptime {
     servers: BTreeMap<NodeId, Server>,
     /// `None` during the faults.
     window: Option<Window>,
@@ -220,7 +222,7 @@ impl Uptime {
         })
     }
 
-    pub(super) fn verdict(&self, manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
+    pub(crate) fn verdict(&self, manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
         for (&node, server) in self.servers.iter().filter(|_| !self.has_failed) {
             let (Some(program), host) = (cluster.get(node), manifest.host(node)) else { continue };
             let switch = || manifest.node(node).1.rules.key("must_recover", "false");

@@ -7,11 +7,10 @@ use stormglass_machine::Time;
 use stormglass_simulator::{ClientEvent, Cluster, Verdict, Violation, span_in_words};
 
 use super::Step;
-use super::rollout::Schedule;
+use super::steps::Schedule;
 use crate::Manifest;
-use crate::checkers::Node;
 use crate::protocol::body;
-use crate::requests::{Answer, Request, Text};
+use crate::requests::{Answer, Node, Request, Text};
 use crate::workload::type_of;
 
 pub(crate) const NO_DROPS: &str = "a deploy drops no request";
@@ -20,7 +19,7 @@ pub(crate) const NO_DROPS: &str = "a deploy drops no request";
 type Moment = (Step, Option<Schedule>);
 
 #[derive(Default)]
-pub(super) struct Promise {
+pub(crate) struct Promise {
     /// The open request of each client.
     open: BTreeMap<u32, Sent>,
     /// The types that have failed without a deploy, which therefore does not explain their errors.
@@ -87,7 +86,7 @@ impl Promise {
         }
     }
 
-    pub(super) fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         self.violation.clone().map_or(Ok(()), Err)
     }
 }

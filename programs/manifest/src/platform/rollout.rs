@@ -10,15 +10,18 @@ use stormglass_kernel::internal::NamedFault;
 use stormglass_machine::Effect::Respond;
 use stormglass_machine::{Input, NodeId, RequestId, Time};
 use stormglass_process::internal::{Disk, Orders, Replacement, Server, Task};
-use stormglass_simulator::internal::PacedRequest;
-use stormglass_simulator::{Attempt, ClientEvent, Cluster, Event, Verdict, Violation};
+use stormglass_simulator::internal::{PacedRequest, ScopePart};
+use stormglass_simulator::{
+    Attempt, ClientEvent, Cluster, Counters, Event, GapKind, Verdict, Violation,
+};
 
 use super::promise::Promise;
+use super::steps::Schedule;
 use super::traffic::Traffic;
-use super::{Deploy, Step};
+use super::{Deploy, NO_DROPS, Platform, Step};
 use crate::Manifest;
-use crate::checkers::{Healed, Node};
-use crate::requests::{Answer, Request, Text};
+use crate::healed::Healed;
+use crate::requests::{Answer, Node, Request, Text};
 
 /// Time for each try of a command, and for a database to stop.
 const LIMIT: Duration = Duration::from_secs(10);
@@ -39,7 +42,7 @@ pub(crate) struct Rollout {
     /// The request that has asked last.
     accepted: Option<RequestId>,
     active: Option<Active>,
-    pub(super) finished: BTreeSet<Procedure>,
+    pub(crate) finished: BTreeSet<Procedure>,
     /// The nodes that run the new release.
     replaced: BTreeSet<NodeId>,
     /// The failovers whose name has moved.
@@ -49,7 +52,7 @@ pub(crate) struct Rollout {
     /// The changes of the membership that the operators have yet to learn.
     pub(crate) members: Vec<(NodeId, bool)>,
     traffic: Traffic,
-    pub(super) promise: Promise,
+    pub(crate) promise: Promise,
     /// A fault other than the deploy has occurred.
     is_disturbed: bool,
     /// The deploy has ended before any such fault.
@@ -71,16 +74,6 @@ struct Active {
     /// The node that it replaces has stopped.
     has_stopped: bool,
     disk: Option<Disk>,
-}
-
-/// The times of a replacement.
-#[derive(Clone, Copy)]
-pub(super) struct Schedule {
-    /// The last moment at which a request reaches the node before both the signal and the removal.
-    pub(super) cue: Time,
-    pub(super) signal: Time,
-    pub(super) removal: Time,
-    pub(super) kill: Time,
 }
 
 impl Active {
@@ -416,7 +409,22 @@ impl Rollout {
         self.replaced.contains(&node)
     }
 
-    pub(super) fn verdict(&self) -> Verdict {
+    pub(crate) fn verdict(&self) -> Verdict {
         self.violation.clone().map_or(Ok(()), Err)
+    }
+}
+
+impl Platform {
+    /// Adds its gaps and its promise to the scope of a run.
+    pub(crate) fn count(&self, rollout: &Rollout, counters: &mut Counters) {
+        self.gaps.iter().for_each(|gap| crate::gaps::warn(counters, GapKind::Workload, gap));
+        if self.deploy.as_ref().is_some_and(|it| it.drops_nothing) {
+            let reason =
+                "no deploy has ended without another fault (the sweep of 10 seeds makes one)";
+            counters.raise(ScopePart::Promised.of(NO_DROPS, reason));
+            if rollout.has_undisturbed_deploy || rollout.promise.verdict().is_err() {
+                counters.raise(ScopePart::Checked.of(NO_DROPS, ""));
+            }
+        }
     }
 }

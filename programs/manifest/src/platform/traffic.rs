@@ -11,8 +11,7 @@ use stormglass_simulator::Cluster;
 use stormglass_simulator::internal::PacedRequest;
 
 use crate::Manifest;
-use crate::checkers::Node;
-use crate::requests::{Request, Text};
+use crate::requests::{Node, Request, Text};
 
 /// Time between two requests of a client.
 const INTERVAL: Duration = Duration::from_millis(200);

@@ -4,11 +4,10 @@ use std::time::Duration;
 
 use stormglass_process::Aim;
 
+use super::bounds::{LONG_TIMES, TIMES};
 use super::values::{Table, Value};
-use super::{LONG_TIMES, TIMES};
 use crate::Error;
-use crate::change::Change;
-use crate::scenario::Simulated;
+use crate::options::ClusterOption;
 
 /// Creates the aim for a text.
 type Fault = fn(&str) -> Aim;
@@ -23,10 +22,10 @@ const FAULTS: [(&str, Fault); 4] = [
 pub(super) fn read(
     faults: Option<&Table>,
     servers: &[(&str, Table)],
-) -> Result<Change<Simulated>, Error> {
+) -> Result<ClusterOption, Error> {
     let groups = Vec::from_iter(servers.iter().map(|(group, _)| (*group, *group)));
     let aims = faults.iter().flat_map(|table| table.items("aim"));
-    aims.map(|one| Ok(Change::new(aim(&one, &groups)?, Simulated::aim))).collect()
+    aims.map(|one| aim(&one, &groups)).collect::<Result<_, _>>().map(ClusterOption::Aims)
 }
 
 fn aim(value: &Value, groups: &[(&str, &str)]) -> Result<Aim, Error> {

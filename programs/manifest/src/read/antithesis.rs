@@ -9,7 +9,7 @@ use stormglass_process::Executable;
 use stormglass_simulator::Faults;
 use stormglass_simulator::internal::strategy::NodeFaults;
 
-use super::TIMES;
+use super::bounds::TIMES;
 use super::values::{Table, Value};
 use crate::antithesis::{SetUp, TEMPLATES, find_commands, has_conventions};
 use crate::change::Change;

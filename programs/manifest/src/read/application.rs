@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use stormglass_process::Executable;
 
+use super::bounds::MOST_NODES;
 use super::http::{self, Hosts};
-use super::placeholders::fill_with;
 use super::values::{Table, Value};
-use super::{MOST_NODES, flows, work};
+use super::{flows, work};
 use crate::automatic::Mode;
 use crate::change::Change;
 use crate::flows::CHECKER;
 use crate::manifest::{Content, Role};
+use crate::placeholders::fill_with;
 use crate::{Error, Manifest};
 
 /// The keys of `[clients]` that concern its process.

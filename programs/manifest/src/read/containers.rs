@@ -7,12 +7,11 @@ use stormglass_process::Executable;
 use stormglass_process::internal::{check_host_name, signal_named};
 
 use super::commands::Commands;
-use super::node::Reader;
-use super::options::set;
+use super::reader::{Reader, set};
 use super::values::Value;
 use crate::Error;
 use crate::change::Change;
-use crate::scenario::FOLDER;
+use crate::manifest::FOLDER;
 
 type Changed = Result<Change<Executable>, Error>;
 

@@ -5,7 +5,7 @@ use std::{env, fs};
 
 use stormglass_machine::NodeId;
 
-use super::TIMES;
+use super::bounds::TIMES;
 use super::values::{Table, Value};
 use crate::change::Change;
 use crate::compose::lay_over;
@@ -171,7 +171,7 @@ pub(super) fn add_old_side(
             }
             if let Some((files, _)) = &files {
                 manifest.operators.platform.gaps.extend(gaps_of_mounts(&old, files));
-                super::failover::change(&mut old, Change::new(files.clone(), OldFiles::apply));
+                super::node::change(&mut old, Change::new(files.clone(), OldFiles::apply));
             }
             // Orders name these commands by their positions.
             old.inner.clone_from(&node.inner);

@@ -3,12 +3,12 @@
 use stormglass_machine::NodeId;
 use stormglass_process::Executable;
 
-use super::TIMES;
+use super::bounds::TIMES;
 use super::commands::Commands;
+use super::node::change;
 use super::placeholders::{Cluster, Member};
 use super::values::{Table, Value};
 use crate::change::Change;
-use crate::manifest::Node;
 use crate::platform::recipes::{RECIPES, Recipe};
 use crate::platform::{Failover, Step, WITHIN};
 use crate::tree::{Data, Tree};
@@ -108,9 +108,4 @@ fn ready_made(
     change(&mut nodes[1], Change::new((), |it: Executable, ()| it.twin()));
     manifest.operators.spares.insert(standby);
     recipe.steps(primary, nodes, &host).map_err(|problem| key.error(problem))
-}
-
-/// Adds an option after the others.
-pub(super) fn change(node: &mut Node, change: Change<Executable>) {
-    node.options = [node.options.clone(), change].into_iter().collect();
 }

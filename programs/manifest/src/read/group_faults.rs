@@ -8,14 +8,14 @@ use stormglass_process::internal::families_of;
 use stormglass_simulator::Faults;
 use stormglass_simulator::internal::strategy::{Bound, Limits, NodeFaults, Outage};
 
+use super::bounds::MOST_NODES;
 use super::fault_names::own_name;
-use super::faults::{OF_CLUSTER, PROCEDURES};
+use super::faults::{self, OF_CLUSTER, PROCEDURES};
+use super::outline::Outline;
 use super::values::{Table, Value};
-use super::{MOST_NODES, Outline, faults};
 use crate::Error;
-use crate::change::Change;
 use crate::manifest::Role;
-use crate::scenario::Simulated;
+use crate::options::ClusterOption;
 
 const OUTAGES: [(&str, Outage); 3] =
     [("crash", Outage::Crash), ("power failure", Outage::PowerFailure), ("pause", Outage::Pause)];
@@ -25,7 +25,7 @@ pub(super) fn limits(
     outlines: &[Outline],
     cluster: Option<&Table>,
     allowed: (&Faults, &[FaultSwitch]),
-) -> Result<Change<Simulated>, Error> {
+) -> Result<ClusterOption, Error> {
     let learns = cluster.and_then(|it| it.get("learned_plan")).map_or(Ok(true), Value::boolean)?;
     let mut limits = Limits::default();
     for Outline { role, table, commands, .. } in outlines {
@@ -47,7 +47,7 @@ pub(super) fn limits(
         outlines.iter().filter(|it| it.role == Role::Server).map(|it| it.commands.len() as u32);
     limits.bounds.extend(bounds(cluster, &(0..servers.sum()))?);
     let extends = cluster.is_none_or(|it| it.get("lasts").is_none());
-    Ok(Change::new((limits, extends), |programs: Simulated, it| programs.limit_faults(it.0, it.1)))
+    Ok(ClusterOption::LimitFaults { limits, extends })
 }
 
 fn of_group(

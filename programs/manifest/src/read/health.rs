@@ -5,7 +5,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 use stormglass_process::Executable;
 
-use super::TIMES;
+use super::bounds::TIMES;
 use super::commands::Commands;
 use super::placeholders::{Cluster, Member};
 use super::values::{Table, Value};

@@ -8,8 +8,7 @@ use stormglass_process::internal::Url;
 use super::values::{Table, Value};
 use crate::Error;
 use crate::error::remedy;
-use crate::http::client::Endpoints;
-use crate::http::{Body, Endpoint, Meaning};
+use crate::http::{Body, Endpoint, Endpoints, Meaning};
 
 /// The keys of a request.
 pub(super) const KEYS: &[&str] =

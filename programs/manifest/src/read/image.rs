@@ -3,7 +3,7 @@
 use stormglass_process::Executable;
 
 use super::commands::Commands;
-use super::node::Reader;
+use super::reader::Reader;
 use super::values::{Table, Value};
 use crate::Error;
 use crate::change::Change;

@@ -3,6 +3,7 @@
 mod aims;
 mod antithesis;
 mod application;
+mod bounds;
 mod clients;
 mod commands;
 mod containers;
@@ -11,6 +12,7 @@ pub(crate) mod env_file;
 mod failover;
 mod fault_names;
 mod faults;
+mod file;
 mod flows;
 mod group_faults;
 mod health;
@@ -21,8 +23,10 @@ pub(crate) mod limits;
 mod node;
 mod operators;
 mod options;
+mod outline;
 mod outside;
 mod placeholders;
+mod reader;
 pub(crate) mod recording;
 mod rules;
 mod settings;
@@ -33,24 +37,22 @@ mod volumes;
 mod words;
 mod work;
 
-use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use stormglass_findings::Damage;
 use stormglass_machine::NodeId;
 
-use self::commands::Commands;
-use self::node::Reader;
+use self::bounds::{LATENCIES, LONG_TIMES, TIMES};
 use self::options::names;
-pub(crate) use self::placeholders::fill_with;
-pub use self::placeholders::without_placeholders;
-use self::placeholders::{Cluster, Member, Members};
+use self::outline::{ANYTIME, CLIENT, FINALLY, Outline, outlines};
+use self::placeholders::{Cluster, Member};
+use self::reader::Reader;
 use self::values::{Table, Value};
 use crate::automatic::{Automatic, Mode};
 use crate::flows::CHECKER;
 use crate::images::Images;
-use crate::manifest::{Checks, Group, Manifest, Phases, Role, hosts_of};
+use crate::manifest::{Checks, Group, Manifest, Phases, check_name};
 use crate::tree::Tree;
 use crate::{Error, compose};
 
@@ -128,46 +130,6 @@ const CHECK_KEYS: &[&str] = &[
 const FAULT_KEYS: &[&str] =
     &["lasts", "recovery", "latency", "on", "off", "only", "at_most", "aim"];
 
-/// The groups of the nodes of clients and checks.
-const CLIENT: &str = "client";
-const ANYTIME: &str = "anytime";
-const FINALLY: &str = "finally";
-
-/// Most nodes, with those of clients and checks.
-const MOST_NODES: u32 = 100;
-const LONGEST_NAME: usize = 40;
-const TIMES: RangeInclusive<Duration> = Duration::from_millis(1)..=Duration::from_hours(1);
-/// The times that a run may spend in waiting.
-const LONG_TIMES: RangeInclusive<Duration> =
-    Duration::from_millis(1)..=Duration::from_hours(24 * 100);
-const LATENCIES: RangeInclusive<Duration> = Duration::from_micros(1)..=Duration::from_secs(1);
-
-/// A group whose nodes have not been read yet.
-struct Outline<'t, 'm> {
-    name: &'m str,
-    role: Role,
-    table: &'t Table<'m>,
-    /// The command of each node.
-    commands: Vec<Value<'m>>,
-}
-
-impl Outline<'_, '_> {
-    /// True if it is a service with the name of another group, or of one of its hosts.
-    fn may_take(&self, group: &str) -> bool {
-        let further = [self.table.items("host_name"), self.table.items("aliases")].concat();
-        let mut names = further.iter().filter_map(|it| it.string().ok()).chain([self.name]);
-        self.table.whole.is_literal()
-            && names.any(|it| it.split('-').next().is_some_and(|it| it.eq_ignore_ascii_case(group)))
-    }
-
-    fn members(&self) -> Members {
-        let hosts =
-            hosts_of(self.name, self.commands.len(), self.table.whole.is_literal()).collect();
-        let address = self.table.get("address").and_then(|it| it.scalar().ok());
-        Members { name: self.name.to_owned(), hosts, address }
-    }
-}
-
 /// `file` is its name in errors, and `file_name` the one in its folder.
 pub(crate) fn manifest(
     file: &Path,
@@ -216,8 +178,8 @@ fn of_tables(
     let options = [
         options::read(Some(&top), options::TOP, hosts)?,
         options::read(faults, options::FAULTS, hosts)?,
-        aims::read(faults, &servers)?,
-        group_faults::limits(&outlines, faults, (&allowed, &switches))?,
+        vec![aims::read(faults, &servers)?],
+        vec![group_faults::limits(&outlines, faults, (&allowed, &switches))?],
     ];
     let known = known::read(&top, &groups)?;
     let mut manifest = Manifest {
@@ -246,7 +208,7 @@ fn of_tables(
         phases: phases(&top, clients, checks, faults)?,
         faults: allowed,
         switches,
-        options: options.into_iter().collect(),
+        options: options.concat(),
         settings: options::read(faults, options::SETTINGS, hosts)?,
     };
     operators::complete(&mut manifest, cluster, &servers, &operators)?;
@@ -279,18 +241,6 @@ pub(crate) fn without_accepted(file: &Path, text: &str) -> Option<String> {
     Some(values.to_string())
 }
 
-/// Checks a name that becomes a part of host names and file names.
-pub(crate) fn check_name(name: &str) -> Result<&str, String> {
-    let is_part = |letter| matches!(letter, 'a'..='z' | '0'..='9' | '-' | '_');
-    let begins_well = name.starts_with(|letter: char| letter.is_ascii_lowercase());
-    match begins_well && name.chars().all(is_part) && name.len() <= LONGEST_NAME {
-        true => Ok(name),
-        false => Err(format!(
-            "write a name that begins with a letter, and has at most {LONGEST_NAME} of a-z, 0-9, - and _"
-        )),
-    }
-}
-
 fn top(tables: &Tree) -> Result<Table<'_>, Error> {
     let top = Value::root(tables).table(&[KEYS, &names(options::TOP)].concat())?;
     match top.get("compose").or(top.get("profiles")) {
@@ -320,64 +270,6 @@ fn servers<'m>(top: &Table<'m>) -> Result<Vec<(&'m str, Table<'m>)>, Error> {
     match nodes.entries()? {
         groups if groups.is_empty() => Err(nodes.error(format!("is empty; add {EXAMPLE}"))),
         groups => groups.into_iter().map(group).collect(),
-    }
-}
-
-fn outlines<'t, 'm>(
-    servers: &'t [(&'m str, Table<'m>)],
-    clients: Option<&'t Table<'m>>,
-    checks: Option<&'t Table<'m>>,
-    operators: &'t [(&'m str, Table<'m>)],
-    folder: &Path,
-) -> Result<Vec<Outline<'t, 'm>>, Error> {
-    let mut outlines = Vec::new();
-    let flows = clients.and_then(|table| Some((table, flows::key(table)?)));
-    let clients =
-        clients.map(|it| (CLIENT, Role::Client, it, application::usual_clients(servers, it)));
-    let servers = servers.iter().map(|(name, table)| (*name, Role::Server, table, 1));
-    for (name, role, table, usual) in servers.chain(clients) {
-        let count = table.read("count", |count| count.number(1..=MOST_NODES))?.unwrap_or(usual);
-        let run = application::run(table)?;
-        outlines.push(Outline { name, role, table, commands: vec![run.clone(); count as usize] });
-    }
-    let automatic = checks.map(|it| it.read("automatic", Value::boolean)).transpose()?.flatten();
-    if let Some((table, key)) = flows.filter(|_| automatic != Some(false)) {
-        let commands = vec![key.clone()];
-        outlines.push(Outline { name: CHECKER, role: Role::Finally, table, commands });
-    }
-    for (name, role) in [(ANYTIME, Role::Anytime), (FINALLY, Role::Finally)] {
-        let work = checks.filter(|_| role == Role::Finally).map(work::commands).transpose()?;
-        let outline = checks.map(|table| Outline {
-            name,
-            role,
-            table,
-            commands: [Commands { table, folder }.of(name), work.unwrap_or_default()].concat(),
-        });
-        outlines.extend(outline.filter(|outline| !outline.commands.is_empty()));
-    }
-    for (name, table) in operators.iter().filter(|(_, table)| table.get("in").is_none()) {
-        let commands = Vec::from_iter(table.get("run").cloned());
-        outlines.push(Outline { name, role: Role::Operator, table, commands });
-    }
-    for (usual, other) in [
-        (CLIENT, "stormglass-client"),
-        (ANYTIME, "stormglass-anytime"),
-        (FINALLY, "stormglass-finally"),
-    ] {
-        if outlines.iter().any(|it| it.may_take(usual)) {
-            outlines
-                .iter_mut()
-                .filter(|it| it.role != Role::Server && it.name == usual)
-                .for_each(|it| it.name = other);
-        }
-    }
-    let mut all =
-        outlines.iter().flat_map(|outline| outline.commands.iter().map(|_| outline.table));
-    match all.nth(MOST_NODES as usize) {
-        None => Ok(outlines),
-        Some(table) => Err(table.whole.error(format!(
-            "there are more than {MOST_NODES} nodes, with those of clients and checks; lower a `count`"
-        ))),
     }
 }
 

@@ -1,14 +1,15 @@
 //! The keys that servers, clients and checks share.
 
-use std::path::{Component, Path, PathBuf};
+use std::path::{Component, Path};
+
+use stormglass_process::Executable;
 
 use super::commands::Commands;
 use super::options;
-use super::placeholders::Member;
+use super::reader::Reader;
 use super::values::{Table, Value};
 use crate::Error;
-use crate::error::excerpt;
-use crate::images::Images;
+use crate::change::Change;
 use crate::manifest::{Content, Node, Secrets};
 
 /// These keys of a table, and those of all nodes.
@@ -21,17 +22,6 @@ pub(super) fn keys(own: &[&'static str]) -> Vec<&'static str> {
         super::rules::KEYS,
     ]
     .concat()
-}
-
-/// Reads the keys of one node.
-#[derive(Clone, Copy)]
-pub(super) struct Reader<'r> {
-    pub(super) place: Member<'r>,
-    /// The folder of the manifest.
-    pub(super) folder: &'r Path,
-    /// The keys before the first table.
-    pub(super) top: &'r Table<'r>,
-    pub(super) images: Images<'r>,
 }
 
 impl Reader<'_> {
@@ -64,32 +54,6 @@ impl Reader<'_> {
         match run.last_key() {
             "http" | "flows" | "flow" | "done" => Ok(node),
             key => self.with_image(table, node, key != "image"),
-        }
-    }
-
-    pub(super) fn fill(self, text: &str, value: &Value) -> Result<String, Error> {
-        let fill = if value.is_literal() { Member::keep } else { Member::fill };
-        fill(self.place, text).map_err(|problem| value.error(problem))
-    }
-
-    fn fill_varying(self, text: &str, value: &Value) -> Result<String, Error> {
-        let fill = if value.is_literal() { Member::keep } else { Member::fill_varying };
-        fill(self.place, text).map_err(|problem| value.error(problem))
-    }
-
-    pub(super) fn text(self, value: &Value) -> Result<String, Error> {
-        self.fill(value.string()?, value)
-    }
-
-    pub(super) fn user(self, value: &Value) -> Result<String, Error> {
-        let user = self.fill(&value.scalar()?, value)?;
-        let is_name =
-            |part: &str| !part.is_empty() && !part.starts_with('-') && !part.contains([':', ' ']);
-        match user.splitn(2, ':').all(is_name) {
-            true => Ok(user),
-            false => {
-                Err(value.error("this is no user; write one like \"root\", 999 or \"999:999\""))
-            }
         }
     }
 
@@ -150,22 +114,9 @@ impl Reader<'_> {
         };
         table.entries()?.into_iter().map(file).collect()
     }
+}
 
-    /// A path of this computer, which must be of the given kind.
-    pub(super) fn path(
-        self,
-        value: &Value,
-        is: fn(&Path) -> bool,
-        kind: &str,
-    ) -> Result<PathBuf, Error> {
-        let text = self.text(value)?;
-        let path = self.folder.join(&text);
-        match is(&path) {
-            true => Ok(path),
-            false => Err(value.error(format!(
-                "there is no {kind} `{}`; write its path from the folder of the manifest",
-                excerpt(&text, 200)
-            ))),
-        }
-    }
+/// Adds an option after the others.
+pub(super) fn change(node: &mut Node, change: Change<Executable>) {
+    node.options = [node.options.clone(), change].into_iter().collect();
 }

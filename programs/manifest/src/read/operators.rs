@@ -5,12 +5,14 @@ use std::time::Duration;
 
 use stormglass_machine::NodeId;
 
+use super::bounds::TIMES;
 use super::commands::Commands;
+use super::node;
+use super::outline::{ANYTIME, CLIENT, FINALLY};
 use super::placeholders::{Cluster, Member};
 use super::values::{Table, Value};
-use super::{ANYTIME, CLIENT, FINALLY, TIMES, check_name, node};
 use crate::Error;
-use crate::manifest::{Group, Manifest};
+use crate::manifest::{Group, Manifest, check_name};
 use crate::operators::{Effect, Operator, Operators, Targets};
 
 const KEYS: &[&str] = &["run", "in", "effect", "times", "within"];

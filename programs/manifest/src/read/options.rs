@@ -1,7 +1,7 @@
 //! The keys that stand for one option of `Programs`, `Settings` or `Executable`.
 //!
 //! A row has the name of a key, and a function that checks its value and returns its effect. No other file needs to
-//! know the key.
+//! know the key. An effect on `Programs` is a [`ClusterOption`], which the scenario applies.
 
 use std::path::Path;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
@@ -11,59 +11,65 @@ use stormglass_process::internal::Url;
 use stormglass_process::{CrashModel, Executable};
 use stormglass_simulator::{AIMED_FAULTS, ClockStep, Settings};
 
-use super::node::Reader;
+use super::bounds::{LATENCIES, LONG_TIMES, MOST_NODES, TIMES};
+use super::reader::{Reader, set};
 use super::values::{Table, Value};
-use super::{LATENCIES, LONG_TIMES, MOST_NODES, TIMES, containers, limits};
+use super::{containers, limits};
 use crate::Error;
-use crate::change::{Argument, Change};
-use crate::scenario::{FOLDER, Simulated};
+use crate::change::Change;
+use crate::manifest::FOLDER;
+use crate::options::ClusterOption;
 
 /// A key of the whole cluster. Its function also gets the servers by their host names.
-pub(super) type ClusterKey<T> =
-    (&'static str, fn(&Value, &[(&str, NodeId)]) -> Result<Change<T>, Error>);
+pub(super) type ClusterKey<T> = (&'static str, fn(&Value, &[(&str, NodeId)]) -> Result<T, Error>);
 
 /// A key of a node. Its function also gets the reader that fills in the node's placeholders.
 pub(super) type NodeKey = (&'static str, fn(&Value, &Reader) -> Result<Change<Executable>, Error>);
 
 /// The keys before the first table.
-pub(super) const TOP: &[ClusterKey<Simulated>] = &[
-    ("seeds_per_start", |it, _| set(it.number(1..=1_000_000)?, Simulated::seeds_per_start)),
-    ("snapshots", |it, _| set(it.boolean()?, Simulated::snapshots)),
-    ("start_date", |it, _| set(date(it)?, Simulated::start_date)),
+pub(super) const TOP: &[ClusterKey<ClusterOption>] = &[
+    ("seeds_per_start", |it, _| it.number(1..=1_000_000).map(ClusterOption::SeedsPerStart)),
+    ("snapshots", |it, _| it.boolean().map(ClusterOption::Snapshots)),
+    ("start_date", |it, _| date(it).map(ClusterOption::StartDate)),
     ("warm_up", |it, _| {
         // No start takes so long, so a restart does not get this time again.
         let time = it.duration(LONG_TIMES)?;
-        set(time, if TIMES.contains(&time) { Simulated::warm_up } else { Simulated::age })
+        Ok(if TIMES.contains(&time) {
+            ClusterOption::WarmUp(time)
+        } else {
+            ClusterOption::Age(time)
+        })
     }),
-    ("age", |it, _| set(it.duration(LONG_TIMES)?, Simulated::age)),
+    ("age", |it, _| it.duration(LONG_TIMES).map(ClusterOption::Age)),
 ];
 
 /// The keys of `[faults]`.
-pub(super) const FAULTS: &[ClusterKey<Simulated>] = &[
-    ("faulty", |it, _| set(it.number(0..=MOST_NODES)?, Simulated::faulty)),
+pub(super) const FAULTS: &[ClusterKey<ClusterOption>] = &[
+    ("faulty", |it, _| it.number(0..=MOST_NODES).map(ClusterOption::Faulty)),
     ("aimed", |it, _| {
-        set(if it.boolean()? { AIMED_FAULTS.on() } else { AIMED_FAULTS.off() }, Simulated::switch)
+        let switch = if it.boolean()? { AIMED_FAULTS.on() } else { AIMED_FAULTS.off() };
+        Ok(ClusterOption::Switch(switch))
     }),
-    ("wait_out_outages", |it, _| set(it.boolean()?, Simulated::wait_out_outages)),
-    ("learned_plan", |it, _| set(it.boolean()?, Simulated::learned_plan)),
+    ("wait_out_outages", |it, _| it.boolean().map(ClusterOption::WaitOutOutages)),
+    ("learned_plan", |it, _| it.boolean().map(ClusterOption::LearnedPlan)),
     ("crash_model", |it, _| {
         let models = [("ext4", CrashModel::Ext4), ("posix", CrashModel::Posix)];
-        set(it.one_of(&models)?, Simulated::crash_model)
+        it.one_of(&models).map(ClusterOption::CrashModel)
     }),
-    ("grace_period", |it, _| set(it.duration(TIMES)?, Simulated::grace_period)),
+    ("grace_period", |it, _| it.duration(TIMES).map(ClusterOption::GracePeriod)),
     ("longest_stall", |it, _| {
-        set(it.duration(Duration::ZERO..=*TIMES.end())?, Simulated::longest_stall)
+        it.duration(Duration::ZERO..=*TIMES.end()).map(ClusterOption::LongestStall)
     }),
-    ("idle_timeout", |it, _| set(it.duration(LONG_TIMES)?, Simulated::idle_timeout)),
-    ("loopback", |it, _| set(it.boolean()?, Simulated::loopback)),
-    ("ports", |it, _| set(ports(it)?, |programs: Simulated, ports| programs.ports(&ports))),
-    ("places", |it, _| set(it.boolean()?, Simulated::places)),
+    ("idle_timeout", |it, _| it.duration(LONG_TIMES).map(ClusterOption::IdleTimeout)),
+    ("loopback", |it, _| it.boolean().map(ClusterOption::Loopback)),
+    ("ports", |it, _| ports(it).map(ClusterOption::Ports)),
+    ("places", |it, _| it.boolean().map(ClusterOption::Places)),
     ("domains", domains),
     ("damage_files", damage_files),
 ];
 
 /// The keys of `[faults]` that are fields of the settings.
-pub(super) const SETTINGS: &[ClusterKey<Settings>] = &[
+pub(super) const SETTINGS: &[ClusterKey<Change<Settings>>] = &[
     ("sync_latency", |it, _| {
         set(it.duration(LATENCIES)?, |rest, flush| Settings { flush, ..rest })
     }),
@@ -118,22 +124,15 @@ pub(super) fn names<F>(keys: &[(&'static str, F)]) -> Vec<&'static str> {
 }
 
 /// The effect of those of the keys that a table has.
-pub(super) fn read<T: 'static, C: ?Sized, F>(
+pub(super) fn read<T, All: FromIterator<T>, C: ?Sized, F>(
     table: Option<&Table>,
     keys: &[(&str, F)],
     context: &C,
-) -> Result<Change<T>, Error>
+) -> Result<All, Error>
 where
-    F: Fn(&Value, &C) -> Result<Change<T>, Error>,
+    F: Fn(&Value, &C) -> Result<T, Error>,
 {
     keys.iter().filter_map(|(name, read)| Some(read(table?.get(name)?, context))).collect()
-}
-
-pub(super) fn set<T: 'static, V: Argument>(
-    value: V,
-    method: fn(T, V) -> T,
-) -> Result<Change<T>, Error> {
-    Ok(Change::new(value, method))
 }
 
 fn ports(list: &Value) -> Result<Vec<u16>, Error> {
@@ -156,34 +155,28 @@ fn date(value: &Value) -> Result<SystemTime, Error> {
     })
 }
 
-fn domains(list: &Value, servers: &[(&str, NodeId)]) -> Result<Change<Simulated>, Error> {
+fn domains(list: &Value, servers: &[(&str, NodeId)]) -> Result<ClusterOption, Error> {
     let domain = |hosts: &Value| {
         if !hosts.is_array() || hosts.items().is_empty() {
             return Err(
                 hosts.error(r#"a domain is a list of servers; write [["db-0", "api-0"], …]"#)
             );
         }
-        let nodes: Result<Vec<_>, _> =
-            hosts.items().iter().map(|host| host.one_of(servers)).collect();
-        set(nodes?, Simulated::domain)
+        hosts.items().iter().map(|host| host.one_of(servers)).collect()
     };
-    list.items().iter().map(domain).collect()
+    list.items().iter().map(domain).collect::<Result<_, _>>().map(ClusterOption::Domains)
 }
 
-fn damage_files(table: &Value, servers: &[(&str, NodeId)]) -> Result<Change<Simulated>, Error> {
+fn damage_files(table: &Value, servers: &[(&str, NodeId)]) -> Result<ClusterOption, Error> {
     if !table.is_table() {
         return Err(table.error_with("names no server; write", r#"{ db-0 = "/data" }"#));
     }
     let table = table.table(&Vec::from_iter(servers.iter().map(|(host, _)| *host)))?;
     let folders =
         servers.iter().flat_map(|(host, node)| table.items(host).into_iter().map(|it| (*node, it)));
-    let damage = |(node, folder): (NodeId, Value)| {
-        let folder = Path::new(FOLDER).join(folder.string()?);
-        set((node, folder), |programs: Simulated, (node, folder)| {
-            programs.damage_files(node, folder)
-        })
-    };
-    folders.map(damage).collect()
+    let damage =
+        |(node, folder): (NodeId, Value)| Ok((node, Path::new(FOLDER).join(folder.string()?)));
+    folders.map(damage).collect::<Result<_, _>>().map(ClusterOption::DamageFiles)
 }
 
 /// The conditions of a ready node. Its `command` is read with the node's other commands.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use stormglass_process::internal::{LONGEST_TIME_TO_END, Rules, USUAL_TIME_TO_END};
 
-use super::LONG_TIMES;
+use super::bounds::LONG_TIMES;
 use super::values::{Table, Value};
 use crate::Error;
 

@@ -2,9 +2,9 @@
 
 use stormglass_simulator::Knob;
 
-use super::check_name;
 use super::values::{Table, Value};
 use crate::Error;
+use crate::manifest::check_name;
 use crate::settings::Setting;
 
 const MOST_SETTINGS: usize = 32;

@@ -5,7 +5,7 @@ use std::path::Path;
 use stormglass_process::{Executable, Volume};
 
 use super::limits::size;
-use super::node::Reader;
+use super::reader::Reader;
 use super::values::Value;
 use crate::Error;
 use crate::change::Change;

@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use serde_json::json;
 
+use super::bounds::LONG_TIMES;
+use super::http;
 use super::values::{Table, Value};
-use super::{LONG_TIMES, fill_with, http};
 use crate::Error;
 use crate::http::placeholders::fill;
 use crate::json::plain;
+use crate::placeholders::fill_with;
 use crate::work::{Source, Work};
 
 const KEYS: &[&str] = &["request", "id", "done", "exactly_once", "within"];

@@ -6,8 +6,7 @@ use stormglass_machine::NodeId;
 
 use crate::Error;
 use crate::error::{excerpt, remedy};
-use crate::manifest::Group;
-use crate::read::check_name;
+use crate::manifest::{Group, check_name};
 use crate::tree::{Data, QUOTED, Tree};
 
 const KEY: &str = "replica_of";

@@ -8,7 +8,7 @@ use stormglass_history::{CallId, History};
 use super::{DONE, Finding, ONCE, READABLE, REQUESTED, Work};
 use crate::error::excerpt;
 use crate::json::{at, parse, plain, write};
-use crate::read::fill_with;
+use crate::placeholders::fill_with;
 use crate::requests::{Answer, Request, Text};
 
 /// Most ids that a message names.

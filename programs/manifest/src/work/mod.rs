@@ -7,17 +7,13 @@ pub(crate) mod checker;
 mod jobs;
 mod singles;
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use serde_json::Value;
 use stormglass_checkers::internal::Finding;
-use stormglass_machine::NodeId;
 
-use crate::Manifest;
 use crate::http::Endpoint;
 use crate::json::{at, parse, plain};
-use crate::manifest::Role;
 
 pub(crate) const DONE: &str = "accepted work is done";
 const ONCE: &str = "work is done once";
@@ -111,13 +107,5 @@ fn items_of(value: &Value) -> &[Value] {
         Value::Array(items) => items,
         Value::Null | Value::Bool(false) => &[],
         one => std::slice::from_ref(one),
-    }
-}
-
-impl Manifest {
-    /// The work that a node judges. These nodes follow those of the `finally` commands.
-    pub(crate) fn work_of(&self, node: NodeId) -> Option<&Arc<Work>> {
-        let mut all = self.nodes_of(Role::Finally).into_iter().rev().zip(self.work.iter().rev());
-        all.find_map(|(its, work)| (its == node).then_some(work))
     }
 }

@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-use super::LARGEST;
-use super::document::Document;
+use super::document::{Document, entries};
 use crate::draft::repository::Repository;
+
+pub(super) const LARGEST: usize = 16 << 20;
 
 /// The key of the list with all files, the document's own first.
 const FILES: &str = "x-stormglass-files";
@@ -37,7 +38,7 @@ pub(super) fn joined(
     let mut keys = contents[0].as_object().cloned().unwrap_or_default();
     keys.insert(FILES.to_owned(), contents.into());
     let mut document = Document(keys.into());
-    let paths = super::entries(document.resolve(&document.0["paths"]));
+    let paths = entries(document.resolve(&document.0["paths"]));
     document.0["paths"] =
         paths.map(|(path, item)| (path, document.resolve(item).clone())).collect();
     Ok(document)

@@ -3,64 +3,22 @@
 use std::time::Duration;
 
 use stormglass_findings::Flaw;
-use stormglass_machine::{RequestId, Time};
+use stormglass_machine::Time;
 use stormglass_oracle::data::snapshot::Snapshot;
 use stormglass_oracle::excuses::Reason;
 use stormglass_oracle::finding::{Finding, ONCE, WHOLE};
 use stormglass_oracle::gaps::Gap;
 use stormglass_oracle::ledger::Stranded;
-use stormglass_oracle::rules::Judgement;
+use stormglass_oracle::rules::{Judgement, Observation};
+use stormglass_oracle::status::INTERNAL_ERROR;
 use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::{ATTEMPTS, PAUSE, QUIET, STALE};
 
+use super::check_state::{Check, Stage};
 use super::round::Round;
 use super::{Checker, Task};
 use crate::automatic::broad;
 use crate::requests::{Answer, Text};
-use stormglass_oracle::rules::Observation;
-use stormglass_oracle::status::INTERNAL_ERROR;
-
-pub(super) struct Check {
-    pub(super) id: RequestId,
-    /// The time from which the pauses between its rounds grow.
-    since: Time,
-    /// The further time that the data get, if it is early.
-    head_start: Option<Duration>,
-    stage: Stage,
-    /// Number of the rounds with retries.
-    attempts: u32,
-    /// The step of a user whose retry has found its session ended.
-    logged_out: Option<StepId>,
-    /// The judgement at the end of the usual time, and its data. It counts unless the data heal.
-    suspicion: Option<(Judgement, Snapshot)>,
-}
-
-enum Stage {
-    CatchesUp,
-    /// In the next round, these users repeat the steps at which they have left.
-    Retries(Vec<Stranded>),
-    HasRetried,
-    /// The timers of the application get until this time.
-    AwaitsJobs(Time),
-}
-
-impl Check {
-    pub(super) fn new(id: RequestId, now: Time, head_start: Option<Duration>) -> Check {
-        Check {
-            id,
-            since: now,
-            head_start,
-            stage: Stage::CatchesUp,
-            attempts: 0,
-            logged_out: None,
-            suspicion: None,
-        }
-    }
-
-    pub(super) fn retries(&self) -> Option<&[Stranded]> {
-        if let Stage::Retries(users) = &self.stage { Some(users) } else { None }
-    }
-}
 
 impl Checker {
     /// The time in which the system may still make the data of a finding right.

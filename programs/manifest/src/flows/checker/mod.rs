@@ -1,8 +1,10 @@
 //! The agent that reads the databases after the faults, and asks [the oracle](stormglass_oracle) for their verdict.
 
 mod check;
+mod check_state;
 mod notes;
 mod recovery;
+mod recovery_state;
 mod round;
 
 use std::any::Any;
@@ -21,9 +23,9 @@ use stormglass_oracle::thresholds::{LATE, LONGEST_WAIT, PAUSE};
 use stormglass_process::internal::{Agent, Exchange, Peers};
 use stormglass_stores::Address;
 
-use self::check::Check;
+use self::check_state::Check;
 pub(crate) use self::notes::Notes;
-use self::recovery::{Recovery, Stage};
+use self::recovery_state::{Recovery, Stage};
 use self::round::Round;
 use super::stores::file_names;
 use super::study::Studied;

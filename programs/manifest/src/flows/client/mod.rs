@@ -2,7 +2,9 @@
 //!
 //! A flow that succeeds at once gets [`Answer::Done`], and one that has needed a retry gets [`Answer::Answered`].
 
+mod attempts;
 mod scripts;
+mod state;
 
 use std::any::Any;
 use std::collections::BTreeSet;
@@ -10,31 +12,28 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_decoders::secrets::Mask;
-use stormglass_flows::{Difference, Form, Marks, Progress, Replay};
+use stormglass_flows::{Progress, Replay};
 use stormglass_history::History;
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{NodeId, RequestId, Time};
+use stormglass_oracle::ledger::{Ledger, Stranded};
+use stormglass_oracle::steps::{StepId, Steps};
+use stormglass_oracle::thresholds::ATTEMPTS;
 use stormglass_process::internal::{Agent, Exchange, Failure, HttpRequest, Peers};
 use stormglass_stores::Address;
 
-use self::scripts::{Casting, Player, remark};
+use self::state::{Casting, Open, Player, State, remark};
 use super::detours::Detour;
 use super::double::DoubleClick;
 use super::notes::{Note, asks_to_stop};
 use super::study::Studied;
 use super::{Flows, unix_time};
 use crate::Manifest;
-use crate::http::Meaning;
 use crate::manifest::Role;
 use crate::protocol::body;
 use crate::requests::{Answer, Request, Text};
 use crate::workload::type_of;
-use stormglass_oracle::ledger::{Attempt, BadAnswer, Ledger, Stranded};
-use stormglass_oracle::status::{INTERNAL_ERROR, is_refusal};
-use stormglass_oracle::steps::StepId;
-use stormglass_oracle::steps::Steps;
-use stormglass_oracle::thresholds::{ATTEMPTS, PAUSE};
 
 const LEAVES: &str = "the user leaves";
 
@@ -62,68 +61,6 @@ pub(crate) struct Client {
     logins: Vec<Address>,
     /// Number of the calls in the history, and the fresh values of their replays.
     fresh: (usize, BTreeSet<String>),
-}
-
-/// A replay that is under way.
-struct Open {
-    id: RequestId,
-    flow: usize,
-    number: u64,
-    replay: Replay,
-    began: Time,
-    deadline: Time,
-    state: State,
-    /// Number of the requests of the current step that may have reached the server.
-    sent: u32,
-    /// Number of its attempts that have met an error.
-    errors: u32,
-    /// The status of the answer to its latest attempt.
-    status: Option<u16>,
-    /// The first error of any step.
-    first_error: Option<Text>,
-    /// The latest write, if it has succeeded and the user has yet to see its result on a page.
-    unseen: Option<StepId>,
-    /// An answer may have reported an error.
-    has_news: bool,
-    /// Its position among the clients, which decides its instance of the application.
-    client: usize,
-    /// It stops before the step at this position.
-    until: usize,
-    /// Most attempts of a step that meets errors.
-    attempts: u32,
-    role: Option<Casting>,
-}
-
-impl Open {
-    /// Its current step, unless it has reached its end.
-    fn step(&self) -> Option<StepId> {
-        let step = self.replay.step().filter(|step| *step < self.until)?;
-        Some(StepId { flow: self.flow, step })
-    }
-
-    fn has_arrived(&self) -> bool {
-        self.step().is_none()
-    }
-
-    /// The time at which it continues without an answer.
-    fn next_time(&self) -> Time {
-        if let State::WaitsUntil(time) = self.state { time } else { self.deadline }
-    }
-}
-
-enum State {
-    WaitsUntil(Time),
-    /// It has begun this exchange at that time of the run.
-    Asks(Box<Exchange>, Time),
-}
-
-/// The reaction of a user to an attempt.
-enum Reaction {
-    NextStep,
-    Poll(Duration),
-    /// Another attempt may succeed.
-    Error(String),
-    End(Answer),
 }
 
 impl Client {
@@ -282,165 +219,6 @@ impl Client {
             until: usize::MAX,
             attempts: ATTEMPTS,
             role: None,
-        }
-    }
-
-    fn begin_attempt(&mut self, open: &mut Open, step: StepId) -> HttpRequest {
-        self.ledger.waiting.insert(open.number, open.replay.clone());
-        self.ledger.latest = Some((step, open.number));
-        let (replay, replay_began) = (open.number, open.began);
-        self.ledger.note_request(Attempt { step, replay, replay_began, sent: self.time });
-        *self.attempts(step, open) += 1;
-        open.sent += 1;
-        self.flows.request(open.client, &open.replay)
-    }
-
-    /// Returns the pause before the next request, or else the end of the replay.
-    fn end_attempt(
-        &mut self,
-        open: &mut Open,
-        step: StepId,
-        ended: Result<Response, Failure>,
-        sent: Time,
-    ) -> Result<Duration, Option<Answer>> {
-        self.ledger.waiting.remove(&open.number);
-        self.ledger.end_request(step, open.number, self.time);
-        open.status = ended.as_ref().ok().map(|it| it.status);
-        let error = match &ended {
-            Ok(response) => (response.status >= 400).then(|| format!("HTTP {}", response.status)),
-            Err(Failure::NotSent(_)) => None,
-            Err(failure) => Some(failure.to_string()),
-        };
-        let reaction = match ended {
-            Ok(response) => Some(self.read(open, step, &response, sent)),
-            Err(Failure::TimedOut) => None,
-            Err(Failure::Broken(reason)) => Some(Reaction::Error(reason)),
-            Err(Failure::NotSent(reason)) => {
-                open.sent -= 1;
-                *self.attempts(step, open) -= 1;
-                Some(Reaction::Error(reason))
-            }
-        };
-        // A recording may expect a refusal.
-        if let Some(text) = error.filter(|_| !matches!(reaction, Some(Reaction::NextStep))) {
-            self.ledger.errors.entry((step, open.number)).or_insert((self.time, text));
-        }
-        let Some(reaction) = reaction else { return Err(None) };
-        if let Reaction::Error(reason) = &reaction {
-            open.errors += 1;
-            if open.sent > 0 {
-                self.ledger
-                    .errors
-                    .entry((step, open.number))
-                    .or_insert((self.time, reason.clone()));
-            }
-            open.first_error.get_or_insert_with(|| self.at(step, reason));
-        }
-        Ok(match reaction {
-            Reaction::NextStep => {
-                (open.sent, open.errors) = (0, 0);
-                Duration::ZERO
-            }
-            Reaction::Poll(pause) => pause,
-            Reaction::Error(_) if open.errors < open.attempts => PAUSE,
-            Reaction::Error(reason) if (step.step, open.sent) == (0, 0) => {
-                return Err(Some(Answer::Failed(self.at(step, &reason))));
-            }
-            Reaction::Error(reason) => {
-                return Err(Some(Answer::Unknown(self.at(step, &reason))));
-            }
-            Reaction::End(answer) => return Err(Some(answer)),
-        })
-    }
-
-    /// The count to which the next attempt of a replay belongs.
-    fn attempts(&mut self, step: StepId, open: &Open) -> &mut u32 {
-        let tally = self.ledger.tally(step, open.number);
-        if open.sent == 0 { &mut tally.unanswered } else { &mut tally.repeated }
-    }
-
-    fn at(&self, step: StepId, problem: &dyn std::fmt::Display) -> Text {
-        let problem = self.mask.text(&problem.to_string());
-        Text(format!("step {}, {}: {problem}", self.flows.number(step), self.flows.label(step)))
-    }
-
-    /// Counts a step as answered, unless its answer or the page after its redirect may report an error.
-    fn count(&mut self, open: &mut Open, step: StepId, response: &Response, is_expected: bool) {
-        let Response { status, headers, body, .. } = response;
-        let marks = Marks::of(headers, body);
-        let is_news = *status < 400 && self.studied.is_news(step, &marks);
-        open.has_news |= is_news;
-        self.note_reply(open, step.step, *status, is_expected && !is_news);
-        let is_write = !open.replay.flow().steps()[step.step].is_read();
-        let is_shown = *status < 300 && !body.is_empty();
-        let earlier = open.unseen.take_if(|_| is_write || is_shown);
-        if let Some(write) = earlier.filter(|_| is_news && !is_write && marks.is_page()) {
-            let tally = self.ledger.tally(write, open.number);
-            (tally.answered, tally.unanswered) = (tally.answered - 1, tally.unanswered + 1);
-        }
-        if is_expected && !is_news {
-            let tally = self.ledger.tally(step, open.number);
-            (tally.answered, tally.unanswered) = (tally.answered + 1, tally.unanswered - 1);
-            if is_write && !is_shown {
-                open.unseen = Some(step);
-            }
-        }
-    }
-
-    fn read(&mut self, open: &mut Open, step: StepId, response: &Response, sent: Time) -> Reaction {
-        let Response { status, headers, body, may_be_cut, .. } = response;
-        let is_retry = open.errors > 0 && open.sent > 1;
-        let progress = match is_retry {
-            true => open.replay.answer_to_retry(*status, headers, body),
-            false => open.replay.answer(*status, headers, body),
-        };
-        // A retry may rightly get another answer, and a crash may cut one that has no length.
-        let is_usual = !self.has_changed_order(open);
-        let is_comparable = is_usual
-            && !self.is_reversed()
-            && !is_retry
-            && !may_be_cut
-            && !matches!(progress, Progress::Again(_) | Progress::Differs(Difference::Error(_)));
-        if let Some(usual) = self.studied.form_of(step, *status).filter(|_| is_comparable) {
-            let lack = Form::of(*status, headers, body).lacks(usual);
-            self.ledger
-                .unusual
-                .extend(lack.map(|text| (step, BadAnswer { replay: open.number, text })));
-        }
-        self.count(open, step, response, progress == Progress::Next);
-        if *status >= 400 && is_refusal(*status) && progress != Progress::Next {
-            self.ledger.tally(step, open.number).refused += 1;
-        }
-        let meaning = self.flows.site.meaning(*status);
-        let is_refused =
-            matches!(progress, Progress::Differs(_)) && !matches!(meaning, Meaning::Declined);
-        let foreign = self
-            .studied
-            .knowledge
-            .foreign_value(step, &open.replay, response, &self.fresh.1)
-            .filter(|_| is_usual);
-        self.ledger
-            .foreign
-            .extend(foreign.map(|text| (step, BadAnswer { replay: open.number, text })));
-        if is_refused
-            && open.first_error.is_none()
-            && (is_usual || *status == INTERNAL_ERROR && self.is_racing(open))
-        {
-            let attempt = Attempt { step, replay: open.number, replay_began: open.began, sent };
-            self.ledger.refusals.extend(self.studied.refusal(attempt, *status));
-        }
-        let shown = || crate::mask::shown(response, &self.mask);
-        match (progress, meaning) {
-            (Progress::Next, _) => Reaction::NextStep,
-            (Progress::Again(pause), _) => Reaction::Poll(pause),
-            (Progress::Differs(Difference::Error(_)), _) => Reaction::Error(shown()),
-            (Progress::Differs(_), Meaning::Unknown) if *status >= 400 => Reaction::Error(shown()),
-            (Progress::Differs(_), Meaning::Declined) if !is_retry => {
-                Reaction::End(Answer::Declined(self.at(step, &shown())))
-            }
-            (Progress::Differs(difference), _) => {
-                Reaction::End(Answer::Unknown(self.at(step, &format!("{difference}: {}", shown()))))
-            }
         }
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::VecDeque;
 
 use stormglass_flows::Replay;
-use stormglass_http::Response;
 use stormglass_kernel::Kernel;
 use stormglass_machine::{RequestId, Time};
 use stormglass_oracle::ledger::{Reply, Scripted, furthest};
@@ -12,19 +11,13 @@ use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::ATTEMPTS;
 use stormglass_process::internal::Exchange;
 
-use super::{Client, Open};
+use super::Client;
+use super::state::{Casting, Open, Task, Work, remark};
 use crate::flows::burst::Burst;
 use crate::flows::detours::Detour;
 use crate::flows::notes::{Note, Part};
 use crate::flows::stores::{Limit, Session};
-use crate::requests::{Answer, Text};
-
-/// The place of a replay in the script.
-#[derive(Clone, Copy)]
-pub(super) struct Casting {
-    part: Part,
-    position: usize,
-}
+use crate::requests::Answer;
 
 impl Part {
     /// The actions before and after the race belong to its first side.
@@ -33,63 +26,8 @@ impl Part {
     }
 }
 
-#[derive(Default)]
-pub(super) struct Player {
-    tasks: Vec<Task>,
-    /// The part that has begun last.
-    latest: Option<Part>,
-    /// The latest replay whose steps have all succeeded at once.
-    pub(super) earlier: Option<Replay>,
-    /// The answer to the latest [look](Action::Look).
-    page: Option<Response>,
-    /// The limit that must get its seeded number back.
-    lowered: Option<Limit>,
-    /// The first side must close its connection.
-    pub(super) hangs_up: bool,
-    /// The answers that wait for the end of all parts.
-    pub(super) answers: Vec<(RequestId, Answer)>,
-}
-
-/// A part that is under way.
-struct Task {
-    /// It has none if it only restores a limit.
-    id: Option<RequestId>,
-    part: Part,
-    left: VecDeque<Action>,
-    work: Option<Work>,
-    deadline: Time,
-}
-
-enum Work {
-    Steps(Box<Open>),
-    Look(Box<Exchange>),
-    Set(Box<Session>),
-    Burst(Burst),
-}
-
 /// The end of an action. After a failure, the part ends with this answer, unless its time is up.
 type Outcome = Result<(), Option<Answer>>;
-
-pub(super) fn remark(text: &str) -> Answer {
-    Answer::Answered(Text(text.to_owned()))
-}
-
-impl Player {
-    pub(super) fn deadline(&self) -> Option<Time> {
-        let deadline = |task: &Task| match &task.work {
-            Some(Work::Steps(open)) => open.next_time(),
-            Some(Work::Burst(burst)) => burst.deadline,
-            _ => task.deadline,
-        };
-        self.tasks.iter().map(deadline).min()
-    }
-}
-
-impl Casting {
-    pub(super) fn is_first_side(self) -> bool {
-        self.part == Part::First
-    }
-}
 
 impl Client {
     /// Takes a request with a note. `new` is the replay that it would begin without one.

@@ -9,9 +9,15 @@ use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Difference, Progress, Replay};
 use stormglass_http::Response;
 use stormglass_machine::{NodeId, Time};
+use stormglass_oracle::data::files::FileNames;
+use stormglass_oracle::data::snapshot::{Change, Snapshot};
+use stormglass_oracle::footprints::commits::{Behaviour, Course};
+use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::steps::StepId;
+use stormglass_oracle::thresholds::{DELAY, LATE, MOST_COMMITS, MOST_PAUSES, PAUSE, QUIET};
 use stormglass_process::internal::{Branch, Commits, Exchange, HttpRequest, Laboratory};
 
-use super::pages::Seen;
+use super::seen::Seen;
 use super::survey::Survey;
 use super::waiting::Waiting;
 use crate::Manifest;
@@ -20,12 +26,6 @@ use crate::flows::burst::Burst;
 use crate::flows::stores::{Limit, Session, file_names};
 use crate::flows::{Flows, day, unix_time};
 use crate::manifest::Role;
-use stormglass_oracle::data::files::FileNames;
-use stormglass_oracle::data::snapshot::{Change, Snapshot};
-use stormglass_oracle::footprints::commits::{Behaviour, Course};
-use stormglass_oracle::gaps::Gap;
-use stormglass_oracle::steps::StepId;
-use stormglass_oracle::thresholds::{DELAY, LATE, MOST_COMMITS, MOST_PAUSES, PAUSE, QUIET};
 
 /// Number of the lines of output that are shown for a refusal, and for an error of the server.
 const LAST_LINES: [usize; 2] = [4, 20];

@@ -3,36 +3,16 @@
 use std::collections::BTreeSet;
 
 use sha2::{Digest as _, Sha256};
-use stormglass_http::{Headers, Response, header, url};
+use stormglass_http::{Headers, header, url};
+use stormglass_oracle::data::census::Quantity;
+use stormglass_oracle::data::snapshot::Row;
+use stormglass_oracle::thresholds::{QUIET, SHORTEST_TOKEN};
 use stormglass_process::internal::HttpRequest;
 use stormglass_stores::Cell;
 
 use super::experiment::Experiment;
+use super::visit::Visit;
 use super::waiting::Waiting as _;
-use stormglass_oracle::data::census::Quantity;
-use stormglass_oracle::data::snapshot::Row;
-use stormglass_oracle::steps::StepId;
-use stormglass_oracle::thresholds::{QUIET, SHORTEST_TOKEN};
-
-/// One step of a replay, with the rows that it has added.
-pub(super) struct Visit {
-    pub(super) step: StepId,
-    pub(super) request: HttpRequest,
-    pub(super) answer: Response,
-    /// The seconds since 1970.
-    pub(super) time: u64,
-    /// Its idempotency key, or the id of its event.
-    pub(super) key: Option<String>,
-    pub(super) rows: Vec<Row>,
-    /// The texts that the user of the replay types.
-    pub(super) typed: Vec<String>,
-}
-
-impl Visit {
-    fn path(&self) -> &str {
-        url::split_query(&self.request.url.target).0
-    }
-}
 
 /// The values of some headers, and the hashes of their tokens.
 fn credentials(headers: &Headers, counts: impl Fn(&str) -> bool) -> String {

@@ -3,15 +3,14 @@
 use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Doubt, Evidence, Flow, Origin, Replay, Request, Suspicion, without_tokens};
 use stormglass_http::{Response, header};
-
-use super::bench::Stuck;
-use super::bookkeeping::Visit;
-use super::experiment::Experiment;
-use crate::error::excerpt;
 use stormglass_oracle::steps::StepId;
 
-/// Most characters of a line in an account and in a listing, and most origins of values.
-pub(super) const WIDTH: usize = 240;
+use super::bench::Stuck;
+use super::experiment::{Experiment, WIDTH};
+use super::visit::Visit;
+use crate::error::excerpt;
+
+/// Most characters of a line in a listing, and most origins of values.
 const SHORT_WIDTH: usize = 120;
 const MOST_ORIGINS: usize = 8;
 

@@ -8,14 +8,6 @@ use std::time::Duration;
 use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Flow, Form, Marks, Progress, Replay};
 use stormglass_http::Response;
-
-use super::bench::{Bench, Stuck};
-use super::bookkeeping::Visit;
-use super::diagnosis::WIDTH;
-use super::survey::has_large_table;
-use super::{Extent, SerialAnswers, Studied};
-use crate::error::excerpt;
-use crate::flows::Flows;
 use stormglass_oracle::data::census::Column;
 use stormglass_oracle::data::files::FileColumns;
 use stormglass_oracle::data::snapshot::{Change, Row};
@@ -28,7 +20,17 @@ use stormglass_oracle::script::Script;
 use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::{LONGEST_WORD, MOST_WRITES};
 
+use super::bench::{Bench, Stuck};
+use super::survey::has_large_table;
+use super::visit::Visit;
+use super::{Extent, SerialAnswers, Studied};
+use crate::error::excerpt;
+use crate::flows::Flows;
+
 pub(super) const REPLAYS: &str = "replays the flows without faults";
+
+/// Most characters of a line in an account.
+pub(super) const WIDTH: usize = 240;
 
 pub(super) struct Experiment<'s, 'l> {
     pub(super) flows: &'s Flows,

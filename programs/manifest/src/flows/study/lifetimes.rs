@@ -4,16 +4,16 @@ use std::time::{Duration, UNIX_EPOCH};
 
 use base64::Engine as _;
 use base64::prelude::BASE64_URL_SAFE_NO_PAD;
-use stormglass_simulator::internal::strategy::LONGEST_EXTENSION;
-use stormglass_stores::Cell;
-
-use super::bookkeeping::Visit;
-use super::experiment::Experiment;
-use super::waiting::Waiting as _;
 use stormglass_oracle::data::census::ONE;
 use stormglass_oracle::gaps::Trial;
 use stormglass_oracle::script::Script;
 use stormglass_oracle::thresholds::{LONGEST_WAIT, QUIET};
+use stormglass_simulator::internal::strategy::LONGEST_EXTENSION;
+use stormglass_stores::Cell;
+
+use super::experiment::Experiment;
+use super::visit::Visit;
+use super::waiting::Waiting as _;
 
 /// The seconds by which a pause is longer than a lifetime. Released logs have such pauses.
 const MARGIN: u64 = 35;

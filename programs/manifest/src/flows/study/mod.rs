@@ -18,8 +18,10 @@
 mod bench;
 mod bookkeeping;
 mod diagnosis;
+mod entry;
 mod experiment;
 mod extent;
+mod found;
 mod identities;
 mod items;
 mod late;
@@ -28,11 +30,14 @@ mod limits;
 mod paces;
 mod pages;
 mod reading;
+mod reason;
 mod references;
 mod repetitions;
 mod samples;
 mod scripts;
+mod seen;
 mod survey;
+mod visit;
 mod waiting;
 
 use std::collections::BTreeSet;
@@ -40,21 +45,15 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Form, Marks, Reading};
-use stormglass_machine::NodeId;
-use stormglass_process::internal::{Key, Laboratory, Study};
-use stormglass_simulator::internal::execution::Variation;
-
-use self::bench::{Bench, Stuck};
-use self::experiment::Experiment;
-pub(crate) use self::extent::Extent;
-use super::Flows;
-use crate::Manifest;
-use crate::flows::stores::{Limit, Stores};
 use stormglass_oracle::knowledge::Knowledge;
 use stormglass_oracle::ledger::{Attempt, Refusal};
 use stormglass_oracle::status::{INTERNAL_ERROR, NOT_FOUND, UNAUTHORIZED};
-use stormglass_oracle::steps::StepId;
-use stormglass_oracle::steps::Steps;
+use stormglass_oracle::steps::{StepId, Steps};
+
+use self::bench::Stuck;
+pub(crate) use self::extent::Extent;
+use super::Flows;
+use crate::flows::stores::{Limit, Stores};
 
 /// The statuses for a login or an item that is gone. Others, such as 409, may report a conflict on purpose.
 const GONE: [u16; 2] = [UNAUTHORIZED, NOT_FOUND];
@@ -148,30 +147,5 @@ impl Studied {
     /// The form of a step's answer without faults, if that has this status.
     pub(super) fn form_of(&self, step: StepId, status: u16) -> Option<&Form> {
         self.forms.iter().find(|it| (it.0, it.1) == (step, status)).map(|it| &it.2)
-    }
-}
-
-impl Study for Manifest {
-    fn node(&self) -> NodeId {
-        NodeId(self.client_nodes().start)
-    }
-
-    fn key(&self) -> Key {
-        self.key_without_accepted()
-    }
-
-    fn variations(&self, studied: &str) -> Vec<Variation> {
-        let of = |flows: &Flows| {
-            super::variations::of(&Studied::read(studied).knowledge.references, flows)
-        };
-        self.flows.as_deref().map(of).unwrap_or_default()
-    }
-
-    fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
-        let flows = self.flows.as_deref().expect("only flows need a study");
-        let experiment = Experiment::new(flows, Bench::new(self, flows, laboratory)?);
-        let studied =
-            experiment.run(self.compares_data(), self.phases.patience).map_err(|it| masked(&it))?;
-        Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
     }
 }

@@ -6,18 +6,18 @@ use std::time::Duration;
 
 use stormglass_kernel::files::Files;
 use stormglass_machine::NodeId;
+use stormglass_oracle::data::snapshot::Snapshot;
+use stormglass_oracle::gaps::Gap;
+use stormglass_oracle::thresholds::{LARGE_TABLE, LATE, PAUSE, QUIET};
 use stormglass_process::internal::Laboratory;
 use stormglass_stores::{Address, Contents, Error, Kind, MAX_ROWS, Read};
 
-use super::extent::Reason;
-use super::identities::{Found, is_read_elsewhere};
+use super::found::{Found, is_read_elsewhere};
+use super::reason::Reason;
 use super::waiting::Waiting as _;
 use crate::Manifest;
 use crate::flows::stores::{Session, Stores, Unread, add_server, sqlite, sqlite_paths};
 use crate::manifest::Role;
-use stormglass_oracle::data::snapshot::Snapshot;
-use stormglass_oracle::gaps::Gap;
-use stormglass_oracle::thresholds::{LARGE_TABLE, LATE, PAUSE, QUIET};
 
 /// The other nodes wait for at most so many latencies of a reading, which takes about ten round trips.
 const HELD_LATENCIES: u32 = 60;

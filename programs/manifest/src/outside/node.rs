@@ -1,69 +1,29 @@
-//! The outside world: one further node that has all other names, and the checker of its calls.
+//! Adds the node of the outside world, tells it about clients, and reads its notes.
 
-use std::collections::BTreeMap;
-use std::fmt;
 use std::path::PathBuf;
 use std::sync::Arc;
-use std::time::Duration;
 
 use stormglass_decoders::secrets::tokens_in_path;
-use stormglass_history::{CallId, Outcome};
+use stormglass_history::Outcome;
 use stormglass_machine::{Kind as _, NodeId};
-use stormglass_outside::{Config, Effect, Ledger, Repetition, authority_pem, java_store};
+use stormglass_outside::{Config, Effect, authority_pem, java_store};
 use stormglass_process::Executable;
-use stormglass_process::internal::{
-    Key, OutsideServer as Server, Peers, Rules, Service, ServicePlan, not_simulated,
-};
-use stormglass_simulator::{
-    ClientEvent, Cluster, Counters, Event, GapKind, SIMULATED_CALLS, Verdict, Violation,
-};
+use stormglass_process::internal::{OutsideServer as Server, Peers, Rules};
+use stormglass_simulator::{ClientEvent, Cluster, Event};
 
+use super::Outside;
 use crate::change::Change;
-use crate::checkers::{Checkers, Node};
-use crate::findings::Cause;
 use crate::manifest::{self, Command, Group, Manifest, Role, Secrets};
 use crate::protocol::body;
-use crate::scenario::Simulated;
+use crate::requests::Node;
 use crate::workload::type_of;
 
-pub(crate) const ONCE: &str = "outside calls take effect once";
-
 /// The remedy for a call that is not simulated.
-const OWN_ANSWER: &str =
+pub(super) const OWN_ANSWER: &str =
     "give the call an answer in [outside.answers], or serve its host by a node with `aliases`";
 
 /// The name of its group, and that for a manifest which has taken the first.
 const NAMES: [&str; 2] = ["outside", "stormglass-outside"];
-
-/// The settings of the outside world.
-#[derive(Hash)]
-pub(crate) struct Outside {
-    config: Arc<Config>,
-    /// The files from which answers come.
-    pub(crate) recordings: Vec<PathBuf>,
-    /// The host names of the servers. The other nodes belong to the test, so their calls meet no faults.
-    servers: Vec<String>,
-    round_trip: Duration,
-    has_clients: bool,
-}
-
-impl fmt::Debug for Outside {
-    /// A recording can be large.
-    fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
-        formatter.debug_struct("Outside").finish_non_exhaustive()
-    }
-}
-
-impl ServicePlan for Outside {
-    fn start(&self) -> Box<dyn Service> {
-        let ledger = Ledger::new(self.round_trip, self.has_clients);
-        Box::new(Server::new(self.config.clone(), self.servers.clone(), ledger))
-    }
-
-    fn key(&self) -> Key {
-        Key::of(self)
-    }
-}
 
 impl Manifest {
     /// Adds the node of the outside world. It comes last, so that all others keep their numbers.
@@ -106,19 +66,6 @@ impl Manifest {
         }
     }
 
-    pub(crate) fn with_outside(&self, programs: Simulated) -> Simulated {
-        if self.outside.is_none() {
-            return programs;
-        }
-        let allows = Vec::from_iter(self.nodes().map(|(_, it)| it.rules.allows_unsimulated_calls));
-        let manifest = self.clone();
-        programs
-            .always(SIMULATED_CALLS, move |world, _| is_simulated(world, &allows))
-            .finally(ONCE, move |world| {
-                verdict(&manifest, world).and(Checkers::verdict(world.ghost(), ONCE))
-            })
-    }
-
     /// Tells the outside world what no provider can see: the requests of clients, and the arrival of its answers.
     pub(crate) fn observe_outside(&self, cluster: &Cluster<Node>, event: Event<'_, Node>) {
         let Some(server) = self.outside.as_ref().and_then(|_| server(cluster)) else { return };
@@ -147,7 +94,7 @@ impl Manifest {
     }
 }
 
-fn server(cluster: &Cluster<Node>) -> Option<&Server> {
+pub(super) fn server(cluster: &Cluster<Node>) -> Option<&Server> {
     cluster.get(NodeId(cluster.count() - 1))?.service()
 }
 
@@ -201,70 +148,4 @@ pub(crate) fn objects(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
 /// The patterns of the calls that have had a known idempotency key so far.
 pub(crate) fn repeated(peers: &dyn Peers, outside: NodeId) -> Vec<String> {
     ask(peers, outside, |it| it.providers.borrow().repetitions().map(str::to_owned).collect())
-}
-
-/// Ends the run at a call that is not simulated, before its error can look like a bug of the caller. `allows` has true
-/// for each node that takes the error instead.
-fn is_simulated(cluster: &Cluster<Node>, allows: &[bool]) -> Verdict {
-    let Some(providers) = server(cluster).map(|it| it.providers.borrow()) else { return Ok(()) };
-    let first = providers.refusals().iter().find(|it| !allows[it.caller.node as usize]);
-    let Some(refusal) = first else { return Ok(()) };
-    let detail = format!(
-        "{}.\nThis is a limit of Stormglass, and no bug of the program: {OWN_ANSWER}. \
-         `allow_unsimulated_calls = true` lets the caller get status 501 instead.",
-        not_simulated(refusal)
-    );
-    Err(Violation::new(detail).because(&refusal.part))
-}
-
-fn verdict(manifest: &Manifest, cluster: &Cluster<Node>) -> Verdict {
-    let Some(server) = server(cluster) else { return Ok(()) };
-    let found = {
-        let ledger = server.ledger();
-        let mut harmful =
-            ledger.repeats().into_iter().filter(|it| it.repetition == Repetition::Harmful);
-        harmful.find_map(|it| Some((it.effect.clone(), server.host_of(it.effect.caller)?)))
-    };
-    let Some((call, host)) = found else { return Ok(()) };
-    let cause = "after a lost or late answer, without the same idempotency key";
-    Err(repetition(manifest, cluster, &call, &format!("{host} has repeated it {cause}")))
-}
-
-/// The violation for a call that has taken effect twice.
-pub(crate) fn repetition(
-    manifest: &Manifest,
-    cluster: &Cluster<Node>,
-    call: &Effect,
-    cause: &str,
-) -> Violation {
-    let Effect { pattern, open_request, .. } = call;
-    let original = server(cluster).and_then(|it| it.time_of_original(call));
-    let step = manifest.step_of_call(cluster, pattern, original.unwrap_or(cluster.now()));
-    let detail = format!(
-        "`{pattern}` has taken effect twice: {cause}. If that is intended, add to [outside]: accept = [\"{pattern}\"]"
-    );
-    let name = Cause::RepeatedCall(pattern.clone());
-    Violation::new(detail).because(format!("{name}{step}")).shown_by(open_request.map(CallId))
-}
-
-/// Counts the effects of a run, its tolerated repetitions, and the connections that no provider could serve.
-pub(crate) fn count(cluster: &Cluster<Node>, counters: &mut Counters) {
-    let Some(server) = server(cluster) else { return };
-    let mut counts = BTreeMap::<String, u64>::new();
-    let mut add = |name: String| *counts.entry(name).or_default() += 1;
-    effects(cluster, NodeId(cluster.count() - 1))
-        .iter()
-        .for_each(|it| add(format!("outside effects of `{}`", it.pattern)));
-    for repeat in server.ledger().repeats() {
-        if repeat.repetition == Repetition::Tolerated {
-            let pattern = &repeat.effect.pattern;
-            let text = format!("`{pattern}` is repeated after a lost or late answer");
-            counters.raise(GapKind::Excused.of(&text, ""));
-            add(format!("WARNING: {text}"));
-        }
-    }
-    counts.iter().for_each(|(name, count)| counters.add(name, *count));
-    server.refusals().iter().for_each(|it| counters.raise(GapKind::Unsimulated.of(it, OWN_ANSWER)));
-    server.mismatches().iter().for_each(|it| counters.raise(GapKind::Other.of(it, "")));
-    server.problems.iter().for_each(|problem| counters.raise(GapKind::Unsimulated.of(problem, "")));
 }

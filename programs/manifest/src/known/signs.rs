@@ -1,45 +1,20 @@
-//! The known defects of a manifest, the signs by which a run shows one, and the failures that it excuses.
+//! The signs by which a run shows a known defect.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use stormglass_kernel::internal::{Family, NamedFault};
+use stormglass_kernel::internal::NamedFault;
 use stormglass_machine::{Input, NodeId, Time};
-use stormglass_process::internal::{CHANGES, Driver as _, EFFECTS};
 use stormglass_replay::internal::heading;
-use stormglass_simulator::internal::UNJUDGED;
-use stormglass_simulator::{
-    Cluster, Counters, Event, Failure, LONGEST_SPAN, NO_PANIC, SIMULATED_CALLS, Signature,
-};
+use stormglass_simulator::{Cluster, Event, Failure, NO_PANIC, SIMULATED_CALLS, Signature};
 
-use crate::antithesis::SUCCEED;
-use crate::automatic::watch::{ANSWERED, NO_LEAK};
-use crate::checkers::{ASSERTIONS, CHECKS, CHECKS_END, Checkers, Node};
+use super::{Defect, Fault};
 use crate::findings::{names_steps, without_steps};
-use crate::manifest::{Manifest, Role};
-use crate::operators::FINISH;
-use crate::work;
+use crate::properties::ASSERTIONS;
+use crate::requests::Node;
 
 /// Time after which a server starts again that a known defect has ended.
-const RESTART: Duration = Duration::from_millis(500);
-
-/// The properties whose failure does not show that the whole system is out of order.
-const SINGLE_CHECKS: [&str; 8] =
-    [ANSWERED, NO_LEAK, CHECKS, CHECKS_END, FINISH, SUCCEED, work::DONE, work::READABLE];
-
-/// A table `[[known]]`. Each of its lists of texts or faults needs one match, unless it is empty.
-#[derive(Clone, Debug, Hash)]
-pub(crate) struct Defect {
-    pub(crate) name: String,
-    /// Parts of signatures.
-    pub(crate) failures: Vec<String>,
-    /// The nodes that have it. Empty if any node may.
-    pub(crate) nodes: Vec<NodeId>,
-    pub(crate) outputs: [Vec<String>; 2],
-    pub(crate) faults: Vec<Fault>,
-    /// The port at which the fault of a family must have hit a connection.
-    pub(crate) port: Option<u16>,
-}
+pub(super) const RESTART: Duration = Duration::from_millis(500);
 
 impl Defect {
     /// True if it lists a part of this signature, or of its heading in reports. A part that is only the name of a
@@ -54,20 +29,7 @@ impl Defect {
     }
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub(crate) enum Fault {
-    Crash,
-    /// A cut that has lost a packet.
-    Cut,
-    Family(Family),
-}
-
 impl Fault {
-    /// True if its subject can be a port.
-    pub(crate) fn has_port(self) -> bool {
-        matches!(self, Fault::Family(family) if family.row().has_port)
-    }
-
     /// The fault that an event shows, with its port.
     fn of(event: Event<'_, Node>) -> Option<(Fault, Option<u16>)> {
         match event {
@@ -87,19 +49,19 @@ fn has_any(output: &str, texts: &[String]) -> bool {
 
 /// A failure after which a run has continued.
 #[derive(PartialEq)]
-struct Met {
+pub(super) struct Met {
     /// The position of its defect.
-    defect: usize,
-    signature: Signature,
+    pub(super) defect: usize,
+    pub(super) signature: Signature,
     /// The node that has failed, unless the failure is one of the whole system.
-    node: Option<NodeId>,
+    pub(super) node: Option<NodeId>,
 }
 
 /// The signs that a run has had, and the defects that it has met. Both name a defect by its position.
 #[derive(Default)]
 pub(crate) struct Signs {
     /// Each with the position of a list of texts, and the node that has printed one of them.
-    printed: BTreeSet<(usize, usize, NodeId)>,
+    pub(super) printed: BTreeSet<(usize, usize, NodeId)>,
     fired: BTreeSet<usize>,
     /// The node of the latest step.
     stepping: Option<NodeId>,
@@ -107,12 +69,12 @@ pub(crate) struct Signs {
     ports: Option<[u16; 2]>,
     /// The time at which each node has had its warm-up since its latest start.
     ready: BTreeMap<NodeId, Time>,
-    warm_up: Duration,
-    met: Vec<Met>,
+    pub(super) warm_up: Duration,
+    pub(super) met: Vec<Met>,
     /// The time up to which a defect keeps the system from working, and that defect.
-    outage: Option<(Time, usize)>,
+    pub(super) outage: Option<(Time, usize)>,
     /// The next crash only ends a process that a defect has failed.
-    is_restarting: bool,
+    pub(super) is_restarting: bool,
 }
 
 impl Signs {
@@ -158,13 +120,13 @@ impl Signs {
     }
 
     /// The node that has failed, unless the failure is one of the whole system.
-    fn culprit(&self, failure: &Failure) -> Option<NodeId> {
+    pub(super) fn culprit(&self, failure: &Failure) -> Option<NodeId> {
         let is_of_node = [NO_PANIC, SIMULATED_CALLS, ASSERTIONS].contains(&&*failure.property);
         self.stepping.filter(|_| is_of_node)
     }
 
     /// The first defect whose signs a failure has. A node that fails again in its restart need not repeat them.
-    fn shown(
+    pub(super) fn shown(
         &self,
         defects: &[Defect],
         cluster: &Cluster<Node>,
@@ -198,7 +160,7 @@ impl Signs {
         found.or_else(|| Some(self.met.iter().find(is_same).filter(|_| may_repeat)?.defect))
     }
 
-    fn is_starting(&self, node: NodeId, now: Time) -> bool {
+    pub(super) fn is_starting(&self, node: NodeId, now: Time) -> bool {
         self.ready.get(&node).is_some_and(|ready| now <= *ready + RESTART)
     }
 
@@ -207,85 +169,7 @@ impl Signs {
         self.outage.is_some_and(|(until, _)| until == Time::MAX)
     }
 
-    fn extend_outage(&mut self, until: Time, defect: usize) {
+    pub(super) fn extend_outage(&mut self, until: Time, defect: usize) {
         self.outage = self.outage.max(Some((until, defect)));
-    }
-}
-
-impl Manifest {
-    /// The position of the defect that explains a failure: by its signs, or since the system had to work during an
-    /// outage that the defect has caused.
-    pub(crate) fn defect_of(
-        &self,
-        checkers: &Checkers,
-        cluster: &Cluster<Node>,
-        failure: &Failure,
-    ) -> Option<usize> {
-        checkers.signs.shown(&self.known, cluster, failure).or_else(|| {
-            let (until, defect) = checkers.signs.outage?;
-            let needed_from = match &*failure.property {
-                CHECKS => checkers.start_of_finally(self, cluster.now())?,
-                property if self.needs_recovery(property) => {
-                    Time::ZERO + cluster.now().since(Time::ZERO + cluster.time_in_recovery()?)
-                }
-                _ => return None,
-            };
-            (until > needed_from).then_some(defect)
-        })
-    }
-
-    /// True for a property that only a working system can have.
-    fn needs_recovery(&self, property: &str) -> bool {
-        self.properties_of_recovery().contains(&property)
-            || [CHANGES, EFFECTS, FINISH, SUCCEED, work::READABLE].contains(&property)
-    }
-
-    /// Notes a failure that a defect explains. If the run can continue, returns the time for which the failed node
-    /// stays down.
-    pub(crate) fn meet(
-        &self,
-        checkers: &mut Checkers,
-        cluster: &Cluster<Node>,
-        failure: &Failure,
-    ) -> Option<Duration> {
-        let (defect, now) = (self.defect_of(checkers, cluster, failure)?, cluster.now());
-        let (signs, property) = (&mut checkers.signs, &*failure.property);
-        let node = signs.culprit(failure);
-        let is_repeated = signs.met.iter().any(|met| met.node == node);
-        let met = Met { defect, signature: failure.signature(), node };
-        if !signs.met.contains(&met) {
-            signs.met.push(met);
-        }
-        let Some(node) = node.filter(|_| property != ASSERTIONS) else {
-            if self.needs_recovery(property) && !SINGLE_CHECKS.contains(&property) {
-                signs.extend_outage(Time::MAX, defect);
-            }
-            return Some(Duration::ZERO);
-        };
-        if self.node(node).0 != Role::Server {
-            signs.extend_outage(Time::MAX, defect);
-            return None;
-        }
-        // Another failure of this node needs signs of its own.
-        signs.printed.retain(|(position, _, printer)| (*position, *printer) != (defect, node));
-        signs.is_restarting = true;
-        let cannot_start = is_repeated && signs.is_starting(node, now);
-        // All nodes start at the end of the fault phase, so its last attempt comes then.
-        let is_for_good = cannot_start && cluster.time_in_recovery().is_some();
-        signs.extend_outage(
-            if is_for_good { Time::MAX } else { now + RESTART + signs.warm_up },
-            defect,
-        );
-        Some(if cannot_start { LONGEST_SPAN } else { RESTART })
-    }
-
-    /// Counts a run in which a defect has left nothing to judge, or has failed a checker itself.
-    pub(crate) fn count_defects(&self, signs: &Signs, counters: &mut Counters) {
-        let is_judged = (self.clients.is_some() || self.has_finally() || self.set_up.is_some())
-            && signs.met.iter().all(|met| met.node.is_some())
-            && !signs.is_out_for_good();
-        if !signs.met.is_empty() && !is_judged {
-            counters.add(&format!("{UNJUDGED}nothing was judged"), 1);
-        }
     }
 }

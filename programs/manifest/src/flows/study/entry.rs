@@ -1,0 +1,37 @@
+//! Runs the study for a scenario, and gives the sweep its variations.
+
+use stormglass_decoders::secrets::masked;
+use stormglass_machine::NodeId;
+use stormglass_process::internal::{Key, Laboratory, Study};
+use stormglass_simulator::internal::execution::Variation;
+
+use super::Studied;
+use super::bench::Bench;
+use super::experiment::Experiment;
+use crate::Manifest;
+use crate::flows::Flows;
+
+impl Study for Manifest {
+    fn node(&self) -> NodeId {
+        NodeId(self.client_nodes().start)
+    }
+
+    fn key(&self) -> Key {
+        self.key_without_accepted()
+    }
+
+    fn variations(&self, studied: &str) -> Vec<Variation> {
+        let of = |flows: &Flows| {
+            crate::flows::variations::of(&Studied::read(studied).knowledge.references, flows)
+        };
+        self.flows.as_deref().map(of).unwrap_or_default()
+    }
+
+    fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
+        let flows = self.flows.as_deref().expect("only flows need a study");
+        let experiment = Experiment::new(flows, Bench::new(self, flows, laboratory)?);
+        let studied =
+            experiment.run(self.compares_data(), self.phases.patience).map_err(|it| masked(&it))?;
+        Ok(serde_json::to_string(&studied).expect("plain data can be encoded"))
+    }
+}
