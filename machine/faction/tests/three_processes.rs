@@ -1,33 +1,15 @@
 //! Runs the example, which shows that the machine works outside of a simulation.
 
-use std::path::PathBuf;
-use std::process::{Command, Output};
-use std::sync::LazyLock;
+mod example;
 
-/// Path of the example, which cargo builds with the tests.
-static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
-    let test = std::env::current_exe().expect("a test is a program");
-    let build = test.ancestors().nth(2).expect("it is in target/debug/deps");
-    let program = build.join("examples/three_processes");
-    let program = program.with_extension(std::env::consts::EXE_EXTENSION);
-    assert!(program.exists(), "first: cargo build -p stormglass-faction --example three_processes");
-    program
-});
+use example::Example;
 
-fn run(arguments: &[&str]) -> Output {
-    Command::new(&*PROGRAM).args(arguments).output().expect("the example runs")
-}
-
-fn lines(output: &Output) -> Vec<String> {
-    let errors = String::from_utf8_lossy(&output.stderr);
-    assert!(output.status.success(), "{}: {errors}", output.status);
-    String::from_utf8_lossy(&output.stdout).lines().map(String::from).collect()
-}
+const EXAMPLE: Example = Example("three_processes");
 
 #[test]
 #[ignore = "slow"]
 fn three_processes_bootstrap_and_a_killed_one_recovers() {
-    let lines = lines(&run(&["--restart"]));
+    let lines = EXAMPLE.lines(&["--restart"]);
     assert_eq!(lines.len(), 6, "{lines:#?}");
     for (id, line) in lines[..3].iter().enumerate() {
         assert!(line.starts_with(&format!("node {id} at 127.0.0.1:")), "{line}");
@@ -46,12 +28,10 @@ fn three_processes_bootstrap_and_a_killed_one_recovers() {
 #[test]
 #[ignore = "slow"]
 fn without_a_restart_only_the_summary_is_printed() {
-    assert_eq!(lines(&run(&[])).len(), 4);
+    assert_eq!(EXAMPLE.lines(&[]).len(), 4);
 }
 
 #[test]
 fn a_wrong_argument_prints_the_usage() {
-    let output = run(&["--reboot"]);
-    assert_eq!(output.status.code(), Some(1));
-    assert!(String::from_utf8_lossy(&output.stderr).contains("usage: three_processes [--restart]"));
+    assert_eq!(EXAMPLE.error(&["--reboot"]), "error: usage: three_processes [--restart]");
 }
