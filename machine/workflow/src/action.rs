@@ -112,6 +112,15 @@ impl<U: PartialEq, T: TrackedActionTypes> PartialEq for Action<U, T> {
 
 impl<U: Eq, T: TrackedActionTypes> Eq for Action<U, T> {}
 
+impl<U: Hash, T: TrackedActionTypes> Hash for Action<U, T> {
+    fn hash<H: Hasher>(&self, hasher: &mut H) {
+        match self {
+            Action::Tracked(tracked) => (0_u8, tracked).hash(hasher),
+            Action::Untracked(untracked) => (1_u8, untracked).hash(hasher),
+        }
+    }
+}
+
 impl<U: fmt::Debug, T: TrackedActionTypes> fmt::Debug for Action<U, T> {
     fn fmt(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

@@ -6,6 +6,9 @@
 //! point. Each input is consumed in one atomic commit, and actions are executed after it: tracked
 //! ones at least once and always under the same id, untracked ones at most once.
 //!
+//! In a simulation, an [`External`] model executes the actions. In production, a [`Gateway`] hands
+//! them to your program.
+//!
 //! The traits are those of the crate `fasm` 0.3, with the additions of 0.4. They are stricter where
 //! the runtime relies on it: ids and results can be cloned, ordered and compared.
 //!
@@ -101,6 +104,7 @@ mod container;
 mod external;
 #[cfg(feature = "fasm")]
 pub mod fasm;
+mod gateway;
 mod key_value;
 mod message;
 mod node;
@@ -118,6 +122,7 @@ pub use bug::{Bug, Planted};
 pub use config::Config;
 pub use container::{ActionList, Actions, ActionsContainer, NoRoom};
 pub use external::{External, System, Taken};
+pub use gateway::{Gateway, GatewayRequest};
 pub use key_value::KeyValue;
 pub use message::{
     Cause, Commit, Execute, Last, Message, Outcome, Record, Request, Response, Session, Timer,
