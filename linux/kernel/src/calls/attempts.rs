@@ -187,10 +187,11 @@ impl Call<'_> {
             return false;
         }
         let (now, mut until) = (self.kernel.time(), self.progress.until);
-        if until.is_some_and(|until| until < now + SHORTEST_WAIT)
-            && self.caller().pace.count(Activity::Poll, now)
-        {
-            until = Some(now + PAUSE);
+        if let Some(end) = until.filter(|end| *end < now + SHORTEST_WAIT) {
+            let activity = if end <= now { Activity::ExpiredWait } else { Activity::Poll };
+            if self.caller().pace.count(activity, now) {
+                until = Some(now + PAUSE);
+            }
         }
         self.progress.has_waited = true;
         self.suspend(name);

@@ -4,7 +4,8 @@
 //! advance. So after many calls in one millisecond, calls get a cost, and the thread pauses to pay it.
 //!
 //! A thread that polls with very short sleeps, as Go's runtime does, would cause a step for each. So only the first
-//! ones of a millisecond are exact.
+//! ones of a millisecond are exact. So would a thread that waits for a time which has come, as Ruby does until its clock is
+//! past the end of a sleep. On Linux, such a wait takes up to [`SHORTEST_WAIT`], so few of them fit into a millisecond.
 
 use std::time::Duration;
 
@@ -31,6 +32,8 @@ pub(crate) enum Activity {
     ReadingAhead,
     /// A call that has found nothing to do.
     Poll,
+    /// A wait whose timeout is over when it begins.
+    ExpiredWait,
 }
 
 impl Activity {
@@ -42,6 +45,7 @@ impl Activity {
             Activity::Reading => (1, 10),
             Activity::ReadingAhead => (100, 500),
             Activity::Poll => (10, 50),
+            Activity::ExpiredWait => (1000, 500),
         }
     }
 }
@@ -126,7 +130,7 @@ impl Pace {
             match activity {
                 Activity::Work => self.busy = self.busy.saturating_add(1),
                 Activity::Reading | Activity::ReadingAhead => {}
-                Activity::Poll => self.busy = 0,
+                Activity::Poll | Activity::ExpiredWait => self.busy = 0,
             }
         }
         self.has_paused = u128::from(self.cost) >= PAUSE.as_micros();
@@ -144,6 +148,13 @@ fn first_cost(pauses: u32) -> u32 {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_dozen_expired_waits_take_a_millisecond() {
+        let mut pace = Pace::default();
+        let first_pause = (1..).find(|_| pace.count(Activity::ExpiredWait, Time::ZERO));
+        assert_eq!(first_pause, Some(12));
+    }
 
     #[test]
     fn the_clock_ticks_at_each_place_of_a_loop_of_readings() {
