@@ -26,22 +26,26 @@ impl Processes {
     pub fn freeze(&mut self) {
         for thread in self.threads.values() {
             let stub = &mut thread.space.borrow_mut().stub;
+            if stub.is_borrowed() {
+                continue;
+            }
             // No copy could use these hundreds of mappings, and each would pay for them.
             stub.unmap_simulator();
             stub.flush();
         }
     }
 
-    /// [`thaw`](Self::thaw) for copies that exist at the same time. They need different lanes from 1 on.
+    /// [`thaw`](Self::thaw) for copies that exist at the same time. They need different lanes from 1 on. Each real
+    /// process is copied at its first use, so the original must outlive this copy.
     #[doc(hidden)]
     pub fn thaw_in(&mut self, lane: u32) -> Result<(), Error> {
         self.channels.move_to(lane);
-        self.thaw()
+        self.each_stub(Stub::borrow_from_snapshot)
     }
 
     /// Copies the real processes, in a copy of the simulator's process.
     pub fn thaw(&mut self) -> Result<(), Error> {
-        self.each_stub(Stub::thaw)
+        self.each_stub(Stub::thaw_at_once)
     }
 
     /// Like [`thaw`](Self::thaw), after the memory file with this inode was renewed. The real processes move to the
@@ -56,7 +60,7 @@ impl Processes {
             // The original never uses its descriptors again, and its copy inherits them.
             stub.reopen(CHANNELS_FILE, &channels)?;
             stub.reopen(MEMORY_FILE, &memory)?;
-            stub.thaw().map_err(io::Error::other)?;
+            stub.thaw_at_once().map_err(io::Error::other)?;
             share_core(stub.id());
             stub.call(Sysno::setpgid, [0, std::process::id().into()]);
             stub.move_mappings(former_inode)?;
@@ -74,6 +78,12 @@ impl Processes {
 }
 
 impl Stub {
+    fn thaw_at_once(&mut self) -> Result<(), Error> {
+        self.borrow_from_snapshot()?;
+        self.thaw();
+        self.check()
+    }
+
     /// Gives one of its descriptors to another file.
     fn reopen(&mut self, descriptor: u64, path: &str) -> io::Result<()> {
         let path = self.bytes(path.as_bytes());

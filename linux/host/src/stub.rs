@@ -11,7 +11,7 @@ use stormglass_kernel::calls::Sysno;
 use crate::Error;
 use crate::processor::computer::{FIRST_CALL, OTHER_COMPUTER, OTHER_DEATHS};
 use crate::processor::visits::Visited;
-use crate::protocol::{self, CHANNEL, Command, DATA, Message, Unit, VDSO};
+use crate::protocol::{self, CHANNEL, Clocks, Command, DATA, Message, Unit, VDSO};
 use crate::real::{Channel, Channels, RealProcess};
 
 /// The stub's descriptor of the node's memory file.
@@ -32,6 +32,8 @@ pub(crate) struct Stub {
     /// The first failure. No command runs after it.
     failure: Option<Error>,
     folder_in_proc: Option<String>,
+    /// Set while the process is that of a snapshot. It has the clocks for the copy that the first use makes.
+    borrowed: Option<Clocks>,
 }
 
 pub(crate) fn cannot_start(error: io::Error) -> Error {
@@ -64,6 +66,7 @@ impl Stub {
 
     /// Copies the process.
     pub(crate) fn fork(&mut self) -> Result<Stub, Error> {
+        self.thaw();
         let channel = Channel::new(&self.channel.channels).map_err(cannot_start)?;
         let id = self.ask(Command::Fork { position: channel.position });
         self.check()?;
@@ -72,20 +75,47 @@ impl Stub {
         Ok(Stub { visited: self.visited.inherited(), ..copy })
     }
 
-    /// Replaces the process by a copy, in a copy of the simulator. The original simulator keeps the process, and
-    /// its channel.
-    pub(crate) fn thaw(&mut self) -> Result<(), Error> {
-        self.process.disown().map_err(cannot_start)?;
-        let mut copy = self.fork()?;
-        copy.message().clocks = self.message().clocks;
-        forget(replace(self, copy));
+    /// Leaves the process and its channel to the original simulator, in a copy of that. The next use of the stub copies them, so
+    /// a short run pays nothing for the processes that sleep throughout.
+    pub(crate) fn borrow_from_snapshot(&mut self) -> Result<(), Error> {
+        if self.borrowed.is_none() {
+            self.process.disown().map_err(cannot_start)?;
+            self.channel.disown();
+            self.borrowed = Some(self.channel.message().clocks);
+        }
         Ok(())
+    }
+
+    pub(crate) fn is_borrowed(&self) -> bool {
+        self.borrowed.is_some()
+    }
+
+    /// Replaces a borrowed process by a copy.
+    #[inline]
+    pub(crate) fn thaw(&mut self) {
+        if self.borrowed.is_some() {
+            self.copy_borrowed();
+        }
+    }
+
+    #[cold]
+    fn copy_borrowed(&mut self) {
+        let Some(clocks) = self.borrowed.take() else { return };
+        match self.fork() {
+            Ok(mut copy) => {
+                copy.message().clocks = clocks;
+                // The end of a channel would outdate the mappings of all visited processes.
+                forget(replace(self, copy));
+            }
+            Err(error) => self.failure = Some(error),
+        }
     }
 
     /// Makes the settings that a copy of a process does not inherit.
     fn armed(process: RealProcess, channel: Channel) -> Stub {
-        let (visited, queued, used, failure, folder_in_proc) = Default::default();
-        let mut stub = Stub { process, channel, visited, queued, used, failure, folder_in_proc };
+        let (visited, queued, used, failure, folder_in_proc, borrowed) = Default::default();
+        let mut stub =
+            Stub { process, channel, visited, queued, used, failure, folder_in_proc, borrowed };
         stub.queue(Command::TrapCalls);
         let period = stub.argument([0, TICK, 0, TICK]);
         stub.call(Sysno::setitimer, [libc::ITIMER_VIRTUAL as u64, period]);
@@ -106,12 +136,14 @@ impl Stub {
     }
 
     /// Id of the real process.
-    pub(crate) fn id(&self) -> u32 {
+    pub(crate) fn id(&mut self) -> u32 {
+        self.thaw();
         self.process.id()
     }
 
     /// The folder of the real process in `/proc`. That may belong to an outer namespace, which has other ids.
     pub(crate) fn folder_in_proc(&mut self) -> Option<&str> {
+        self.thaw();
         if self.folder_in_proc.is_none() {
             const OWN: &[u8] = b"/proc/self\0";
             let offset = self.store(OWN);
@@ -144,6 +176,7 @@ impl Stub {
     }
 
     pub(crate) fn message(&mut self) -> &mut Message {
+        self.thaw();
         self.channel.message()
     }
 
@@ -154,6 +187,7 @@ impl Stub {
 
     /// Makes room for one command with so many bytes. Returns their offset.
     fn reserve(&mut self, length: usize) -> usize {
+        self.thaw();
         if self.used + length > DATA || self.queued == self.message().commands.len() {
             self.flush();
         }

@@ -55,6 +55,8 @@ pub(crate) struct Channel {
     shared: NonNull<protocol::Channel>,
     pub(crate) position: u64,
     pub(crate) channels: Rc<Channels>,
+    /// False if it belongs to the snapshot that this process is a copy of.
+    is_own: bool,
 }
 
 impl Channel {
@@ -67,13 +69,18 @@ impl Channel {
         };
         let shared = NonNull::new(address.cast()).filter(|_| address != libc::MAP_FAILED);
         let shared = shared.ok_or_else(io::Error::last_os_error)?;
-        let mut channel = Channel { shared, position, channels: channels.clone() };
+        let mut channel = Channel { shared, position, channels: channels.clone(), is_own: true };
         channel.turn().store(SIMULATOR, Release);
         channel.message().parent = std::process::id().into();
         channel.message().clocks.readings = 0;
         channel.message().home = 0;
         visits::note_channel(address as u64, file, position);
         Ok(channel)
+    }
+
+    /// Leaves it to the snapshot that this process is a copy of.
+    pub(crate) fn disown(&mut self) {
+        self.is_own = false;
     }
 
     /// The last address that a visit has missed since the last call, or 0.
@@ -122,6 +129,8 @@ impl Drop for Channel {
         // SAFETY: No reference to the memory outlives `self`.
         unsafe { libc::munmap(self.shared.as_ptr().cast(), CHANNEL_SIZE) };
         visits::forget_channel(self.shared.as_ptr() as u64);
-        self.channels.free.borrow_mut().push(self.position);
+        if self.is_own {
+            self.channels.free.borrow_mut().push(self.position);
+        }
     }
 }

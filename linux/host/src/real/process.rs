@@ -34,7 +34,7 @@ thread_local! {
 /// otherwise they stay zombies in a container whose first process reaps no orphans.
 pub fn end_all() {
     // Those of the process from which this one was forked are no children, and are left alone.
-    OWNED.take().into_iter().for_each(|(id, handle)| drop(RealProcess { id, handle, end: None }));
+    OWNED.take().into_iter().for_each(|(id, handle)| drop(RealProcess::of(id, handle)));
 }
 
 /// Number of the bytes that this process and the real processes of its nodes share with no other process.
@@ -55,6 +55,8 @@ pub(crate) struct RealProcess {
     handle: Option<Rc<Handle>>,
     /// Set once it is reaped. Its id may then belong to another process.
     end: Option<ExitStatus>,
+    /// False if it belongs to the snapshot that this process is a copy of. It then outlives this value.
+    is_own: bool,
 }
 
 /// A descriptor of `pidfd_open(2)`.
@@ -110,7 +112,11 @@ impl RealProcess {
     fn adopt(id: i32, handle: Option<Rc<Handle>>) -> RealProcess {
         assert!(id > 0, "other numbers name groups of processes");
         OWNED.with_borrow_mut(|owned| owned.insert(id, handle.clone()));
-        RealProcess { id, handle, end: None }
+        RealProcess::of(id, handle)
+    }
+
+    fn of(id: i32, handle: Option<Rc<Handle>>) -> RealProcess {
+        RealProcess { id, handle, end: None, is_own: true }
     }
 
     /// Takes over a new process that has the same parent.
@@ -119,9 +125,10 @@ impl RealProcess {
         Ok(RealProcess::adopt(id, handle))
     }
 
-    /// Leaves the process to the snapshot that this one is a copy of. It must not be dropped afterwards.
+    /// Leaves the process to the snapshot that this one is a copy of.
     pub(crate) fn disown(&mut self) -> io::Result<()> {
         OWNED.with_borrow_mut(|owned| owned.remove(&self.id));
+        self.is_own = false;
         self.handle = Some(Handle::open(self.id)?);
         Ok(())
     }
@@ -168,7 +175,7 @@ fn wait(id: i32, options: i32) -> Option<ExitStatus> {
 
 impl Drop for RealProcess {
     fn drop(&mut self) {
-        if self.end().is_none() {
+        if self.is_own && self.end().is_none() {
             match &self.handle {
                 Some(handle) => handle.kill(),
                 // SAFETY: The call touches no memory. The id is still that of the child.
