@@ -8,6 +8,9 @@
 //! A snapshot holds the memory that its run has changed since its parent. Beyond a budget, the leaves end that have not been
 //! used for longest. A sweep moves through a run, so its snapshots form one chain that soon fills the budget. The chain is then
 //! replaced by a single later snapshot, which has each changed page only once.
+//!
+//! The first use of a large application loads and compiles much code. That alone may exceed the budget, and costs several times
+//! as much as a later use. So one such [milestone](Tree::milestone) of a chain is outside of the budget, and stays.
 
 use std::hash::{BuildHasher as _, RandomState};
 use std::time::Duration;
@@ -96,10 +99,6 @@ fn fault_at(task: &Task) -> Option<Duration> {
     task.spec.faults.first().map(|it| it.at)
 }
 
-fn budget_of(task: &Task) -> u64 {
-    if task.spec.faults.is_empty() { BUDGET } else { BUDGET_OF_SWEEP }
-}
-
 impl<'s> Tree<'s> {
     pub(super) fn new(snapshots: &'s dyn Snapshots) -> Self {
         let instance = RandomState::new().hash_one(std::process::id());
@@ -135,12 +134,35 @@ impl<'s> Tree<'s> {
     /// Notes that a run has gone from the end of a full chain to its fault. Ends the chain once such runs have cost as much as a
     /// new one.
     fn note_repetition(&mut self, lane: u32, fault: Duration) -> Option<()> {
-        let root = self.path(Some(lane)).last()?.lane;
-        let first = self.earliest_fault.min(fault);
+        let (kept, first) = match self.milestone(Some(lane)).filter(|it| it.lane != lane) {
+            Some(milestone) => (milestone.lane, milestone.fault_at?),
+            None => (self.path(Some(lane)).last()?.lane, self.earliest_fault),
+        };
         let last = self.all.iter_mut().find(|it| it.lane == lane)?;
         last.repeated += fault.saturating_sub(last.fault_at?);
-        (last.repeated > fault - first)
-            .then(|| self.end_where(|it, its_root| its_root.lane == root && it.lane != root))
+        (last.repeated > fault.saturating_sub(first)).then(|| self.end_descendants(kept))
+    }
+
+    /// The largest snapshot of a sweep's chain, if it would take half of the budget.
+    fn milestone(&self, lane: Option<u32>) -> Option<&Snapshot> {
+        let at_faults = self.path(lane).filter(|it| it.fault_at.is_some());
+        at_faults.max_by_key(|it| it.bytes).filter(|it| it.bytes >= BUDGET_OF_SWEEP / 2)
+    }
+
+    /// The budget of a task, with the room for the milestone of its chain.
+    fn budget(&self, lane: Option<u32>, task: &Task) -> u64 {
+        match task.spec.faults.is_empty() {
+            true => BUDGET,
+            false => BUDGET_OF_SWEEP + self.milestone(lane).map_or(0, |it| it.bytes),
+        }
+    }
+
+    fn end_descendants(&mut self, lane: u32) {
+        for position in (0..self.all.len()).rev() {
+            if self.path(self.all[position].parent).any(|it| it.lane == lane) {
+                self.all.remove(position).end();
+            }
+        }
     }
 
     /// Ends some snapshots with all their descendants. The condition also gets the root of each.
@@ -168,7 +190,8 @@ impl<'s> Tree<'s> {
     ) -> (Option<Reply>, Option<Slot>) {
         self.orders += 1;
         let path = Vec::from_iter(self.path(lane).map(|it| it.bytes));
-        let has_room = path.len() < MOST_SNAPSHOTS && path.iter().sum::<u64>() < budget_of(task);
+        let has_room =
+            path.len() < MOST_SNAPSHOTS && path.iter().sum::<u64>() < self.budget(lane, task);
         let slot = has_room.then(|| Slot {
             name: format!("stormglass-snapshot-{:x}-{}", self.instance, self.orders),
             lane: (LAST_COPY + 1..).find(|it| self.get(Some(*it)).is_none()).unwrap_or_default(),
@@ -225,7 +248,7 @@ impl<'s> Tree<'s> {
                 origin,
             });
             parent = Some(lane);
-            self.keep_budget(lane, budget_of(task));
+            self.keep_budget(lane, self.budget(parent, task));
             answer = self.order(parent, task, None);
         };
         // A process of the run may be left, and could write to the files that all copies share.
