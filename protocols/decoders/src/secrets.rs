@@ -158,7 +158,9 @@ pub fn piece_without_secrets(piece: &[u8]) -> Vec<u8> {
     let mut hidden = piece.to_vec();
     for secret in secrets() {
         hide_beginnings(secret, piece, SHORTEST_PART, &mut hidden);
-        for rest in (0..secret.len()).map(|start| &secret[start..]) {
+        let starts =
+            piece.first().into_iter().flat_map(|first| memchr::memchr_iter(*first, secret));
+        for rest in starts.map(|start| &secret[start..]) {
             if rest.starts_with(piece) || rest.len() >= SHORTEST_PART && piece.starts_with(rest) {
                 hidden[..rest.len().min(piece.len())].fill(b'*');
             }
@@ -169,7 +171,8 @@ pub fn piece_without_secrets(piece: &[u8]) -> Vec<u8> {
 
 /// Hides a secret wherever it begins, if the data has at least `shortest` of its bytes.
 fn hide_beginnings(secret: &[u8], data: &[u8], shortest: usize, hidden: &mut [u8]) {
-    for start in 0..data.len().saturating_sub(shortest - 1) {
+    let beginnings = &data[..data.len().saturating_sub(shortest - 1)];
+    for start in memchr::memchr_iter(secret[0], beginnings) {
         let end = data.len().min(start + secret.len());
         if secret.starts_with(&data[start..end]) {
             hidden[start..end].fill(b'*');
