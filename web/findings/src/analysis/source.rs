@@ -72,25 +72,56 @@ fn sender(act: &Act) -> Option<&str> {
     (is_driver && !act.is_of_plain_file()).then_some(package)
 }
 
-/// The frames outside of the standard library and the driver. A read and a write share the driver's innermost frames.
+/// The frames that a read and a write share, although their callers differ. Those of the driver are innermost. The project may
+/// have further layers above it, in which both statements part and meet again.
+fn layers<'s>(read: &'s [Frame], write: &[Frame]) -> Vec<&'s Frame> {
+    let pairs = read.iter().zip(write).take_while(|(one, other)| one.place() == other.place());
+    let mut shared = Vec::from_iter(pairs.map(|(frame, _)| frame));
+    loop {
+        let is_outer = |frame: &&Frame| shared.iter().all(|it| it.unit() != frame.unit());
+        let (read, write) =
+            (Vec::from_iter(read.iter().filter(is_outer)), write.iter().filter(is_outer));
+        let pairs = read.iter().zip(write).take_while(|(one, other)| one.place() == other.place());
+        let layer = Vec::from_iter(pairs.map(|(frame, _)| *frame));
+        let is_whole_stack = layer.len() == read.len();
+        if layer.is_empty() || is_whole_stack || !layer.iter().all(|it| it.is_own()) {
+            return shared;
+        }
+        shared.extend(layer);
+    }
+}
+
+/// The frames outside of the standard library, the driver and its [layers].
 fn without_driver<'s>(act: &'s Act, references: [Option<&Act>; 2]) -> Vec<&'s Frame> {
     let [read, write] = references.map(|it| it.map_or(&[][..], |it| &it.stack));
-    let stack = &act.stack;
-    let shared = read.iter().zip(write).take_while(|(one, other)| one.place() == other.place());
-    let shared = Vec::from_iter(shared.map(|it| it.0));
+    let shared = layers(read, write);
+    let is_in_layer = |frame: &Frame| shared.iter().any(|it| it.file == frame.file);
+    // A layer may call a helper of another package for some statements.
+    let has_other_server = references[0].is_none_or(|it| it.server != act.server);
+    let first = act.stack.iter().position(|it| has_other_server || it.is_own() || is_in_layer(it));
+    let stack = &act.stack[first.unwrap_or(0)..];
     let mut units = BTreeSet::from_iter(shared.iter().map(|it| it.unit()));
     units.insert(Frame::STANDARD_LIBRARY);
-    if references[0].is_none_or(|it| it.server != act.server) {
+    if has_other_server {
         units.extend(sender(act));
     }
     // A small application has its helper for statements in the same file as its handlers.
     let is_helper =
         |frame: &Frame| frame.is_own() && !shared.iter().any(|it| it.is_in_function_of(frame));
     let others = Vec::from_iter(stack.iter().filter(|it| !units.contains(it.unit())));
-    match others.iter().any(|it| it.is_own()) {
-        true => others,
-        false => stack.iter().filter(|it| !units.contains(it.unit()) || is_helper(it)).collect(),
+    if others.iter().any(|it| it.is_own()) {
+        return others;
     }
+    // If only a pool of threads is left, the layers are in the package of an installed application.
+    let is_usual = |frame: &&Frame| {
+        [read, write].iter().all(|it| it.iter().any(|it| it.place() == frame.place()))
+    };
+    let is_installed = !others.is_empty() && others.iter().all(is_usual);
+    let is_of_application = |it: &Frame| is_installed && !it.is_standard() && !is_in_layer(it);
+    stack
+        .iter()
+        .filter(|it| !units.contains(it.unit()) || is_helper(it) || is_of_application(it))
+        .collect()
 }
 
 /// The frames of the outermost function in which two stacks differ.

@@ -191,6 +191,36 @@ fn a_statement_of_the_driver_itself_does_not_hide_the_driver() {
 }
 
 #[test]
+fn a_wrapper_of_the_project_around_its_driver_gets_no_mark() {
+    let wrapped =
+        |method: &str, caller: &str| format!("driver/api.py:{method} wrapper.py:call:103 {caller}");
+    let mut accounts = interrupted(
+        &wrapped("insert:5", "cart.py:order:3"),
+        &wrapped("insert:5", "stock.py:take:9"),
+    );
+    for account in &mut accounts {
+        account.acts[0].stack = stack(&wrapped("select:2", "auth.py:check:5"));
+    }
+    let finding = explain(&Harm::HalfDone, accounts.each_ref());
+    assert_eq!(lines(&finding), [("cart.py", 3), ("stock.py", 9)]);
+}
+
+#[test]
+fn an_installed_application_with_its_own_layer_has_its_lines_below_a_pool_of_threads() {
+    let in_pool = |caller: &str| {
+        format!("chat/db.py:execute:5 {caller} chat/db.py:transact:9 pool/threads.py:run:2")
+    };
+    let mut accounts =
+        interrupted(&in_pool("chat/users.py:add:3"), &in_pool("chat/devices.py:add:8"));
+    for account in &mut accounts {
+        account.acts[0].stack = stack(&in_pool("chat/auth.py:check:5"));
+        account.acts[2].stack.insert(0, stack("extras/batch.py:send:7").remove(1));
+    }
+    let finding = explain(&Harm::HalfDone, accounts.each_ref());
+    assert_eq!(lines(&finding), [("chat/users.py", 3), ("chat/devices.py", 8)]);
+}
+
+#[test]
 fn a_stack_with_only_its_driver_gives_no_line() {
     assert_eq!(lines(&half_done("driver/pool.py:next:2", "driver/pool.py:next:3")), []);
     assert_eq!(lines(&half_done("pool/index.js:next:2", "pool/index.js:next:2")), []);
