@@ -37,6 +37,7 @@ SEARCH = [*CAMPAIGN, "--shrink-runs", "0", "--seeds", "1", "--json", "--out", ".
 # A campaign prints the first line after its fault-free run, and the second when it has listed the runs of its sweep.
 BEGINS = re.compile(r": begins on 1 thread")
 LISTED = re.compile(r": sweeps \d+ ")
+FIRST_PASS = re.compile(r": the first pass is complete")
 # Each poll reads the PSS, which walks all page tables.
 POLL_SECONDS = 3
 # After five real minutes, a sweep of flows gives its turn to the seed, which would count as the cost of the sample's runs.
@@ -141,6 +142,16 @@ class Project:
         shutil.rmtree(cache, ignore_errors=True)
         shutil.copytree(warm, cache, symlinks=True)
 
+    def first_pass(self, command: str, limit: float) -> float:
+        """The CPU time from an empty cache to the end of the sweep's first pass."""
+        cache = Path(self.env["STORMGLASS_CACHE"])
+        shutil.rmtree(cache, ignore_errors=True)
+        self.output.unlink(missing_ok=True)
+        ran = self.run([command, *CAMPAIGN, "--out", "../logs"], cache, limit, FIRST_PASS.search)
+        if not FIRST_PASS.search(ran.output):
+            raise Unmeasured(f"the first pass has not ended; see {self.output}")
+        return ran.cpu_seconds
+
     def sweep(self, command: str, flags: list[str], sample_seconds: float, limit: float) -> Sweep:
         meter = Meter(sample_seconds)
         ran = self.run([command, *SEARCH, "--sweep", "all", *flags], Path(self.env["STORMGLASS_CACHE"]), limit, meter.has_sample, interrupts=True)
@@ -211,6 +222,21 @@ def measure(applications: list[Application], options: argparse.Namespace) -> dic
     return sweeps
 
 
+def measure_first_passes(applications: list[Application], command: str, limit: float) -> bool:
+    """Prints the time of each first pass. Returns true if all have ended."""
+    row("application", "CPU s up to the end of the first pass")
+    row("---", "---:")
+    ended = 0
+    for application in applications:
+        try:
+            row(application.name, f"{Project(application).first_pass(command, limit):.0f}")
+            ended += 1
+        except Unmeasured as error:
+            print(f"{application.name}: {error}", file=sys.stderr)
+            row(application.name, "not measured")
+    return ended == len(applications)
+
+
 def prepare(application: Application, command: str, limit: float) -> bool:
     """Prints the command that starts a campaign by hand. Returns true if the fault-free run has passed."""
     try:
@@ -236,6 +262,7 @@ def main() -> bool:
     parser.add_argument("--save", type=Path, metavar="FILE.json", help="add the figures to this file")
     parser.add_argument("--against", type=Path, metavar="FILE.json", help="compare with the saved figures of another command")
     parser.add_argument("--prepare", action="store_true", help="only install the applications, and fill their caches")
+    parser.add_argument("--first-pass", action="store_true", help="measure only up to the end of the first pass, with an empty cache")
     options = parser.parse_intermixed_args()
     if unknown := set(options.applications) - set(known):
         parser.error(f"there is no application {min(unknown)}; see {HERE / 'sweeps.toml'}")
@@ -251,6 +278,8 @@ def main() -> bool:
     if options.prepare:
         passed = [prepare(it, options.command, options.limit) for it in applications]
         return all(passed)
+    if options.first_pass:
+        return measure_first_passes(applications, options.command, options.limit)
     sweeps = measure(applications, options)
     if others is not None:
         print_comparison(sweeps, others)

@@ -1,0 +1,3 @@
+production:
+  adapter: postgresql
+  url: postgres://postgres@db:5432/postgres
