@@ -138,4 +138,5 @@ pub mod internal {
     pub use crate::walk::Walker;
     pub use crate::words::{LogCommands, cut, path_argument};
     pub use crate::worker::debug_log;
+    pub use stormglass_simulator::internal::execution::{Job, Spec};
 }

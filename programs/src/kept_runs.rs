@@ -43,6 +43,11 @@ impl KeptRuns for Kept {
         Some((results, sources.paths().map(name_of).collect(), accepts_more))
     }
 
+    fn changed_files(&self) -> Vec<String> {
+        let changed = self.entry.latest_sources().into_iter().flat_map(Sources::changed_files);
+        changed.map(|path| name_of((path, false))).collect()
+    }
+
     fn write(&self, results: &str, sources: &mut dyn Iterator<Item = &String>) {
         let sources = Sources::of_paths(sources.map(|it| path_of(it)), self.began);
         self.entry.write(&(results, &self.accepted), &sources);

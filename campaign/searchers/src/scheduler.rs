@@ -92,6 +92,14 @@ pub struct Progress {
     pub passes: [[u64; 2]; Pass::ALL.len()],
 }
 
+impl Progress {
+    /// True if the first pass of a reduced sweep has runs left.
+    pub fn is_in_first_pass(&self) -> bool {
+        let [_, left] = self.passes[Pass::Effects as usize];
+        left > 0
+    }
+}
+
 /// A run in the table of a reduced sweep.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Tried {

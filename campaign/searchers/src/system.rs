@@ -1,11 +1,14 @@
 //! The facts of a scenario that searchers know.
 
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_machine::NodeId;
 use stormglass_simulator::any::AnyScenario;
-use stormglass_simulator::internal::execution::{Ask, Episode, Holds, Schedule};
+use stormglass_simulator::internal::execution::{
+    Ask, Episode, Example, Holds, Job, Plan, RunSpec, Schedule,
+};
 use stormglass_simulator::internal::strategy::places::Harm;
 use stormglass_simulator::internal::strategy::{
     Profile, Strategy, Workload, affordable_extension, whole_millis,
@@ -27,6 +30,8 @@ pub struct System {
     pub warm_up: Duration,
     /// The wish of the campaign.
     pub depth: Depth,
+    /// The work that runs changed code, each with its type of request.
+    pub changed: BTreeSet<(u32, Job)>,
 }
 
 /// The part of the sweep that a campaign wants.
@@ -54,7 +59,17 @@ impl System {
             settings: scenario.settings(),
             warm_up: scenario.warm_up(),
             depth,
+            changed: BTreeSet::new(),
         })
+    }
+
+    /// A brief run without faults that has one request of a type.
+    pub fn single_use(&self, kind: u32) -> RunSpec {
+        let request = Example { kind, round: 0, client: 0, at: self.after_requests() };
+        let asks = Some(vec![Ask::Request(request)]);
+        let schedule =
+            Schedule { asks, last_kind: Some(kind), is_brief: true, ..Schedule::default() };
+        RunSpec::new(0, Plan::Scheduled(schedule))
     }
 
     /// True if it gets the searches of [`Depth::Open`].

@@ -100,7 +100,9 @@ impl<'r> Reporter<'r> {
             false => End::Whole,
         };
         let campaign = Campaign { limit, extras, ..Campaign::new(scenario, options, journal) };
-        let recount = |swept| Searchers::new(scenario, options, Extras::default(), swept);
+        let recount = |swept| {
+            Searchers::new(scenario, options, Extras::default(), swept, &Default::default())
+        };
         part.swept = part.swept.take().and_then(recount).map(|it| it.results());
         let (mut failures, known) = triage(&campaign, &part.hits());
         campaign.pass_on_table(&part);

@@ -26,6 +26,9 @@ pub(crate) struct SweptPart {
     /// The names of the counters of the [scope](crate::Scope) that the runs have raised.
     pub(crate) scope: BTreeSet<String>,
     pub(crate) depth: Depth,
+    /// The tables that are wrong without faults. Their commits get no faults.
+    #[serde(default)]
+    pub(crate) wrong_tables: Vec<String>,
     /// The types of requests whose results are all from the cache.
     pub(crate) skipped: BTreeSet<Option<u32>>,
     /// The signatures of the failures that only runs have shown which the reduced sweep omits.
@@ -36,7 +39,7 @@ impl SweptPart {
     /// Adds the results of another part. Only a scheduler can then count the runs, since parts share some.
     pub(crate) fn merge(&mut self, other: SweptPart) {
         self.results.merge(other.results);
-        self.depth = other.depth;
+        (self.depth, self.wrong_tables) = (other.depth, other.wrong_tables);
         other.hits.into_iter().for_each(|(it, hit)| _ = self.hits.entry(it).or_insert(hit));
         self.elapsed = self.elapsed.saturating_add(other.elapsed);
         self.scope.extend(other.scope);

@@ -189,11 +189,11 @@ fn announce(
     // A resumed campaign writes the log anew, since only that confirms it.
     journal.withdraw(&signature);
     let mut tables = BTreeSet::new();
-    let mut explain = || {
+    let confirmed = journal.found_recorded((&signature, &hit), &ended, &print).and_then(|()| {
         let diagnosis = campaign.diagnose_at_once(&signature, &print);
         tables.extend(diagnosis.into_iter().flat_map(|it| it.tables));
-    };
-    let confirmed = journal.found_recorded((&signature, &hit), ended, &print, &mut explain);
+        journal.confirm((&signature, &hit), &ended, &print)
+    });
     (confirmed.is_some() || campaign.limit.is_reached()).then_some(Failing {
         signature,
         hit,

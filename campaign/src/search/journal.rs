@@ -229,19 +229,36 @@ impl<'o> Journal<'o> {
         Some(self.write_first(world, (signature, hit), log.as_ref()))
     }
 
-    /// The same for a seed whose search has recorded its deviations. It prints the line at once and calls `meanwhile`. It then
-    /// makes the run that confirms the log and adds its story, which may have to start the system anew.
+    /// The same for a run whose search has recorded its deviations. It prints the line, and leaves the log to be
+    /// [confirmed](Journal::confirm).
     pub(crate) fn found_recorded(
         &self,
         (signature, hit): (&Signature, &Hit),
-        Ended { seed, outcome, plan, .. }: Ended,
+        ended: &Ended,
         print: &dyn Fn(String),
-        meanwhile: &mut dyn FnMut(),
     ) -> Option<()> {
         let world = &*self.world_for_new(signature, hit)?;
-        let bare = self.scenario.bare_log(world, (seed, plan?.read(world)?.plan, outcome))?;
-        print(self.write_first(world, (signature, hit), Some(&bare)));
-        meanwhile();
+        print(self.write_first(world, (signature, hit), Some(&self.bare_log(world, ended)?)));
+        Some(())
+    }
+
+    fn bare_log(
+        &self,
+        world: &dyn AnyWorld,
+        Ended { seed, outcome, plan, .. }: &Ended,
+    ) -> Option<Log> {
+        self.scenario.bare_log(world, (*seed, plan.as_ref()?.read(world)?.plan, outcome.clone()))
+    }
+
+    /// Makes the run that confirms the first log of a recorded run, and adds its story. That may have to start the system anew.
+    pub(crate) fn confirm(
+        &self,
+        (signature, hit): (&Signature, &Hit),
+        ended: &Ended,
+        print: &dyn Fn(String),
+    ) -> Option<()> {
+        let (world, seed) = (&*self.world_to_confirm(hit)?, ended.seed);
+        let bare = self.bare_log(world, ended)?;
         let watch = Stopwatch::start();
         let again = cancel::catch(|| world.log_with_clues(seed, bare.deviations.clone()))?;
         let is_same = |(it, _): &(Log, _)| {
@@ -257,12 +274,17 @@ impl<'o> Journal<'o> {
         self.improve(world, signature, seed, &self.scenario.named(log)).ok().map(drop)
     }
 
-    /// A world for the first log of a failure, unless that has one or may get none. It starts the system anew, as a
-    /// later replay will. All swept runs have one start, so only the first of their failures tests that.
+    /// A world for the first log of a failure, unless that has one or may get none.
     fn world_for_new(&self, signature: &Signature, hit: &Hit) -> Option<Box<dyn AnyWorld + 'o>> {
         self.state().is_new(signature).then_some(())?;
         let one_less = |left: usize| left.checked_sub(1);
         self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
+        self.world_to_confirm(hit)
+    }
+
+    /// A world that starts the system anew, as a later replay will. All swept runs have one start, so only the first of their
+    /// failures tests that.
+    fn world_to_confirm(&self, hit: &Hit) -> Option<Box<dyn AnyWorld + 'o>> {
         let world = cancel::catch(|| self.options.world(self.scenario))?;
         if hit.swept.is_none() || self.state().run_times.is_empty() {
             world.runs().avoid_kept_starts();

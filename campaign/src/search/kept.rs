@@ -53,6 +53,11 @@ impl<'c> Cache<'c> {
         (part, bases)
     }
 
+    /// The files that have changed since an earlier sweep has read them.
+    pub(super) fn changed_files(&self) -> BTreeSet<String> {
+        self.0.iter().flat_map(|(_, entry)| entry.changed_files()).collect()
+    }
+
     /// Replaces the entries that have new results.
     pub(super) fn write(&self, Searchers { scheduler, part, bases }: &Searchers) {
         for (request, entry) in self.0.iter().filter(|it| !part.skipped.contains(&it.0)) {

@@ -2,13 +2,14 @@
 //! A failing seed passes through these files in order:
 //!
 //! 1. [`seeds`] runs it, and counts it under its signature. The [`journal`] writes the first log at once. The log of a
-//!    swept run gets its [`diagnosis`] at once, too.
+//!    swept run gets its [`diagnosis`] during the search, too.
 //! 2. After the search, [`triage`](mod@triage) records the lowest seed of each failure, and checks that the recording replays.
 //! 3. The [`reducer`] shrinks the recording and finds its reasons, in a worker if there is one.
 //! 4. The [`journal`] replaces the first log by the shrunk one.
 
 mod anew;
 mod baseline;
+mod changes;
 mod checkpoint;
 mod context;
 mod deadline;

@@ -138,6 +138,11 @@ impl<'o> Done<'o> {
         let (name, runs) = (self.scenario, counted(now.left, "run"));
         let steps = counted(now.steps.saturating_sub(before.steps), "step");
         let time = rounded(time.as_secs_f64() * now.weights[1] as f64 / (*weight).max(1) as f64);
+        if before.is_in_first_pass() && !now.is_in_first_pass() {
+            self.say(&format!(
+                "{name}: the first pass is complete: each commit and outside call has had an error"
+            ));
+        }
         match before.steps {
             _ if now.steps <= before.steps => {}
             0 => self.say(&format!("{name}: sweeps {steps} in {runs}, which take about {time}")),

@@ -7,8 +7,9 @@ use std::time::Duration;
 use stormglass_machine::Time;
 use stormglass_searchers::{Depth, Made, Progress, Rules, Run, SEARCHERS, Scheduler, System, Work};
 use stormglass_simulator::internal::cancel;
-use stormglass_simulator::{Outcome, Signature};
+use stormglass_simulator::{KnownFailure, Outcome, Signature};
 
+use super::changes::changed_work;
 use super::context::{Campaign, Extras};
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
@@ -73,18 +74,25 @@ fn hit_of(run: &Run, made: &Made) -> Option<(Signature, Hit)> {
 }
 
 impl Searchers {
-    /// Continues after earlier results. Returns nothing if the scenario has no searchers.
+    /// Continues after earlier results. The work that runs code in one of the `changed_files` comes first. Returns nothing if the scenario has no searchers.
     pub(crate) fn new(
         scenario: Tested<'_>,
         options: &Options,
         extras: Extras<'_>,
         mut part: SweptPart,
+        changed_files: &BTreeSet<String>,
     ) -> Option<Searchers> {
         // A merge only counts the runs of its parts.
         if extras.swept_runs > 0 {
             part.depth = extras.depth;
+            let tables = options.known.iter().filter_map(KnownFailure::table_of);
+            part.wrong_tables = tables.map(str::to_owned).collect();
         }
-        let system = System::of(scenario.scenario(), part.depth).filter(|_| !options.beyond)?;
+        let mut system = System::of(scenario.scenario(), part.depth).filter(|_| !options.beyond)?;
+        system.workload.ignored.tables.extend(part.wrong_tables.iter().cloned());
+        if let Some(diagnoser) = extras.diagnoser.filter(|_| system.workload.is_self_contained) {
+            system.changed = changed_work((scenario, options), &system, diagnoser, changed_files);
+        }
         let rules = Rules {
             most: extras.swept_runs,
             earlier: part.earlier_runs,
@@ -101,7 +109,7 @@ impl Searchers {
     /// The searchers of a coordinator.
     pub fn of(scenario: Tested<'_>, options: &Options, size: SweepSize) -> Option<Searchers> {
         let extras = Some(size.extras(options)).filter(|it| it.swept_runs > 0)?;
-        Searchers::new(scenario, options, extras, SweptPart::default())
+        Searchers::new(scenario, options, extras, SweptPart::default(), &BTreeSet::new())
     }
 
     /// Number of the searchers that a campaign may have.

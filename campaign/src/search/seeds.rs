@@ -1,5 +1,6 @@
 //! Makes the runs of a campaign on all threads, and counts their failures.
 
+use std::collections::VecDeque;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::mpsc::{self, RecvTimeoutError};
@@ -35,6 +36,13 @@ const MOST_NAMED: u64 = 20;
 /// Interval at which a thread looks whether the others have completed a wave.
 const POLL: Duration = Duration::from_millis(5);
 
+/// A failure whose first log no second run has confirmed.
+pub(super) struct Unconfirmed {
+    signature: Signature,
+    hit: Hit,
+    ended: Ended,
+}
+
 /// The part of a search between two checkpoints.
 pub(super) struct Stage<'a> {
     pub(super) campaign: &'a Campaign<'a>,
@@ -45,6 +53,8 @@ pub(super) struct Stage<'a> {
     pub(super) next: &'a AtomicU64,
     /// Without them, threads run only seeds.
     pub(super) searchers: Option<&'a Mutex<Searchers>>,
+    /// The failures whose explanations wait for the end of the sweep's first pass.
+    pub(super) waiting: &'a Mutex<VecDeque<Unconfirmed>>,
     /// No process can be started for their runs.
     pub(super) has_given_up: &'a AtomicBool,
     /// Returns true if the search has to end, be it in the middle of a block of seeds.
@@ -131,6 +141,10 @@ impl Stage<'_> {
         let Some((mut runs, mut twin)) = runners else { return Share::default() };
         let (mut share, mut pairs) = (Share::default(), 0);
         while !over() {
+            if let Some(failure) = self.next_waiting() {
+                self.confirm(&failure);
+                continue;
+            }
             match self.next_work() {
                 Work::Run(run) => {
                     under_way.store(NONE, Ordering::Relaxed);
@@ -284,33 +298,63 @@ impl Stage<'_> {
         }
     }
 
+    /// Prints a line about a failure. A test has no summary until its end, so it also prints the detail.
+    fn print(&self, hit: &Hit, line: &str) {
+        if self.campaign.deadline.is_none() {
+            return self.done.say(line);
+        }
+        let detail = hit.detail.lines().next().unwrap_or_default();
+        say(&shown_lines(format!("{}\n  {}", shown(line), shown(detail)).trim_end()));
+    }
+
     /// Writes the log of a new failure, and prints it. A swept run has so few faults that it is explained at once.
+    ///
+    /// An explanation costs about ten runs. So after one of them, the others wait for the end of the sweep's first pass.
     fn announce(&self, signature: &Signature, hit: &Hit, recorded: Option<Ended>) {
-        let deadline = self.campaign.deadline.inspect(|deadline| deadline.start());
-        let print = |line: String| match deadline {
-            None => self.done.say(&line),
-            Some(_) => {
-                let detail = hit.detail.lines().next().unwrap_or_default();
-                say(&shown_lines(format!("{}\n  {}", shown(&line), shown(detail)).trim_end()));
-            }
+        let (journal, print) = (&self.campaign.journal, |line: String| self.print(hit, &line));
+        self.campaign.deadline.inspect(|deadline| deadline.start());
+        let Some(ended) = recorded.filter(|_| signature.property != NOT_DETERMINISTIC) else {
+            journal.found(signature, hit).into_iter().for_each(print);
+            return self.explain(signature, hit);
         };
-        let (campaign, journal) = (self.campaign, &self.campaign.journal);
-        let mut explain = || {
-            let is_explained =
-                hit.swept.is_some() && campaign.diagnose_at_once(signature, &print).is_some();
-            if is_explained && campaign.is_small(signature, hit) {
-                journal.settle(signature);
-                self.done.settled.fetch_add(1, Ordering::Relaxed);
-            }
-        };
-        match recorded.filter(|_| signature.property != NOT_DETERMINISTIC) {
-            Some(ended) => {
-                _ = journal.found_recorded((signature, hit), ended, &print, &mut explain)
-            }
-            None => {
-                journal.found(signature, hit).into_iter().for_each(&print);
-                explain();
-            }
+        if journal.found_recorded((signature, hit), &ended, &print).is_none() {
+            return;
+        }
+        let failure = Unconfirmed { signature: signature.clone(), hit: hit.clone(), ended };
+        if self.done.settled.load(Ordering::Relaxed) > 0 && self.is_in_first_pass() {
+            self.waiting().push_back(failure);
+        } else {
+            self.confirm(&failure);
+        }
+    }
+
+    fn waiting(&self) -> MutexGuard<'_, VecDeque<Unconfirmed>> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn is_in_first_pass(&self) -> bool {
+        self.searchers().is_some_and(|it| it.progress().is_in_first_pass())
+    }
+
+    /// Takes a failure whose explanation has waited, if the first pass has ended.
+    fn next_waiting(&self) -> Option<Unconfirmed> {
+        let has_any = !self.waiting().is_empty();
+        (has_any && !self.is_in_first_pass()).then(|| self.waiting().pop_front())?
+    }
+
+    /// Explains a failure, and then confirms its first log.
+    fn confirm(&self, Unconfirmed { signature, hit, ended }: &Unconfirmed) {
+        self.explain(signature, hit);
+        self.campaign.journal.confirm((signature, hit), ended, &|line| self.print(hit, &line));
+    }
+
+    fn explain(&self, signature: &Signature, hit: &Hit) {
+        let (campaign, print) = (self.campaign, |line: String| self.print(hit, &line));
+        let is_explained =
+            hit.swept.is_some() && campaign.diagnose_at_once(signature, &print).is_some();
+        if is_explained && campaign.is_small(signature, hit) {
+            campaign.journal.settle(signature);
+            self.done.settled.fetch_add(1, Ordering::Relaxed);
         }
     }
 }

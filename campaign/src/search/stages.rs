@@ -59,9 +59,18 @@ pub(crate) fn search(
         ended.get().is_some()
     };
     let (done, next, over, has_given_up) = (&done, &next, &over, &AtomicBool::new(false));
-    let searchers = searchers.as_ref();
-    let stage =
-        Stage { campaign, compared, done, next, searchers, has_given_up, over, ended: &ended };
+    let (searchers, waiting) = (searchers.as_ref(), &Mutex::default());
+    let stage = Stage {
+        campaign,
+        compared,
+        done,
+        next,
+        searchers,
+        waiting,
+        has_given_up,
+        over,
+        ended: &ended,
+    };
     let update = |searched: &mut Searched| {
         searched.part.swept = results().or(searched.part.swept.take());
         searched.part.elapsed = earlier + watch.elapsed();
@@ -150,6 +159,11 @@ fn searchers_of<'c>(
             (cache.map(Keeper::Cache), earlier, bases)
         }
     };
-    let searchers = Searchers { bases, ..Searchers::new(scenario, options, extras, earlier)? };
+    let changed = match &keeper {
+        Some(Keeper::Cache(cache)) => cache.changed_files(),
+        _ => Default::default(),
+    };
+    let searchers =
+        Searchers { bases, ..Searchers::new(scenario, options, extras, earlier, &changed)? };
     Some((searchers.into(), keeper))
 }

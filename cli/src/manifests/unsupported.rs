@@ -1,12 +1,13 @@
 //! The errors of a build that cannot run executables.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
 
-use stormglass_campaign::internal::{Diagnoser, Diagnosis};
+use stormglass_campaign::internal::{Diagnoser, Diagnosis, Job, Spec};
 use stormglass_campaign::{Registry, Runnable, Tested, quoted};
 use stormglass_findings::Finding as Explained;
-use stormglass_replay::RawLog;
+use stormglass_replay::{AnyWorld, RawLog};
 
 use crate::arguments::{Accept, Confirm, Exec, Flow, Images, LogManifest, Test};
 use crate::commands::doctor::{Finding, State};
@@ -161,6 +162,15 @@ impl<'e> Explainer<'e> {
 
 impl Diagnoser for Explainer<'_> {
     fn diagnose(&self, _: &Path) -> Option<Diagnosis> {
+        match *self.manifest {}
+    }
+
+    fn jobs_in(
+        &self,
+        _: &BTreeSet<String>,
+        _: &dyn AnyWorld,
+        _: &Spec<'_>,
+    ) -> BTreeMap<Job, String> {
         match *self.manifest {}
     }
 }

@@ -195,12 +195,51 @@ fn a_finding_is_explained_before_the_sweep_goes_on() {
 
 #[test]
 #[ignore = "slow"]
+fn further_findings_are_explained_after_the_first_pass() {
+    let ran = Shop::new("order pay job", "connection reset", "").campaign("-j1", 1);
+    let letter = |line: &str| match line {
+        _ if line.contains("VIOLATED in the sweep") => Some('V'),
+        _ if line.starts_with("  error[") => Some('e'),
+        _ if line.contains("the first pass is complete") => Some('|'),
+        _ => None,
+    };
+    let events = String::from_iter(ran.errors.lines().filter_map(letter));
+    let are_all_explained = events.matches('V').count() == events.matches('e').count();
+    assert!(events.starts_with("VeVV|") && are_all_explained, "{}", ran.errors);
+}
+
+#[test]
+#[ignore = "slow"]
+fn after_a_change_the_sweep_begins_with_the_steps_that_run_the_changed_file() {
+    let shop = Shop::new("order pay", "connection reset", "");
+    let source = SOURCE.replace("else pay)", "else lambda *it: till.run(pay, *it))");
+    shop.write("shop.py", &source.replace("import os\n", "import os, till\n"));
+    let first_failure = |comment: &str| {
+        shop.write(
+            "till.py",
+            &format!("# {comment}\ndef run(work, *arguments):\n    return work(*arguments)\n"),
+        );
+        let errors = shop.campaign("-j1", 1).errors;
+        let line = errors.lines().find(|it| it.contains("VIOLATED")).unwrap_or_default();
+        (line.contains("POST /payments"), errors)
+    };
+    let (is_of_payments, errors) = first_failure("old");
+    assert!(!is_of_payments && !errors.contains("changed code"), "{errors}");
+    let (is_of_payments, errors) = first_failure("changed");
+    let note = "changed code runs in `buy`, so the sweep begins with POST /payments/{fresh}\n";
+    assert!(is_of_payments && errors.contains(note), "{errors}");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_table_that_is_wrong_without_faults_hides_no_other_finding() {
     let shop = Shop::new("order visits", "connection reset", "");
     let manifest = shop.read("stormglass.toml").replace("operations = 1", "operations = 4");
     shop.write("stormglass.toml", &manifest);
     let mut report = shop.campaign("--json", 1).object();
     assert_eq!(report["scope"]["sweep"]["complete"], true);
+    let page = shop.read("stormglass-logs/shop.html");
+    assert!(page.contains("write to item") && !page.contains("write to statistics"), "{page}");
     let findings = report["findings"].take();
     let [lost, half] = &findings.as_array().unwrap()[..] else { panic!("{findings:#}") };
     assert!(lost["title"].as_str().unwrap().contains("visits too low"), "{lost:#}");

@@ -1,7 +1,14 @@
 //! The reduced sweep of an application on PostgreSQL, and the results that it keeps.
 
+use std::time::Duration;
+
 use stormglass_campaign::internal::Extras;
 use stormglass_campaign::{Options, Report, Runnable as _};
+use stormglass_findings::account::Account;
+use stormglass_replay::Simulate;
+use stormglass_replay::internal::View;
+use stormglass_simulator::Scenario;
+use stormglass_simulator::internal::execution::{Ask, Example, Occasion, Plan, Schedule, Spec};
 
 use crate::Project;
 use crate::written::Event;
@@ -75,6 +82,38 @@ fn a_brief_run_finds_half_done_work() {
     let text = std::fs::read_to_string(log).expect("it is text");
     assert!(report.failures[0].signature.contains("half done: POST /"), "{report}");
     assert!(text.contains("\"EarlyCheck\""), "{text}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_brief_run_has_fewer_requests_unless_the_manifest_has_a_check_of_its_own() {
+    // The numbers of the requests before and after the end of the faults, if a note stops the user in the first of two steps.
+    let requests = |is_brief, rest: &str| {
+        let text = manifest("none", "", rest).replace("['POST /']", "['POST /', 'POST /']");
+        let project = tickets("none", "").with("stormglass.toml", text);
+        let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+        let at = Scenario::warm_up(&scenario) + Duration::from_secs(1);
+        let user = Example { kind: 0, round: 0, client: 0, at };
+        let stop = Example { client: 1, at: at + Duration::from_millis(1), ..user };
+        let workload = Scenario::hooks(&scenario).strategy().and_then(|it| it.workload.as_ref());
+        let variations = &workload.expect("it has flows").variations;
+        let note = variations
+            .iter()
+            .position(|it| it.occasion == Occasion::EachEffect)
+            .expect("a user can stop") as u32;
+        let asks = Some(vec![Ask::Request(user), Ask::Varied(stop, [note, 0])]);
+        let schedule = Schedule { asks, last_kind: Some(0), is_brief, ..Schedule::default() };
+        let (world, spec) =
+            (Simulate::world(&scenario, false), Spec::new(0, Plan::Scheduled(schedule)));
+        let executed = world.runs().execute(&spec, &View::Account("[]".to_owned()));
+        let (account, _): (Account, String) =
+            serde_json::from_str(executed.account().expect("it has flows")).expect("it is JSON");
+        [false, true]
+            .map(|is_final| account.requests.iter().filter(|it| it.is_final == is_final).count())
+    };
+    assert_eq!(requests(true, ""), [1, 0]);
+    assert_eq!(requests(false, ""), [1, 2]);
+    assert_eq!(requests(true, "checks.finally = ['true']"), [2, 2]);
 }
 
 #[test]

@@ -80,15 +80,21 @@ impl Entry {
         Some((decode(&bytes)?.0, sources))
     }
 
-    fn read_bytes(&self) -> Option<(Vec<u8>, Sources)> {
-        let (path, inputs) = self.0.as_ref()?;
-        let mut bytes = fs::read(path).ok()?;
+    /// The sources of the stored result, even if that is no longer valid.
+    pub(crate) fn latest_sources(&self) -> Option<Sources> {
+        let ((_, sources), _) = decode::<(Key, Sources)>(&self.undamaged()?)?;
+        Some(sources)
+    }
+
+    fn undamaged(&self) -> Option<Vec<u8>> {
+        let mut bytes = fs::read(&self.0.as_ref()?.0).ok()?;
         let checksum = bytes.split_off(bytes.len().checked_sub(size_of::<u32>())?);
-        if !bytes.starts_with(inputs.as_bytes())
-            || checksum != crc32fast::hash(&bytes).to_le_bytes()
-        {
-            return None;
-        }
+        (checksum == crc32fast::hash(&bytes).to_le_bytes()).then_some(bytes)
+    }
+
+    fn read_bytes(&self) -> Option<(Vec<u8>, Sources)> {
+        let (_, inputs) = self.0.as_ref()?;
+        let mut bytes = self.undamaged().filter(|it| it.starts_with(inputs.as_bytes()))?;
         let ((_, mut sources), length) = decode::<(Key, Sources)>(&bytes)?;
         bytes.drain(..length);
         if sources.renew()? {

@@ -86,6 +86,18 @@ impl Sources {
             .all(|((path, is_listed), it)| it.stamp == Some(stamp(&path, is_listed)))
     }
 
+    /// The files that have another content now.
+    pub(crate) fn changed_files(self) -> impl Iterator<Item = PathBuf> {
+        self.0.into_iter().filter_map(|((path, is_listed), state)| {
+            let (path, original) = (PathBuf::from(OsStr::from_bytes(&path)), state.original?);
+            if state.stamp == Some(stamp(&path, is_listed)) {
+                return None;
+            }
+            let present = content(&path, &fs::symlink_metadata(&path).ok()?)?;
+            (present != original.content).then_some(path)
+        })
+    }
+
     /// Gives copies their own stamps, so that the next comparison reads no file. Returns true if there were any, and
     /// nothing if a source has changed.
     pub(super) fn renew(&mut self) -> Option<bool> {

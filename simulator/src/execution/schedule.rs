@@ -39,6 +39,15 @@ pub struct Schedule {
     pub is_brief: bool,
 }
 
+/// The work for one message of a client, or else the background work of a node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Job {
+    /// With the number of the earlier messages of the same request.
+    Request(u32),
+    /// Work that no client awaits.
+    Background(NodeId),
+}
+
 /// The places at which a [`Schedule`] holds the threads of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
 pub enum Holds {

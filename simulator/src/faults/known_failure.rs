@@ -39,6 +39,12 @@ impl KnownFailure {
         Signature { property: WRONG_DATA.to_owned(), cause: table.to_owned() }
     }
 
+    /// The table of [such a failure](KnownFailure::of_table).
+    #[doc(hidden)]
+    pub fn table_of(signature: &Signature) -> Option<&str> {
+        (signature.property == WRONG_DATA).then_some(&signature.cause)
+    }
+
     /// The deviation that lets a run continue after the defects that its test lists.
     pub(crate) fn of_listed() -> Deviation {
         let signature = Signature { property: LISTED.to_owned(), cause: String::new() };
@@ -83,9 +89,7 @@ impl<M: Machine> Cluster<M> {
     #[doc(hidden)]
     pub fn wrong_tables(&self) -> impl Iterator<Item = &str> {
         self.plan.iter().filter_map(|deviation| match deviation {
-            Deviation::KnownFailure(KnownFailure(it)) if it.property == WRONG_DATA => {
-                Some(&*it.cause)
-            }
+            Deviation::KnownFailure(KnownFailure(it)) => KnownFailure::table_of(it),
             _ => None,
         })
     }

@@ -129,6 +129,9 @@ pub trait KeptRuns {
     /// The results and their sources. Returns true with them if more findings are accepted now, so that a failure may pass.
     fn read(&self) -> Option<(String, Vec<String>, bool)>;
 
+    /// The paths of their sources that are files, and have changed.
+    fn changed_files(&self) -> Vec<String>;
+
     /// Replaces them.
     fn write(&self, results: &str, sources: &mut dyn Iterator<Item = &String>);
 }

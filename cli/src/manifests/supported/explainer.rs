@@ -1,14 +1,15 @@
 //! Explains the replay logs of one campaign of flows, each run only once.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use stormglass_campaign::Tested;
-use stormglass_campaign::internal::{Diagnoser, Diagnosis};
+use stormglass_campaign::internal::{Diagnoser, Diagnosis, Job, Spec};
 use stormglass_findings::output;
 use stormglass_manifest::Manifest;
 use stormglass_manifest::internal::Explained;
-use stormglass_replay::RawLog;
+use stormglass_replay::{AnyWorld, RawLog};
 
 /// The seed and the run hash of a log, and its explanation if it has one.
 type Made = ((u64, u64), Option<Explained>);
@@ -56,5 +57,14 @@ impl Diagnoser for Explainer<'_> {
     fn diagnose(&self, log: &Path) -> Option<Diagnosis> {
         let Explained { finding, tables, .. } = self.explain(&RawLog::open(log).ok()?)?;
         Some(Diagnosis { text: output::brief(&finding, output::WIDTH), tables })
+    }
+
+    fn jobs_in(
+        &self,
+        files: &BTreeSet<String>,
+        world: &dyn AnyWorld,
+        run: &Spec<'_>,
+    ) -> BTreeMap<Job, String> {
+        self.manifest.jobs_in(files, world, run)
     }
 }

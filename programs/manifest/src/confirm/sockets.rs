@@ -8,8 +8,9 @@ use std::time::{Duration, Instant};
 use stormglass_decoders::secrets::masked;
 use stormglass_http::{Response, ResponseReader};
 use stormglass_process::internal::{Failure, HttpRequest, Url};
-use stormglass_stores::{Address, Cell, Contents, Counted, Read, Reader};
+use stormglass_stores::{Address, Cell, Contents, Read, Reader};
 
+use crate::flows::stores::Stores;
 use stormglass_oracle::data::snapshot::Snapshot;
 
 pub(super) const POLL: Duration = Duration::from_millis(200);
@@ -86,12 +87,15 @@ fn with_masked_states(mut contents: Contents) -> Contents {
 /// Reads all data of a database, past the proxy. The tables of a finding get its `names`.
 pub(super) fn read_data(
     address: &Address,
-    counted: &Counted,
+    stores: &Stores,
     names: &BTreeSet<String>,
 ) -> Result<Snapshot, String> {
     let read = || -> Result<_, Box<dyn std::error::Error>> {
-        let (mut stream, mut reader, mut block) =
-            (connect(&address.host, address.port)?, Reader::new(address, counted), [0; 1 << 14]);
+        let (mut stream, mut reader, mut block) = (
+            connect(&address.host, address.port)?,
+            Reader::new(address, &stores.counted),
+            [0; 1 << 14],
+        );
         stream.set_read_timeout(Some(TIMEOUT))?;
         loop {
             stream.write_all(reader.to_send())?;
@@ -110,7 +114,7 @@ pub(super) fn read_data(
         }
     };
     let mut snapshot = Snapshot::default();
-    crate::flows::stores::add_server(
+    stores.add_server(
         &mut snapshot,
         address,
         read().map_err(|error| {

@@ -97,7 +97,7 @@ impl Bench<'_> {
     }
 
     fn read_data(&self) -> Result<Snapshot, ConfirmError> {
-        read_data(&self.database, &self.studied.stores.counted, &self.explained.tables)
+        read_data(&self.database, &self.studied.stores, &self.explained.tables)
             .map_err(ConfirmError::Argument)
     }
 

@@ -7,6 +7,7 @@
 //! | `baseline` | adds findings to `accept` in the text of a manifest |
 //! | `steps` | names the step of a repeated call, an open transaction or a stuck flow |
 //! | `witness` | writes the account of a run |
+//! | `changes` | finds the work in an account that runs changed files |
 //! | `faults` | adds the faults to that account |
 //! | `exceptions` | reads the exceptions that an application prints |
 //! | `rows` | adds the rows that a statement has left |
@@ -15,6 +16,7 @@
 
 mod baseline;
 mod cause;
+mod changes;
 mod exceptions;
 mod faults;
 mod node_files;

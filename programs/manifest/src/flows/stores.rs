@@ -124,22 +124,37 @@ impl Stores {
         self.servers.iter().map(|server| server.address(logins)).collect()
     }
 
-    /// Removes the ignored tables from a snapshot, and returns the names in the manifest that stand for them.
-    pub(crate) fn remove_ignored(&self, snapshot: &mut Snapshot) -> BTreeSet<String> {
-        let ignored = Ignored { tables: self.ignored.clone(), nodes: Vec::new() };
-        let mut used = BTreeSet::new();
-        let mut stays = |table: &String| {
-            ignored.name_of(table).map(|name| used.insert(name.to_owned())).is_none()
-        };
-        for store in snapshot.stores.values_mut().filter(|_| !self.ignored.is_empty()) {
-            let Contents { tables, counts, unread, expiring, .. } =
-                Arc::make_mut(&mut store.contents);
-            tables.retain(|table, _| stays(table));
-            counts.retain(|table, _| stays(table));
-            unread.retain(&mut stays);
-            expiring.retain(&mut stays);
-        }
-        used
+    /// Adds a database of SQLite to a snapshot.
+    pub(crate) fn add_file(&self, snapshot: &mut Snapshot, name: String, contents: Contents) {
+        snapshot.add(name, self.without_ignored(contents), true);
+    }
+
+    /// Adds a database of a server to a snapshot.
+    pub(crate) fn add_server(
+        &self,
+        snapshot: &mut Snapshot,
+        address: &Address,
+        contents: Contents,
+    ) {
+        snapshot.add(
+            address.to_string(),
+            self.without_ignored(contents),
+            address.kind != Kind::Redis,
+        );
+    }
+
+    pub(crate) fn ignored(&self) -> Ignored {
+        Ignored { tables: self.ignored.clone(), nodes: Vec::new() }
+    }
+
+    fn without_ignored(&self, mut contents: Contents) -> Contents {
+        let ignored = self.ignored();
+        let stays = |table: &String| ignored.name_of(table).is_none();
+        contents.tables.retain(|table, _| stays(table));
+        contents.counts.retain(|table, _| stays(table));
+        contents.unread.retain(stays);
+        contents.expiring.retain(stays);
+        contents
     }
 
     /// Lets each table of a snapshot count once, although several of its servers have read it.
@@ -171,7 +186,7 @@ impl Stores {
                 peers.files(NodeId(*node)).ok_or_else(|| format!("{name}: the node is down"))?;
             let contents =
                 sqlite(&files, path, &self.counted).map_err(|error| format!("{name}: {error}"))?;
-            snapshot.add(name.clone(), contents, true);
+            self.add_file(snapshot, name.clone(), contents);
         }
         Ok(())
     }
@@ -223,10 +238,6 @@ impl fmt::Display for Unread {
             Unread::Server(error) => error.fmt(out),
         }
     }
-}
-
-pub(crate) fn add_server(snapshot: &mut Snapshot, address: &Address, contents: Contents) {
-    snapshot.add(address.to_string(), contents, address.kind != Kind::Redis);
 }
 
 /// The files that servers have made, and the objects in S3. `None` if a server is down.

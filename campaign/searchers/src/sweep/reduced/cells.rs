@@ -1,10 +1,11 @@
 //! The place of each run in the table of effects and faults.
 
+use stormglass_simulator::internal::execution::Job;
 use stormglass_simulator::internal::steps::{Step, Way};
 
 use super::Entry;
 use super::trace::{Item, Kind};
-use super::uses::{Job, Use};
+use super::uses::Use;
 use crate::sweep::trial::Trial;
 use crate::{Cell, Hazard, Row};
 
@@ -12,7 +13,12 @@ impl Use<'_> {
     /// Gives the runs of an item their cells. The table lacks the idle system, and the uses after a preparation.
     pub(super) fn place(&self, item: &Item, entries: &mut [Entry]) {
         let Some(request) = self.trial.request else { return };
-        entries.iter_mut().for_each(|entry| entry.item = Some(*item));
+        let is_changed = self.system.changed.contains(&(request, self.job(item)));
+        let may_be_read = item.kind == Kind::Write && self.step(item).meaning.protocol.is_opaque();
+        for entry in entries.iter_mut() {
+            (entry.item, entry.is_changed, entry.may_be_read) =
+                (Some(*item), is_changed, may_be_read);
+        }
         if self.trial.variation.is_some() {
             return;
         }
@@ -25,9 +31,9 @@ impl Use<'_> {
             }
             _ => None,
         };
-        let runs = entries
-            .iter_mut()
-            .flat_map(|it| [Some(&mut it.run), it.follow_up.as_mut(), it.repetition.as_mut()]);
+        let runs = entries.iter_mut().flat_map(|it| {
+            [Some(&mut it.run), it.follow_up.as_mut().map(|(_, run)| run), it.repetition.as_mut()]
+        });
         for run in runs.flatten() {
             let Some(target) = &mut run.target else { continue };
             let (row, hazard) = (self.row(item), self.hazard(item, &run.trial));

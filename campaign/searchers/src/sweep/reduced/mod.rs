@@ -66,12 +66,26 @@ struct Entry {
     prediction: Option<usize>,
     /// The place of its error, if it lists the reaction.
     site: Option<Site>,
-    /// For a probe or a brief run, the whole run. For a lost answer, the kill after the same effect.
-    follow_up: Option<Planned>,
-    /// That kill leaves the same data, and is needless, unless the reaction to the lost answer has an effect.
-    needs_reaction: bool,
+    /// Its work runs changed code.
+    is_changed: bool,
+    /// Its work is a message of an opaque protocol, which may write nothing.
+    may_be_read: bool,
+    follow_up: Option<(FollowUp, Planned)>,
     /// For a probe, the run that repeats its error.
     repetition: Option<Planned>,
+}
+
+/// The kinds of runs that follow an entry which has passed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum FollowUp {
+    /// The whole run of a probe, if its reaction is new.
+    OfProbe,
+    /// The whole run of a brief one.
+    Whole,
+    /// The kill after the effect whose answer the entry loses.
+    Kill,
+    /// That kill, if the reaction to the lost answer has an effect. Otherwise both leave the same data.
+    KillAfterReaction,
 }
 
 impl Entry {
@@ -82,14 +96,23 @@ impl Entry {
             pass: Pass::Rest,
             prediction: None,
             site: None,
+            is_changed: false,
+            may_be_read: false,
             follow_up: None,
-            needs_reaction: false,
             repetition: None,
         }
     }
 
     fn is_probe(&self) -> bool {
         self.run.spec.end == End::Reaction
+    }
+
+    fn next_run(&self) -> Option<&Planned> {
+        self.follow_up.as_ref().map(|(_, run)| run)
+    }
+
+    fn is_followed_by(&self, kind: FollowUp) -> bool {
+        self.follow_up.as_ref().is_some_and(|(its, _)| *its == kind)
     }
 }
 
@@ -104,10 +127,19 @@ pub(super) struct Reduction {
     claims: Vec<Claim>,
     gaps: Gaps,
     entries: Vec<Entry>,
-    /// The classes of the errors that have had a run to their end, and the paths of those that get a repetition.
-    classes: BTreeSet<u64>,
-    /// The runs that may follow, each with the class of its error.
-    follow_ups: Vec<(Option<u64>, Planned)>,
+    /// The topics that have had a run, or will get one.
+    covered: BTreeSet<Topic>,
+    /// The runs that may follow. One with a topic is needless if that is covered.
+    follow_ups: Vec<(Option<Topic>, Planned)>,
+}
+
+/// The errors for which one run can stand.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Topic {
+    /// The [class](Reaction::class) of an error that gets a whole run.
+    Class(u64),
+    /// The [path](Reaction::path) of an error that is repeated.
+    Path(u64),
 }
 
 impl Reduction {
@@ -140,8 +172,10 @@ impl Reduction {
         }
     }
 
-    /// The first wave. In each pass, the predicted bugs come first. The other runs follow in the order of their faults, so that each
-    /// continues from a snapshot of the one before.
+    /// The first wave. Changed code has its first two passes before all other code.
+    ///
+    /// In each pass, the predicted bugs come first, and the messages that may be reads come last. The other runs follow in the
+    /// order of their faults, so that each continues from a snapshot of the one before.
     pub(super) fn plan(
         &mut self,
         system: &System,
@@ -189,7 +223,8 @@ impl Reduction {
             .chain(all)
             .chain(late.into_iter().map(Entry::of))
             .collect();
-        self.entries.sort_by_key(|it| it.pass);
+        self.entries
+            .sort_by_key(|it| (it.pass == Pass::Rest, !it.is_changed, it.pass, it.may_be_read));
         self.entries.iter().map(|it| it.run.clone().in_pass(it.pass)).collect()
     }
 
@@ -214,22 +249,27 @@ impl Reduction {
         let entry = &mut self.entries[position];
         let reaction =
             entry.site.map(|site| (Reaction::of(&mut observed.steps, &site, &self.idle), site));
-        let class = reaction.as_ref().map(|(it, site)| it.class(site));
-        // A kill would leave the same data as the lost answer, and so end with the same failure.
-        let is_needless = entry.needs_reaction && !has_effect(&mut observed.steps, &self.idle);
-        let follow_up = entry.follow_up.take().filter(|_| !has_failed && !is_needless);
+        let class = reaction.as_ref().map(|(it, site)| Topic::Class(it.class(site)));
         if !entry.is_probe() || has_failed {
-            self.classes.extend(class);
+            self.covered.extend(class);
         }
-        self.follow_ups.extend(follow_up.map(|it| (class.filter(|_| entry.is_probe()), it)));
+        let has_reacted = entry.is_followed_by(FollowUp::KillAfterReaction)
+            && has_effect(&mut observed.steps, &self.idle);
+        // After a failure, a kill would leave the same data, and so end with the same failure.
+        match entry.follow_up.take().filter(|_| !has_failed) {
+            Some((FollowUp::OfProbe, run)) => self.follow_ups.push((class, run)),
+            Some((FollowUp::KillAfterReaction, _)) if !has_reacted => {}
+            Some((_, run)) => self.follow_ups.push((None, run)),
+            None => {}
+        }
         if let Some((reaction, site)) = reaction.filter(|_| !has_failed)
             && let Some(repetition) = entry.repetition.take()
         {
-            let path = reaction.path(&site);
+            let path = Topic::Path(reaction.path(&site));
             // Commits come first, but a statement inside their transaction stands for more code.
             if !entry.is_probe() && site.phase == Phase::WithinTransaction {
                 self.follow_ups.push((Some(path), repetition));
-            } else if self.classes.insert(path) {
+            } else if self.covered.insert(path) {
                 self.follow_ups.push((None, repetition));
             }
         }
@@ -239,24 +279,20 @@ impl Reduction {
     pub(super) fn take_follow_ups(&mut self) -> Vec<Planned> {
         self.entries.clear();
         let all = std::mem::take(&mut self.follow_ups).into_iter();
-        let new = all.filter(|(class, _)| class.is_none_or(|it| self.classes.insert(it)));
+        let new = all.filter(|(topic, _)| topic.is_none_or(|it| self.covered.insert(it)));
         new.map(|(_, run)| run.in_pass(Pass::Rest)).collect()
     }
 
     pub(super) fn coverage(&self) -> Coverage {
-        let kills = self
-            .entries
-            .iter()
-            .filter(|it| !it.is_probe() && !it.needs_reaction)
-            .flat_map(|it| &it.follow_up)
-            .count();
-        let sites = self.entries.iter().filter(|it| it.is_probe() && it.follow_up.is_some());
+        let followed_by = |kind| self.entries.iter().filter(move |it| it.is_followed_by(kind));
+        let [kills, whole] = [FollowUp::Kill, FollowUp::Whole].map(|it| followed_by(it).count());
+        let sites = followed_by(FollowUp::OfProbe);
         // Most stretches between two effects have one reaction.
         let stretches =
             BTreeSet::from_iter(sites.filter_map(|it| it.site).map(|it| (it.request, it.effects)));
         let known = self.follow_ups.iter().filter(|it| it.0.is_none()).count();
         let weight_to_come =
-            (kills + known) as u64 * (WHOLE + RESTART) + stretches.len() as u64 * WHOLE;
+            (kills + known) as u64 * (WHOLE + RESTART) + (whole + stretches.len()) as u64 * WHOLE;
         let claim = |it: &Claim| Claim { to_come: self.most_follow_ups(it.request), ..it.clone() };
         Coverage {
             weight_to_come,
@@ -268,8 +304,8 @@ impl Reduction {
 
     /// Most runs that a type of request may get in the second wave, until that is proposed.
     fn most_follow_ups(&self, request: u32) -> u64 {
-        let possible = self.entries.iter().filter_map(|it| it.follow_up.as_ref());
-        let is_new = |class: &Option<u64>| class.is_none_or(|it| !self.classes.contains(&it));
+        let possible = self.entries.iter().filter_map(Entry::next_run);
+        let is_new = |topic: &Option<Topic>| topic.is_none_or(|it| !self.covered.contains(&it));
         let due = self.follow_ups.iter().filter(|it| is_new(&it.0)).map(|it| &it.1);
         possible.chain(due).filter(|it| it.trial.request == Some(request)).count() as u64
     }
@@ -279,7 +315,7 @@ impl Reduction {
 fn claim<'s>(effects: Claim, entries: &[Entry], steps: impl Iterator<Item = &'s Step>) -> Claim {
     let messages =
         BTreeSet::from_iter(steps.filter(|it| it.action.passage().is_some()).map(|it| it.id.key));
-    let runs = || entries.iter().flat_map(|it| [&it.run].into_iter().chain(it.follow_up.as_ref()));
+    let runs = || entries.iter().flat_map(|it| [&it.run].into_iter().chain(it.next_run()));
     let count = |has: &dyn Fn(&Planned) -> bool| runs().filter(|it| has(it)).count() as u64;
     let errors = |is_reset: bool| {
         count(&|it| {

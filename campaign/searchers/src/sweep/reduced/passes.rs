@@ -5,12 +5,12 @@
 
 use std::collections::BTreeSet;
 
-use stormglass_simulator::internal::execution::{Occasion, RunSpec};
+use stormglass_simulator::internal::execution::{Job, Occasion, RunSpec};
 use stormglass_simulator::internal::steps::{Actor, Step, Way};
 
-use super::Entry;
 use super::trace::{Item, Kind, request_of};
-use super::uses::{Job, Use};
+use super::uses::Use;
+use super::{Entry, FollowUp};
 use crate::sweep::script::{Request, Script};
 use crate::sweep::trial::Trial;
 use crate::sweep::waves::Planned;
@@ -24,10 +24,13 @@ impl Use<'_> {
         let mut whole = Whole::new();
         for entry in entries.iter_mut().rev() {
             let Some(item) = entry.item.filter(|_| !entry.is_probe()) else { continue };
-            entry.pass = self.pass_of(&item, &entry.run.trial);
-            if entry.pass != Pass::Rest && self.may_be_brief(&item, &entry.run.trial) {
+            let pass = self.pass_of(&item, &entry.run.trial);
+            if pass != Pass::Rest && self.may_be_brief(&item, &entry.run.trial) {
                 self.shorten(entry, &item, &mut whole);
             }
+            // The error at the next effect leaves the same data as such a lost answer.
+            let is_implied = entry.is_followed_by(FollowUp::KillAfterReaction);
+            entry.pass = if is_implied { Pass::Rest } else { pass };
         }
         entries
     }
@@ -80,12 +83,13 @@ impl Use<'_> {
             None => {
                 if whole.insert(kind) {
                     let spec = RunSpec { listing: None, ..entry.run.spec.clone() };
-                    entry.follow_up.get_or_insert(Planned { spec, ..entry.run.clone() });
-                } else if entry.follow_up.is_some() {
+                    entry
+                        .follow_up
+                        .get_or_insert((FollowUp::Whole, Planned { spec, ..entry.run.clone() }));
+                } else if let Some((kind, _)) = &mut entry.follow_up {
+                    *kind = FollowUp::KillAfterReaction;
                     let answered = item.exchange.and_then(|it| it.answered);
                     entry.run.spec.listing = answered.map(|it| self.listing_of_reaction(it));
-                    // The error at the next effect leaves the same data.
-                    (entry.pass, entry.needs_reaction) = (Pass::Rest, true);
                 }
                 entry.run.trial.script = self.stop();
                 entry.run = self.brief(&entry.run);

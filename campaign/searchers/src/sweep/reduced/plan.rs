@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use stormglass_simulator::internal::execution::{End, RunSpec};
+use stormglass_simulator::internal::execution::{End, Job, RunSpec};
 use stormglass_simulator::internal::steps::{Action, Actor, StepFault, Way};
 
-use super::Entry;
 use super::gaps::Gaps;
 use super::reactions::{Phase, Site};
 use super::trace::{Item, Kind, next_with, share_input};
-use super::uses::{Job, Use};
+use super::uses::Use;
+use super::{Entry, FollowUp};
 use crate::Target;
 use crate::sweep::faults::fitting;
 use crate::sweep::script::Script;
@@ -138,7 +138,7 @@ impl<'p> Plan<'p> {
         for way in [Way::Error, Way::Victim] {
             if let Some(mut entry) = self.error(item, place, way) {
                 let spec = RunSpec { listing: None, ..entry.run.spec.clone() };
-                entry.follow_up = Some(Planned { spec, ..entry.run.clone() });
+                entry.follow_up = Some((FollowUp::OfProbe, Planned { spec, ..entry.run.clone() }));
                 entry.run.spec.end = End::Reaction;
                 self.entries.push(entry);
             }
@@ -170,7 +170,8 @@ impl<'p> Plan<'p> {
                 self.add(Entry::of(kill), (earlier + 1 < count).then_some(0));
                 self.entries.extend(lost.map(Entry::of));
             }
-            (lost, follow_up) => {
+            (lost, kill) => {
+                let follow_up = kill.map(|run| (FollowUp::Kill, run));
                 self.entries.extend(lost.map(|it| Entry { follow_up, ..Entry::of(it) }))
             }
         }

@@ -6,8 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use stormglass_machine::NodeId;
 use stormglass_machine::internal::hash_of;
+use stormglass_simulator::internal::execution::Job;
 use stormglass_simulator::internal::steps::{
     Action, Actor, Listing, Meaning, Protocol, Step, StepFault, Way,
 };
@@ -33,14 +33,6 @@ const GRACE: Duration = Duration::from_millis(300);
 const REACTION_OF_BACKGROUND: Duration = Duration::from_secs(2);
 /// Of the files that only a first use changes, so many get a fault. Most are caches, such as compiled code.
 const FIRST_FILES: usize = 2;
-
-/// The work for one message of a client, or else the background work of a node.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Job {
-    /// With the number of the earlier messages of this use.
-    Request(u32),
-    Background(NodeId),
-}
 
 pub(super) struct Use<'u> {
     pub(super) system: &'u System,

@@ -5,14 +5,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use stormglass_simulator::internal::execution::{Occasion, Stage, Variation};
+use stormglass_simulator::internal::execution::{Job, Occasion, Stage, Variation};
 use stormglass_simulator::internal::steps::{Protocol, StepFault, Way};
 
 use super::Entry;
 use super::gaps::Gaps;
 use super::plan::Plan;
 use super::trace::{Item, Kind, next_with};
-use super::uses::{Job, Use};
+use super::uses::Use;
 use crate::System;
 use crate::sweep::faults::Breaker;
 use crate::sweep::script::Script;

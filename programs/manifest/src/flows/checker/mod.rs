@@ -214,14 +214,13 @@ impl Checker {
             failure => return Some(failure),
         };
         let stores = &self.studied.stores;
-        match round.advance(kernel, &stores.counted, now >= self.begins + LATE) {
+        match round.advance(kernel, stores, now >= self.begins + LATE) {
             Ok(false) => {
                 self.round = Some(Ok(round));
                 None
             }
             Ok(true) => {
                 stores.count_once(&mut round.observation.snapshot, &self.logins);
-                stores.remove_ignored(&mut round.observation.snapshot);
                 round.observation.day = day(kernel);
                 Some(Ok(round))
             }

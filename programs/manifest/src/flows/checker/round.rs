@@ -3,9 +3,9 @@
 use stormglass_kernel::Kernel;
 use stormglass_oracle::rules::Observation;
 use stormglass_process::internal::Exchange;
-use stormglass_stores::{Address, Counted, Read};
+use stormglass_stores::{Address, Read};
 
-use crate::flows::stores::{Session, Unread, add_server};
+use crate::flows::stores::{Session, Stores, Unread};
 
 #[derive(Default)]
 pub(super) struct Round {
@@ -24,12 +24,14 @@ impl Round {
     pub(super) fn advance(
         &mut self,
         kernel: &mut Kernel,
-        counted: &Counted,
+        stores: &Stores,
         is_late: bool,
     ) -> Result<bool, String> {
         while let Some(address) = self.left.last() {
-            let opened =
-                self.session.take().map_or_else(|| Session::open(address, counted, kernel), Ok);
+            let opened = self
+                .session
+                .take()
+                .map_or_else(|| Session::open(address, &stores.counted, kernel), Ok);
             let mut session = opened.map_err(|error| format!("{address}: {error}"))?;
             let read = match session.advance(kernel) {
                 Ok(None) if !is_late => {
@@ -42,7 +44,7 @@ impl Round {
             };
             session.close(kernel);
             let contents = read.map_err(|error| format!("{address}: {error}"))?;
-            add_server(&mut self.observation.snapshot, address, contents);
+            stores.add_server(&mut self.observation.snapshot, address, contents);
             self.left.pop();
         }
         while let Some(((replay, step), exchange)) = self.requests.last_mut() {

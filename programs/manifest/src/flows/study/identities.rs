@@ -8,7 +8,7 @@ use stormglass_stores::Read;
 
 use super::found::Found;
 use super::survey::Survey;
-use crate::flows::stores::{Server, Session, add_server};
+use crate::flows::stores::{Server, Session};
 
 impl Survey {
     /// Asks the servers for their identities, if there are several addresses of their kind.
@@ -56,7 +56,7 @@ impl Survey {
             kept.push(found);
         }
         for Found { login, address, contents, identity, .. } in kept {
-            add_server(&mut self.base, &address, contents);
+            self.stores.add_server(&mut self.base, &address, contents);
             self.stores.servers.push(Server::new(login, address.database, identity));
         }
         self.stores.count_once(&mut self.base, &self.logins);

@@ -16,7 +16,7 @@ use super::found::{Found, is_read_elsewhere};
 use super::reason::Reason;
 use super::waiting::Waiting as _;
 use crate::Manifest;
-use crate::flows::stores::{Session, Stores, Unread, add_server, sqlite, sqlite_paths};
+use crate::flows::stores::{Session, Stores, Unread, sqlite, sqlite_paths};
 use crate::manifest::Role;
 
 /// The other nodes wait for at most so many latencies of a reading, which takes about ten round trips.
@@ -70,7 +70,6 @@ impl Survey {
             ..Survey::default()
         };
         survey.find_servers(laboratory, manifest)?;
-        survey.stores.remove_ignored(&mut survey.base);
         survey.base.calls = survey.calls(laboratory);
         Ok(survey)
     }
@@ -95,18 +94,29 @@ impl Survey {
                 .ok_or_else(|| unreadable(&name, &"the node is down"))?;
             let contents =
                 self.read_file(&files, &path).map_err(|error| unreadable(&name, &error))?;
-            snapshot.add(name, contents, true);
+            self.match_names(&contents);
+            self.stores.add_file(&mut snapshot, name, contents);
         }
         for address in self.stores.addresses(&self.logins) {
             match self.read(laboratory, &address, QUIET)? {
-                Ok(Read::Contents(contents)) => add_server(&mut snapshot, &address, contents),
+                Ok(Read::Contents(contents)) => {
+                    self.match_names(&contents);
+                    self.stores.add_server(&mut snapshot, &address, contents);
+                }
                 Ok(_) => unreachable!("the address names a database"),
                 Err(error) => return Err(unreadable(&address.to_string(), &error)),
             }
         }
         self.stores.count_once(&mut snapshot, &self.logins);
-        self.unmatched = &self.unmatched - &self.stores.remove_ignored(&mut snapshot);
         Ok(snapshot)
+    }
+
+    fn match_names(&mut self, contents: &Contents) {
+        let ignored = self.stores.ignored();
+        let tables = contents.tables.keys().chain(contents.counts.keys()).chain(&contents.unread);
+        for name in tables.filter_map(|table| ignored.name_of(table)) {
+            self.unmatched.remove(name);
+        }
     }
 
     /// Renews the servers in a snapshot. Returns false if one is busy.
@@ -120,10 +130,9 @@ impl Survey {
             else {
                 return Ok(false);
             };
-            add_server(snapshot, &address, contents);
+            self.stores.add_server(snapshot, &address, contents);
         }
         self.stores.count_once(snapshot, &self.logins);
-        self.stores.remove_ignored(snapshot);
         Ok(true)
     }
 
@@ -131,10 +140,9 @@ impl Survey {
     pub(super) fn renew_files(&self, node: NodeId, files: &Files, snapshot: &mut Snapshot) {
         for ((_, path), name) in self.names.iter().filter(|((its, _), _)| *its == node) {
             if let Ok(contents) = sqlite(files, path, &self.stores.counted) {
-                snapshot.add(name.clone(), contents, true);
+                self.stores.add_file(snapshot, name.clone(), contents);
             }
         }
-        self.stores.remove_ignored(snapshot);
     }
 
     /// Only counts the large tables from now on. Those that have changed stay, as far as the limit allows.
@@ -185,8 +193,7 @@ impl Survey {
                 self.unread.remove(&name);
                 self.names.insert((*node, path.clone()), shared.map_or(&name, |it| it.0).clone());
                 if shared.is_none() {
-                    self.base.add(name.clone(), base, true);
-                    self.stores.remove_ignored(&mut self.base);
+                    self.stores.add_file(&mut self.base, name.clone(), base);
                     self.stores.files.insert(name, (node.0, path));
                 }
             }

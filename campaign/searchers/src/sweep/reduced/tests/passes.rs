@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
-use stormglass_simulator::internal::execution::{Ask, Occasion};
+use stormglass_simulator::internal::execution::{Ask, Job, Occasion};
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol, Step, Way};
 
 use super::{
     Trace, broken, execute, reduced, scheduler, search, search_with, shop, variation,
     whole_sweep_of,
 };
-use crate::toy_system::{DB, unlimited};
+use crate::toy_system::{DB, WEB, unlimited};
 use crate::{Depth, Pass, Results, Rules, Run, Work};
 
 fn of_pass(runs: &[Run], pass: Pass) -> Vec<Run> {
@@ -31,6 +31,22 @@ fn the_passes_follow_each_other_and_begin_with_their_predictions() {
     assert_eq!(broken(&effects, Way::Error, false), names.map(|it| format!("receives {it}")));
     assert!(effects.len() == names.len() && effects.iter().all(is_brief));
     assert_eq!(broken(&races[..2], Way::Delay(DB), false), ["sends UPDATE stock"; 2]);
+}
+
+#[test]
+fn changed_work_gets_its_errors_and_races_before_all_other_work() {
+    let mut system = shop(&["buy", "return"]);
+    let order = |system: &_| {
+        let runs = search(&mut whole_sweep_of(system), &[]);
+        let all = runs.iter().filter_map(|it| it.proposal.pass().zip(it.proposal.request));
+        Vec::from_iter(all.filter(|(pass, _)| *pass != Pass::Rest))
+    };
+    let mut usual = order(&system);
+    system.changed = [(1, Job::Request(0))].into();
+    let changed = order(&system);
+    assert_ne!(changed, usual);
+    usual.sort_by_key(|&(pass, request)| (request != 1, pass));
+    assert_eq!(changed, usual);
 }
 
 #[test]
@@ -79,6 +95,28 @@ fn the_commits_to_an_ignored_table_get_no_faults() {
     let mut names = runs.iter().filter_map(|it| Some(&it.proposal.target.as_ref()?.name));
     assert!(!names.any(|it| it.contains("stock")));
     assert_eq!(sweep.progress().coverage.claims[0].commits, 1);
+}
+
+#[test]
+fn the_messages_of_an_opaque_protocol_follow_the_commits_in_the_first_pass() {
+    const ENGINE: NodeId = NodeId(7);
+    let call_first = |steps: &mut Vec<Step>| {
+        let mut trace = Trace { now: steps[0].at, steps: Vec::new() };
+        let call = Meaning { protocol: Protocol::Http2, ..Meaning::default() };
+        trace.message("CALL", [WEB, ENGINE], false, &call);
+        trace.message("CALL", [ENGINE, WEB], true, &call);
+        steps.splice(1..1, trace.steps);
+    };
+    let runs = search_with(&mut whole_sweep_of(&shop(&["buy"])), &[], |observed| {
+        if !observed.requests.is_empty() && observed.steps.iter().any(|it| it.request.is_some()) {
+            call_first(&mut observed.steps);
+        }
+    });
+    let first = of_pass(&runs, Pass::Effects);
+    let calls = Vec::from_iter(
+        first.iter().flat_map(|it| &it.proposal.target).map(|it| it.name.contains("CALL")),
+    );
+    assert!(calls.is_sorted() && calls.contains(&true) && calls.contains(&false), "{calls:?}");
 }
 
 #[test]
