@@ -1,4 +1,4 @@
-//! The command `stormglass` for the scenario of the README.
+//! The command `stormglass` for the scenario of the first test.
 
 #[path = "../tests/rumours.rs"]
 mod test;

@@ -29,7 +29,6 @@ fn assert_shows(document: &str, code: &str) {
 
 #[test]
 fn the_first_pages_show_whole_files_that_compile() {
-    assert_shows("README.md", &shown("tests/rumours.rs"));
     assert_shows("docs/guide/first-test.md", &shown("tests/rumours.rs"));
     assert_shows("docs/guide/campaigns.md", &shown("examples/rumours.rs"));
     assert!(shown("tests/rumours.rs").lines().count() <= 50, "the first test is long");
@@ -81,7 +80,7 @@ fn the_table_of_parts_has_each_member_of_the_workspace() {
     }
 }
 
-/// The machine of the README with a bug: it sends each number only once.
+/// The machine of the first test with a bug: it sends each number only once.
 struct Hasty {
     largest: u64,
 }
@@ -114,7 +113,7 @@ impl Machine for Hasty {
 }
 
 #[test]
-fn the_readme_shows_a_real_failure() {
+fn the_first_test_shows_a_real_failure() {
     let rumours = Plain::new("rumours", 3, |_| Hasty { largest: 0 })
         .ask(5, |rng| 1 + rng.below(100))
         .describe(|node| format!("knows {}", node.largest))
@@ -130,7 +129,10 @@ fn the_readme_shows_a_real_failure() {
     assert_eq!((found.seed, size.after.deviations), (0, 2), "the text around it says so");
     let summary = found.summary.as_ref().expect("it was shrunk");
     let summary = format!("```text\n{summary}\n```\n");
-    for page in ["README.md", "docs/guide/first-test.md"] {
-        stormglass_generated::check_section(path(page), "summary", &summary);
-    }
+    stormglass_generated::check_section(path("docs/guide/first-test.md"), "summary", &summary);
+}
+
+#[test]
+fn the_readme_has_at_most_900_words() {
+    assert!(read("README.md").split_whitespace().count() <= 900);
 }

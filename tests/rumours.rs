@@ -1,4 +1,4 @@
-//! The first test of the README.
+//! The test of the guide "Your first test".
 
 use std::time::Duration;
 

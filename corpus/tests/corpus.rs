@@ -200,7 +200,7 @@ fn a_log_is_drawn_in_the_same_way_each_time() {
     assert_eq!(one.svg(), other.svg());
 }
 
-/// The log whose diagram the README shows.
+/// The log whose diagram the manual shows.
 const SHOWN: &str = "replica-failover/believes-demoted-leader.json";
 
 #[test]

@@ -174,7 +174,9 @@ fn a_single_read_on_loopback_is_found_and_its_log_replays() {
     let planted = ("PLANTED_BUG", "one read");
     let (has_passed, output) =
         run(test, &[planted, ("STORMGLASS_OUT", out.path().to_str().unwrap())]);
-    assert!(!has_passed && output.contains("arrives in two parts"), "{output}");
+    let readme = std::fs::read_to_string("README.md").unwrap();
+    let shown = readme.lines().find(|it| it.contains("arrives in two parts")).unwrap();
+    assert!(!has_passed && output.contains(shown), "{output}");
     let files = std::fs::read_dir(&out).unwrap().map(|entry| entry.unwrap().path());
     let log =
         files.into_iter().find(|file| file.extension().is_some_and(|it| it == "json")).unwrap();

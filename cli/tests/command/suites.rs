@@ -394,3 +394,19 @@ fn a_script_continues_after_its_imports_unless_they_start_threads() {
     let ran = project.run(&format!("test {PYTHON} -m unittest race"));
     assert!(ran.code == 1 && ran.out.contains("unittest has run no test"), "{ran:?}");
 }
+
+#[test]
+#[ignore = "slow"]
+fn the_script_of_the_readme_has_the_race_that_it_shows() {
+    let readme = fs::read_to_string("../README.md").expect("it is text");
+    let (_, rest) = readme.split_once("```python\n").expect("it has a script");
+    let [script, _, console] = Vec::from_iter(rest.split("```").take(3))[..] else {
+        panic!("{rest}")
+    };
+    let ran = Project::of(&[("counter.py", script)]).run(&format!("test -- {PYTHON} counter.py"));
+    let shown = Vec::from_iter(console.lines().skip(2));
+    assert!(
+        ran.code == 1 && shown.len() == 2 && shown.iter().all(|it| ran.out.contains(it)),
+        "{ran:?}"
+    );
+}
