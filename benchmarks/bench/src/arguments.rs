@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand};
 use stormglass_campaign::parse_seeds;
 
-/// Measures the cost of a run and prints the tables of docs/results/performance.md.
+/// Measures the cost of a run and prints the tables of benchmarks/bench/README.md.
 ///
 /// All rows are timed once per round, and the median of the rounds counts. Times are CPU times of
 /// the working thread; only campaigns on two threads are measured in real time. Valgrind counts the
@@ -150,7 +150,7 @@ Examples:
   cargo run --release -p stormglass-bench -- --quick --only ping-pong
   cargo run --release -p stormglass-bench -- --only gossip --rounds 31
   cargo run --release -p stormglass-bench -- --json > figures.json
-  cargo run --release -p stormglass-bench -- --write docs/results/performance.md
+  cargo run --release -p stormglass-bench -- --write benchmarks/bench/README.md
   cargo run --release -p stormglass-bench -- shrinking
   cargo run --release -p stormglass-bench -- hunts
   cargo run --release -p stormglass-bench -- causes";

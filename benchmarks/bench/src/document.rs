@@ -75,15 +75,15 @@ mod tests {
     }
 
     #[test]
-    fn docs_performance_md_has_every_row() {
-        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../../docs/results/performance.md");
+    fn the_readme_has_every_row() {
+        let path = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
         let text = std::fs::read_to_string(path).unwrap_or_else(|error| panic!("{path}: {error}"));
         let (_, figures, _) = split(&text).expect("it has markers");
         for name in crate::report::names() {
             assert!(
                 figures.contains(&name),
-                "docs/results/performance.md lacks {name}; update it with\n    \
-                 cargo run --release -p stormglass-bench -- --write docs/results/performance.md"
+                "benchmarks/bench/README.md lacks {name}; update it with\n    \
+                 cargo run --release -p stormglass-bench -- --write benchmarks/bench/README.md"
             );
         }
     }

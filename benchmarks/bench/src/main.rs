@@ -1,6 +1,5 @@
-//! Measurements of this project: the cost of a run (docs/results/performance.md), how fast the search finds bugs
-//! (docs/results/planted-bugs.md), how well failures shrink (docs/results/shrinking.md), and how well they are grouped by cause
-//! (docs/results/planted-bugs.md).
+//! Measurements of this project: the cost of a run, how fast the search finds bugs, how well
+//! failures shrink, and how well they are grouped by cause. The package's README has the figures.
 //!
 //! # Invariants
 //!

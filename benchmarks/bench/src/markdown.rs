@@ -1,4 +1,4 @@
-//! The tables of docs/results/performance.md.
+//! The tables of benchmarks/bench/README.md.
 
 use crate::events::Event;
 use crate::idle::Idle;

@@ -164,7 +164,7 @@ fn nine_of_ten_logs_survive_each_change() {
         println!("{change:?}: {absent} absent, lost {:?}", fate.lost);
     }
     println!("{table}");
-    let document = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/results/logs.md");
+    let document = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
     stormglass_generated::check_section(document, "survival", &table);
     assert!(lost.is_empty(), "less than {SURVIVE} % reproduce after {lost:?}");
 }

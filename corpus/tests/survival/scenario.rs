@@ -175,7 +175,7 @@ where
     }
 }
 
-/// Whether the logs of a scenario are not tried; `docs/results/logs.md` says why.
+/// Whether the logs of a scenario are not tried; `corpus/README.md` says why.
 pub fn is_left_out(name: &str) -> bool {
     let whole_fabric = fabric::PLANS.iter().any(|plan| plan.name == name);
     name == Many::NAME || name.starts_with("workflow-") || whole_fabric
@@ -219,7 +219,7 @@ fn with_changed(registry: Registry, entry: &Entry, change: Change) -> Registry {
         Gossip::NAME => registry.with_planted(name, about, bugs, move |bug| {
             variant(Gossip::new(bug.map(of_fabric)), change)
         }),
-        _ => panic!("change the machines of {name} here, or say in docs/results/logs.md why not"),
+        _ => panic!("change the machines of {name} here, or say in corpus/README.md why not"),
     }
 }
 

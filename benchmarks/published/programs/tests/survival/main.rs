@@ -1,4 +1,4 @@
-//! Logs survive changes of a program. Compares the table in docs/results/libraries.md.
+//! Logs survive changes of a program. Compares the table in the package's README.
 
 use std::rc::Rc;
 
@@ -60,6 +60,6 @@ fn the_table_of_survival_is_up_to_date() {
         table += &format!("| {name} | {exact} | {drifted} | {absent} | {before} % | {after} % |\n");
         lowest = lowest.min(before);
     }
-    stormglass_generated::check_section("../../../docs/results/libraries.md", "survival", &table);
+    stormglass_generated::check_section("README.md", "survival", &table);
     assert!(lowest >= 90, "\n{table}");
 }
