@@ -1,15 +1,15 @@
 //! Findings of written accounts.
 
+mod outputs;
 mod services;
+mod source_lines;
 
 use std::time::Duration;
 
 use stormglass_findings::account::{
     Account, Act, Answer, Exception, Fault, FaultKind, Frame, Request, Residue,
 };
-use stormglass_findings::output::{self, Located};
-use stormglass_findings::{Analysis, Break, Finding, Flaw, Harm, by_cause};
-use stormglass_searchers::{Cell, Hazard, Row, Tried};
+use stormglass_findings::{Analysis, Break, Finding, Flaw, Harm, by_cause, output};
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol};
 
 const fn ms(count: u64) -> Duration {
@@ -154,76 +154,6 @@ fn a_write_whose_transaction_has_no_commit_is_not_saved() {
         Meaning { transaction: Some(0), change: Change::Pending, ..run.acts[1].meaning.clone() };
     let text = output::text(&explain(&Harm::HalfDone, [&run, &control]), &[], 100);
     assert!(text.contains("skipped    INSERT orders") && !text.contains("  saved"), "{text}");
-}
-
-#[test]
-fn a_bug_of_a_library_has_its_line_and_its_caller() {
-    let finding =
-        half_done("shop/cart.py:order:3 views.py:buy:20", "shop/cart.py:order:9 views.py:buy:20");
-    assert_eq!(lines(&finding), [("shop/cart.py", 3), ("shop/cart.py", 9)]);
-    assert_eq!(finding.own_line().map(|it| it.line), Some(20));
-}
-
-#[test]
-fn a_framework_that_calls_the_project_twice_is_not_blamed() {
-    let finding =
-        half_done("views.py:buy:20 web/app.py:serve:1", "hooks.py:after:4 web/app.py:serve:2");
-    assert_eq!(lines(&finding), [("views.py", 20), ("hooks.py", 4)]);
-    let installed = half_done(
-        "shop/views.py:buy:20 web/app.py:serve:1 shop/main.py:run:1",
-        "shop/hooks.py:after:4 web/app.py:serve:2 shop/main.py:run:1",
-    );
-    assert_eq!(lines(&installed), [("shop/views.py", 20), ("shop/hooks.py", 4)]);
-}
-
-#[test]
-fn a_statement_of_the_driver_itself_does_not_hide_the_driver() {
-    let [mut run, control] = interrupted("shop/cart.py:order:3", "shop/stock.py:take:9");
-    run.acts.insert(
-        0,
-        Act { stack: Vec::new(), ..act(0, 0, "SELECT pg_type", "driver/types.py:load:2") },
-    );
-    run.faults[0].act = Some(3);
-    assert_eq!(
-        lines(&explain(&Harm::HalfDone, [&run, &control])),
-        [("shop/cart.py", 3), ("shop/stock.py", 9)]
-    );
-}
-
-#[test]
-fn a_wrapper_of_the_project_around_its_driver_gets_no_mark() {
-    let wrapped =
-        |method: &str, caller: &str| format!("driver/api.py:{method} wrapper.py:call:103 {caller}");
-    let mut accounts = interrupted(
-        &wrapped("insert:5", "cart.py:order:3"),
-        &wrapped("insert:5", "stock.py:take:9"),
-    );
-    for account in &mut accounts {
-        account.acts[0].stack = stack(&wrapped("select:2", "auth.py:check:5"));
-    }
-    let finding = explain(&Harm::HalfDone, accounts.each_ref());
-    assert_eq!(lines(&finding), [("cart.py", 3), ("stock.py", 9)]);
-}
-
-#[test]
-fn an_installed_application_with_its_own_layer_has_its_lines_below_a_pool_of_threads() {
-    let in_pool = |caller: &str| {
-        format!("chat/db.py:execute:5 {caller} chat/db.py:transact:9 pool/threads.py:run:2")
-    };
-    let mut accounts =
-        interrupted(&in_pool("chat/users.py:add:3"), &in_pool("chat/devices.py:add:8"));
-    for account in &mut accounts {
-        account.acts[0].stack = stack(&in_pool("chat/auth.py:check:5"));
-        account.acts[2].stack.insert(0, stack("extras/batch.py:send:7").remove(1));
-    }
-    let finding = explain(&Harm::HalfDone, accounts.each_ref());
-    assert_eq!(lines(&finding), [("chat/users.py", 3), ("chat/devices.py", 8)]);
-}
-
-#[test]
-fn a_stack_with_only_its_driver_gives_no_line() {
-    assert_eq!(lines(&half_done("driver/pool.py:next:2", "driver/pool.py:next:3")), []);
-    assert_eq!(lines(&half_done("pool/index.js:next:2", "pool/index.js:next:2")), []);
 }
 
 /// A double click whose first insert is refused.
@@ -432,52 +362,6 @@ fn each_cause_has_one_finding_and_the_worst_comes_first() {
 }
 
 #[test]
-fn the_texts_of_an_application_stay_text_in_each_form() {
-    const HOSTILE: &str = "<script>```[a](b)\n::error::\x1b[2J{0}%0A";
-    let [mut run, mut control] = interrupted("views.py:buy:20", "views.py:buy:24");
-    for act in run.acts.iter_mut().chain(&mut control.acts) {
-        act.text = HOSTILE.into();
-        act.stack.iter_mut().for_each(|it| it.text = Some(HOSTILE.into()));
-    }
-    let finding = &Finding { title: HOSTILE.into(), ..explain(&Harm::HalfDone, [&run, &control]) };
-    let located = Located { finding, file: "a b,c:[d].py".into(), line: 1 };
-    let [text, markdown] = [output::text(finding, &[], 200), output::markdown(finding)];
-    assert!(
-        [&text, &markdown].iter().all(|it| !it.contains('\x1b') && !it.contains("\n::")),
-        "{text}"
-    );
-    assert!(
-        markdown.starts_with("# ```` <script>") && markdown.contains("\n````text\n"),
-        "{markdown}"
-    );
-    for page in [
-        output::page(finding, &[]),
-        output::campaign_page(HOSTILE, std::slice::from_ref(finding), &[]),
-    ] {
-        assert!(page.contains("&lt;script&gt;") && !page.contains("<script"), "{page}");
-    }
-    let annotation = output::annotation(&located);
-    assert!(annotation.starts_with("::error file=a b%2Cc%3A[d].py,line=1,title="), "{annotation}");
-    assert!(!annotation.contains('\n') && annotation.contains("%250A"), "{annotation}");
-    let notice = output::Notice { kind: "workload", is_error: false, text: "[a](b)".to_owned() };
-    let invocation = output::Invocation { is_complete: true, notices: vec![notice] };
-    let sarif = output::sarif(&[located], &invocation);
-    let sarif: serde_json::Value = serde_json::from_str(&sarif).unwrap();
-    let notices = &sarif["runs"][0]["invocations"][0]["toolExecutionNotifications"];
-    assert_eq!(notices[0]["message"]["text"], r"\[a\](b)");
-    let result = &sarif["runs"][0]["results"][0];
-    assert_eq!(
-        result["locations"][0]["physicalLocation"]["artifactLocation"]["uri"],
-        "a%20b%2Cc%3A%5Bd%5D.py"
-    );
-    assert!(
-        result["message"]["text"]
-            .as_str()
-            .is_some_and(|it| it.contains(r"\[a\](b)") && it.contains("{{0}}"))
-    );
-}
-
-#[test]
 fn a_commit_of_sqlite_that_a_power_failure_undoes_names_its_setting() {
     let help = |protocol| {
         let [mut run, control] = interrupted("views.py:buy:20", "views.py:buy:24");
@@ -488,37 +372,6 @@ fn a_commit_of_sqlite_that_a_power_failure_undoes_names_its_setting() {
     };
     assert!(help(Protocol::Sqlite).contains("PRAGMA synchronous"));
     assert!(!help(Protocol::Postgres).contains("PRAGMA"));
-}
-
-#[test]
-fn the_standard_library_is_never_marked() {
-    let finding = half_done(
-        "shop/cart.py:add:3 std/pool.py:run:1",
-        "std/copy.py:copy:8 shop/stock.py:take:9 std/pool.py:run:2",
-    );
-    assert_eq!(lines(&finding), [("shop/cart.py", 3), ("shop/stock.py", 9)]);
-}
-
-#[test]
-fn a_commit_of_a_framework_has_the_line_of_its_write_and_the_packages_that_send_it() {
-    let outer = "std/contextlib.py:inner:80 driver/handlers.py:serve:4 server/worker.py:run:2";
-    let hook = "cache/hooks.py:execute:96 driver/orm.py:run:5";
-    for view in ["views.py", "shop/views.py"] {
-        let acts = vec![
-            act(1, 0, "SELECT users", &format!("{hook} {view}:buy:18 {outer}")),
-            act(2, 0, "INSERT orders", &format!("{hook} {view}:buy:20 {outer}")),
-            act(3, 0, "COMMIT orders", &format!("cache/hooks.py:exit:77 {outer}")),
-        ];
-        let mut control =
-            Account { requests: vec![request(1, [0, 9], 201)], acts, ..Account::default() };
-        control.acts.iter_mut().for_each(|it| it.meaning.transaction = Some(0));
-        control.acts[1].meaning.change = Change::Pending;
-        let mut run = Account { faults: vec![fault(3, FaultKind::Reset, 2)], ..control.clone() };
-        run.acts[2].ended = None;
-        let finding = explain(&Harm::WrongAmount, [&run, &control]);
-        assert_eq!(lines(&finding), [(view, 20)]);
-        assert_eq!(facts(&finding, "sent by")[1], "cache/hooks.py:77 in exit: code(77)");
-    }
 }
 
 #[test]
@@ -555,34 +408,4 @@ fn a_wrong_value_after_an_ignored_error_needs_a_failed_request() {
         help(&["- orders: cents = 1999", "+ orders: cents = 0"]).starts_with("Fail the request")
     );
     assert!(help(&[]).starts_with("Answer only when"));
-}
-
-#[test]
-fn the_page_of_a_campaign_folds_the_rows_of_a_request_that_have_equal_names_and_results() {
-    let runs = [
-        (0, "commit to job", None),
-        (0, "commit to page", None),
-        (0, "commit to job", Some("half done")),
-        (0, "commit to job", None),
-        (0, "commit to job", None),
-        (1, "commit to job", None),
-    ];
-    let tried = |(position, (message, name, failure)): (usize, (u32, &str, Option<&str>))| {
-        let row = Row::Effect { is_of_first_use: false, position, name: name.to_owned() };
-        let message = Some((message, format!("POST /{message}")));
-        let cell = Cell { flow: "edit".to_owned(), message, row, hazard: Hazard::Error };
-        Tried { cell, is_made: true, failure: failure.map(str::to_owned) }
-    };
-    let table = Vec::from_iter(runs.into_iter().enumerate().map(tried));
-    let page = output::campaign_page("FAILED", &[], &table);
-    let rows = page.lines().filter_map(|line| line.strip_prefix("<tr><td>")?.split("<td>").next());
-    assert_eq!(
-        Vec::from_iter(rows),
-        [
-            r#"commit to job <small>3 times</small><td class="survives">survives"#,
-            r#"commit to page<td class="survives">survives"#,
-            r#"commit to job<td class="error" title="half done">fails"#,
-            r#"commit to job<td class="survives">survives"#,
-        ]
-    );
 }
