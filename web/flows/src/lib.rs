@@ -19,6 +19,7 @@ mod expected;
 mod flow;
 mod form;
 mod fresh;
+mod fresh_values;
 mod html;
 mod json;
 mod locator;
@@ -63,6 +64,8 @@ pub use flow::Flow;
 #[doc(hidden)]
 pub use form::Form;
 #[doc(hidden)]
+pub use fresh_values::FreshValues;
+#[doc(hidden)]
 pub use marks::Marks;
 #[doc(hidden)]
 pub use mend::Evidence;
@@ -79,7 +82,7 @@ pub use scripts::{excerpt_of_script, scripts_in};
 #[doc(hidden)]
 pub use secrets::{Secret, secret_values, without_tokens};
 #[doc(hidden)]
-pub use sight::{Sign, shows};
+pub use sight::Sign;
 #[doc(hidden)]
 pub use sign::Signature;
 #[doc(hidden)]
@@ -87,6 +90,8 @@ pub use step::Step;
 use stormglass_http::{Headers, header};
 #[doc(hidden)]
 pub use suite::Test;
+#[doc(hidden)]
+pub use words::shows;
 #[doc(hidden)]
 pub use written::step::WrittenStep;
 #[doc(hidden)]

@@ -7,7 +7,7 @@ use stormglass_http::Response;
 
 use crate::json;
 use crate::replay::Replay;
-use crate::words::shown;
+use crate::words::shows;
 
 /// A longer value of JSON is prose.
 const LONGEST_STATE: usize = 24;
@@ -23,11 +23,6 @@ pub enum Sign {
     Text(usize),
     /// It has this value at that path of JSON, outside of lists.
     Field(String, String),
-}
-
-/// True if a text has a value as a whole word, also escaped or in small letters.
-pub fn shows(text: &str, value: &str) -> bool {
-    shown(text, value).chain(shown(text, &value.to_lowercase())).next().is_some()
 }
 
 impl Replay {

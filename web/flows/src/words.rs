@@ -163,9 +163,12 @@ pub(crate) fn occurrences<'a>(text: &'a str, word: &'a str) -> impl Iterator<Ite
     })
 }
 
+/// The signs that neither JSON nor HTML escapes.
+pub(crate) const PLAIN_SIGNS: [char; 5] = [' ', '-', '_', '.', '@'];
+
 /// True if JSON or HTML may spell a character of the text as an escape.
 pub(crate) fn may_be_escaped(text: &str) -> bool {
-    text.contains(|it: char| !it.is_ascii_alphanumeric() && !" -_.@".contains(it))
+    text.contains(|it: char| !it.is_ascii_alphanumeric() && !PLAIN_SIGNS.contains(&it))
 }
 
 /// The rest of a text that begins with a character, or with its escape in JSON or HTML.
@@ -201,6 +204,11 @@ pub(crate) fn shown<'a>(text: &'a str, typed: &'a str) -> impl Iterator<Item = u
             && !text[..at].ends_with(char::is_alphanumeric)
     });
     occurrences(text, typed).chain(escaped)
+}
+
+/// True if a text has a value as a whole word, also escaped or in small letters.
+pub fn shows(text: &str, value: &str) -> bool {
+    shown(text, value).chain(shown(text, &value.to_lowercase())).next().is_some()
 }
 
 pub(crate) fn looks_random(value: &str) -> bool {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
-use stormglass_flows::{Replay, Sign, shows};
+use stormglass_flows::{FreshValues, Replay, Sign};
 use stormglass_http::Response;
 
 use crate::data::census::Column;
@@ -53,7 +53,7 @@ impl Knowledge {
         step: StepId,
         replay: &Replay,
         answer: &Response,
-        fresh: &BTreeSet<String>,
+        fresh: &FreshValues,
     ) -> Option<String> {
         let (_, own) = self.private.iter().find(|(its, _)| *its == step && answer.status < 300)?;
         // Where users see each other, the value must stand in place of the user's own.
@@ -63,8 +63,11 @@ impl Knowledge {
 }
 
 /// One of the `fresh` values of all replays that an answer shows, and that its own replay lacks.
-pub fn foreign_in(answer: &Response, replay: &Replay, fresh: &BTreeSet<String>) -> Option<String> {
-    let (text, own) = (String::from_utf8_lossy(&answer.body), replay.fresh_values());
-    let is_telling = |it: &&String| it.len() >= SHORTEST_NAME && it.contains(char::is_alphabetic);
-    fresh.iter().filter(is_telling).find(|it| !own.contains(it) && shows(&text, it)).cloned()
+pub fn foreign_in(answer: &Response, replay: &Replay, fresh: &FreshValues) -> Option<String> {
+    let mut shown = fresh.shown_in(&String::from_utf8_lossy(&answer.body));
+    shown.retain(|it| it.len() >= SHORTEST_NAME && it.contains(char::is_alphabetic));
+    if !shown.is_empty() {
+        replay.fresh_values().iter().for_each(|own| _ = shown.remove(own.as_str()));
+    }
+    shown.first().map(|it| (*it).to_owned())
 }

@@ -2,7 +2,7 @@
 
 mod scripts;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use crate::document::Document;
 use crate::expected::Difference;
 use crate::flow::Flow;
 use crate::fresh::{Draw, fresh};
+use crate::fresh_values::FreshValues;
 use crate::locator::Found;
 use crate::mail::Inbox;
 use crate::reading::Mend;
@@ -126,11 +127,7 @@ impl Replay {
         Some(&self.taken.get(&source)?.value)
     }
 
-    pub(crate) fn own_mail<'m>(
-        &self,
-        all: &'m [Arc<str>],
-        fresh: &BTreeSet<String>,
-    ) -> Vec<&'m str> {
+    pub(crate) fn own_mail<'m>(&self, all: &'m [Arc<str>], fresh: &FreshValues) -> Vec<&'m str> {
         let own = self.fresh_values();
         let others = fresh.iter().filter(|it| !own.contains(it)).map(|it| it.to_lowercase());
         self.inbox.own(all, &self.flow.plan.typed, &Vec::from_iter(others))
@@ -142,7 +139,7 @@ impl Replay {
         &mut self,
         clock: &mut dyn FnMut() -> u64,
         mail: &[Arc<str>],
-        fresh: &BTreeSet<String>,
+        fresh: &FreshValues,
     ) -> Progress {
         self.inbox.earlier.get_or_insert(mail.len());
         let step = self.flow.steps().get(self.step);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_flows::{Form, Marks, Progress, shows};
+use stormglass_flows::{Form, FreshValues, Marks, Progress, shows};
 
 use crate::{User, parts, recorded};
 
@@ -156,4 +156,20 @@ fn the_item_in_the_query_of_a_redirect_is_no_mark() {
     assert!(!marks("/posts/8-tulips&saved=1").exceed(&marks("/posts/7-roses&saved=1")));
     assert!(!marks("Tulips3").exceed(&marks("Roses7")));
     assert!(marks("/posts/8-tulips&error").exceed(&marks("/posts/7-roses")));
+}
+
+#[test]
+fn the_index_of_fresh_values_finds_each_value_that_a_text_shows() {
+    let values = ["My first abc", "My first xyz", "ann7@shop.test", "Müller", "Tom & Jo", "Привет"];
+    let fresh = FreshValues::from(values.map(str::to_owned));
+    for (text, shown) in [
+        ("<b>My first xyz</b>, my first abc", &["My first abc", "My first xyz"][..]),
+        ("My first abcd, My last xyz, joann7@shop.test", &[]),
+        (r#"{"to":"ann7@shop.test","name":"M\u00fcller"}"#, &["Müller", "ann7@shop.test"]),
+        ("Tom &amp; Jo: привет", &["Tom & Jo", "Привет"]),
+        ("müller", &["Müller"]),
+    ] {
+        assert_eq!(Vec::from_iter(fresh.shown_in(text)), shown, "{text}");
+        assert_eq!(values.iter().filter(|it| shows(text, it)).count(), shown.len(), "{text}");
+    }
 }

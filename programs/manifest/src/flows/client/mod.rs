@@ -7,12 +7,11 @@ mod scripts;
 mod state;
 
 use std::any::Any;
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
 use stormglass_decoders::secrets::Mask;
-use stormglass_flows::{Progress, Replay};
+use stormglass_flows::{FreshValues, Progress, Replay};
 use stormglass_history::History;
 use stormglass_http::Response;
 use stormglass_kernel::Kernel;
@@ -60,7 +59,7 @@ pub(crate) struct Client {
     player: Player,
     logins: Vec<Address>,
     /// Number of the calls in the history, and the fresh values of their replays.
-    fresh: (usize, BTreeSet<String>),
+    fresh: (usize, FreshValues),
 }
 
 impl Client {

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use stormglass_flows::{Flow, Replay, Sign};
+use stormglass_flows::{Flow, FreshValues, Replay, Sign};
 use stormglass_http::Response;
 use stormglass_oracle::knowledge::foreign_in;
 use stormglass_oracle::steps::StepId;
@@ -12,7 +12,7 @@ use stormglass_oracle::steps::StepId;
 pub(super) struct Seen {
     pub(super) begun: Vec<Replay>,
     /// The fresh values of those replays.
-    pub(super) fresh: BTreeSet<String>,
+    pub(super) fresh: FreshValues,
     /// The own texts that each step has always shown.
     pub(super) own: BTreeMap<StepId, BTreeSet<Sign>>,
     /// The steps that have shown a value of another replay.
