@@ -117,7 +117,9 @@ fn without_driver<'s>(act: &'s Act, references: [Option<&Act>; 2]) -> Vec<&'s Fr
         [read, write].iter().all(|it| it.iter().any(|it| it.place() == frame.place()))
     };
     let is_installed = !others.is_empty() && others.iter().all(is_usual);
-    let is_of_application = |it: &Frame| is_installed && !it.is_standard() && !is_in_layer(it);
+    // A framework's frames around the handler are usual, too.
+    let is_of_application =
+        |it: &&Frame| is_installed && !it.is_standard() && !is_in_layer(it) && !is_usual(it);
     stack
         .iter()
         .filter(|it| !units.contains(it.unit()) || is_helper(it) || is_of_application(it))
