@@ -4,7 +4,7 @@
 # Build it for the processor of your computer, without --platform. See docs/reference/platforms.md.
 
 # The development container uses this stage.
-FROM rust:1-bookworm AS build
+FROM rust:1.100-bookworm AS build
 COPY . /source
 RUN cargo install --locked --path /source/cli --no-default-features --features registries \
         --root /usr/local --target-dir /tmp/target \

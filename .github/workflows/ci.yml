@@ -20,7 +20,9 @@ jobs:
           # `simulator/upgrades/released` and `.ci/api` build earlier commits.
           fetch-depth: 0
       # The oldest compiler that is promised to work.
-      - run: rustup toolchain install 1.95 --profile minimal --component rustfmt,clippy && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal --component rustfmt,clippy && rustup default 1.100
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       # The mirror with its builds, the tools of the checks, and the descriptions of the released API.
       - uses: actions/cache@v4
         with:
@@ -36,8 +38,10 @@ jobs:
     timeout-minutes: 90
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
-      - run: . .ci/debian && need busybox-static nats-server nodejs php-cli postgresql python3-venv redis-server ruby
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
+      - run: . .ci/debian && need busybox-static nats-server php-cli postgresql python3-venv redis-server ruby
       - run: .ci/arm test
   site:
     runs-on: ubuntu-latest

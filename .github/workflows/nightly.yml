@@ -13,7 +13,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       - run: .ci/run
   list:
     runs-on: ubuntu-latest
@@ -22,7 +24,7 @@ jobs:
       shards: ${{ steps.list.outputs.shards }}
     steps:
       - uses: actions/checkout@v4
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - id: list
         run: shards=$(cargo xtask shards) && echo "shards=$shards" >>"$GITHUB_OUTPUT"
   shard:
@@ -30,7 +32,7 @@ jobs:
     runs-on: ubuntu-latest
     # The emulated ARM computer and the examples of servers need Debian 12.
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       options: --init --security-opt seccomp=unconfined
     timeout-minutes: 180
     strategy:
@@ -44,6 +46,8 @@ jobs:
       - run: git config --global safe.directory '*'
       - if: startsWith(matrix.shard, 'examples')
         uses: mamba-org/setup-micromamba@v2
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       - run: .ci/run --shard ${{ matrix.shard }}
   # The five machines under fresh seeds. The branch `ledger` remembers the seeds and the failures of earlier nights.
   campaign:
@@ -54,7 +58,7 @@ jobs:
     steps:
       - uses: actions/checkout@v4
         with: { fetch-depth: 0 }
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
       - run: git worktree add ledger ledger || git worktree add --orphan -b ledger ledger
       - run: cargo run --release --locked -p stormglass-cli -- campaign all --for 4h --ledger ledger/machines --github
       - if: ${{ !cancelled() }}

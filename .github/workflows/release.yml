@@ -18,7 +18,9 @@ jobs:
     steps:
       - uses: actions/checkout@v4
       - uses: mamba-org/setup-micromamba@v2
-      - run: rustup toolchain install 1.95 --profile minimal && rustup default 1.95
+      - run: rustup toolchain install 1.100 --profile minimal && rustup default 1.100
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       - run: packages/build.py
       - run: .ci/installs target/release/stormglass ${{ matrix.tests }}
       - uses: actions/upload-artifact@v4
@@ -36,6 +38,8 @@ jobs:
       - uses: actions/download-artifact@v4
         with:
           path: target/commands
+      - uses: actions/setup-node@v4
+        with: { node-version: 26 }
       - run: packages/build.py --command target/commands/x86_64/stormglass --command target/commands/aarch64/stormglass
       - uses: actions/upload-artifact@v4
         with:

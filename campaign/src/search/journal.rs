@@ -278,7 +278,7 @@ impl<'o> Journal<'o> {
     fn world_for_new(&self, signature: &Signature, hit: &Hit) -> Option<Box<dyn AnyWorld + 'o>> {
         self.state().is_new(signature).then_some(())?;
         let one_less = |left: usize| left.checked_sub(1);
-        self.left.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
+        self.left.try_update(Ordering::Relaxed, Ordering::Relaxed, one_less).ok()?;
         self.world_to_confirm(hit)
     }
 

@@ -243,7 +243,7 @@ impl Stage<'_> {
             start + ((end - start) / jobs.saturating_mul(4)).clamp(1, most)
         };
         let claim = |start: u64| (start < end).then(|| after(start));
-        let start = self.next.fetch_update(Ordering::Relaxed, Ordering::Relaxed, claim).ok()?;
+        let start = self.next.try_update(Ordering::Relaxed, Ordering::Relaxed, claim).ok()?;
         Some(start..after(start))
     }
 

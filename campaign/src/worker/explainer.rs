@@ -122,7 +122,7 @@ impl<'l> Explainer<'l> {
             match worker.poll() {
                 Polled::Answer(Answer::Explained(content)) => {
                     // A worker that was stopped takes no further orders.
-                    self.worker = Some(worker).filter(|_| !stopped);
+                    self.worker = (!stopped).then_some(worker);
                     return content.map(|content| *content);
                 }
                 Polled::Answer(Answer::Explaining) => self.runs = self.runs.saturating_sub(1),

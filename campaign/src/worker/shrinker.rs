@@ -156,7 +156,7 @@ impl<'p> Shrinker<'p> {
                 }
                 Polled::Answer(Answer::Shrunk(shrunk)) => {
                     // A worker that was stopped takes no further orders.
-                    self.worker = Some(worker).filter(|_| stopped.is_none());
+                    self.worker = stopped.is_none().then_some(worker);
                     return Ok(shrunk);
                 }
                 // The end of the order before.

@@ -9,7 +9,7 @@ use stormglass_kernel::files::Layout;
 use stormglass_kernel::internal::preemption::Plan;
 use stormglass_machine::Time;
 
-use crate::node::{start, step};
+use crate::node::{nodejs, start, step};
 
 /// Runs a program, and returns the lines in its own file that create its first file. Also returns the number of its calls.
 fn run(mut processes: Processes, file: &str, asks: bool) -> (Vec<u32>, u64) {
@@ -43,7 +43,8 @@ fn assert_lines((file, source): (&str, &str), build: &str, command: &[&str]) {
     );
     let configurations = std::fs::read_dir("/etc").unwrap().map(|it| it.unwrap().path());
     let of_java = configurations.filter(|it| it.to_string_lossy().contains("java"));
-    let layout = of_java.fold(Layout::system(), Layout::visible).mount("/app", folder.path());
+    let layout = of_java.fold(Layout::system().visible(nodejs()), Layout::visible);
+    let layout = layout.mount("/app", folder.path());
     let [asked, plain] =
         [true, false].map(|asks| run(start(&layout, 0, command).unwrap(), file, asks));
     assert_eq!(asked, (vec![2, 3], plain.1));
@@ -80,7 +81,7 @@ fn breakpoints_in_an_interpreter_do_not_hide_its_lines() {
 #[test]
 fn javascript_names_its_lines_across_an_await() {
     let source = "async function save() { await null;\n  require('fs').writeFileSync('row', '') }\n(async () => { await save() })()";
-    assert_lines(("a.js", source), "", &["/usr/bin/node", "/app/a.js"]);
+    assert_lines(("a.js", source), "", &[&nodejs(), "/app/a.js"]);
 }
 
 #[test]

@@ -5,14 +5,14 @@ use std::time::Duration;
 use stormglass_host::{End, Processes};
 use stormglass_kernel::files::Layout;
 
-use crate::node::{finish, output, start, step};
+use crate::node::{finish, nodejs, output, start, step};
 
 fn python(code: &str) -> Processes {
     start(&Layout::system(), 0, &["/usr/bin/python3", "-uc", code]).unwrap()
 }
 
 fn node(code: &str) -> Processes {
-    start(&Layout::system(), 0, &["/usr/bin/node", "-e", code]).unwrap()
+    start(&Layout::system().visible(nodejs()), 0, &[&nodejs(), "-e", code]).unwrap()
 }
 
 /// Runs until the program has printed, and has begun its long wait.

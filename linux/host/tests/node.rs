@@ -52,6 +52,13 @@ pub fn start(layout: &Layout, seed: u64, command: &[&str]) -> Result<Processes, 
     Processes::start(kernel)
 }
 
+/// The real path of the first `node` in the `PATH`. A distribution's own Node.js is often older.
+pub fn nodejs() -> String {
+    let folders = std::env::var_os("PATH").unwrap();
+    let found = std::env::split_paths(&folders).find_map(|it| it.join("node").canonicalize().ok());
+    found.expect("Node.js is installed").display().to_string()
+}
+
 pub fn shell(script: &str) -> Processes {
     start(&Layout::system(), 0, &["/bin/sh", "-c", script]).unwrap()
 }

@@ -42,7 +42,7 @@ fn a_baseline_fits_into_each_form_of_checks() {
 #[ignore = "slow"]
 fn a_repeated_call_has_its_text_and_its_line_before_compilation() {
     let manifest = "name = 'pay'
-        nodes.web.run = '/usr/bin/node bundle.js'
+        nodes.web.run = 'node bundle.js'
         faults = { only = ['lost answer'], lasts = '4s' }
         clients = { url = 'http://web', flow.pay = ['POST /'], operations = 1 }";
     let script = "require('http').createServer((_, out) => { const link = require('tls').connect({ port: 443, host: 'pay.example', servername: 'pay.example' }, () => setTimeout(() =>

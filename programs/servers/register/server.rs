@@ -10,6 +10,9 @@ use tokio::fs::{self, File};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Mutex;
+// Only the tests use these crates, but Cargo has no optional dependencies for tests.
+#[cfg(feature = "crates")]
+use {clap as _, governor as _, quinn as _, rcgen as _, tokio_rustls as _};
 
 #[tokio::main]
 async fn main() -> Result<()> {

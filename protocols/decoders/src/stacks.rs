@@ -16,7 +16,7 @@ pub struct Caller {
 /// Splits `TEXT:NUMBER`.
 fn numbered(text: &str) -> Option<(&str, u32)> {
     let (rest, number) = text.rsplit_once(':')?;
-    Some((rest, number.parse().ok()?)).filter(|_| !rest.is_empty())
+    (!rest.is_empty()).then_some((rest, number.parse().ok()?))
 }
 
 /// Gives each frame of V8 its own line. Node.js 18 prints them without any separator.

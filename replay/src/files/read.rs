@@ -124,7 +124,7 @@ const BINARY: [(&[u8], &str); 13] = [
 fn binary(bytes: &[u8]) -> Option<&'static str> {
     let known = BINARY.iter().find(|(magic, _)| bytes.starts_with(magic));
     // No text contains a zero, not even in UTF-16.
-    let has_nulls = || bytes.chunks_exact(2).take(1_000).any(|unit| unit == [0, 0]);
+    let has_nulls = || bytes.as_chunks().0.iter().take(1_000).any(|unit| *unit == [0, 0]);
     known.map(|(_, kind)| *kind).or_else(|| has_nulls().then_some("a binary file"))
 }
 

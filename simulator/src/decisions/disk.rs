@@ -88,8 +88,8 @@ struct RecordChance {
 
 /// Draws the outcomes of flushes and records. Has only the families that this seed draws.
 pub(crate) struct DiskChances {
-    flushes: SmallVec<[FlushChance; 4]>,
-    records: SmallVec<[RecordChance; 4]>,
+    flushes: SmallVec<FlushChance, 4>,
+    records: SmallVec<RecordChance, 4>,
     torn: Chance,
 }
 
@@ -174,7 +174,7 @@ struct Listed {
 /// deviation.
 #[derive(Clone, Default)]
 pub(super) struct DiskOutcomes {
-    flushes: Table<DiskSubject, SmallVec<[Listed; 1]>>,
+    flushes: Table<DiskSubject, SmallVec<Listed, 1>>,
     records: Table<DiskSubject, (usize, RecordOutcome)>,
     /// Records that a crash tears, in the order of the list.
     torn: Vec<(usize, DiskSubject)>,

@@ -15,7 +15,7 @@ use crate::Deviation;
 pub(crate) const FAULTY_NODE: &str = "faulty node";
 
 /// The faulty nodes of a run.
-pub(crate) type FaultyNodes = SmallVec<[NodeId; 4]>;
+pub(crate) type FaultyNodes = SmallVec<NodeId, 4>;
 
 impl Episodes<'_> {
     /// Draws faulty nodes in three seeds of four.

@@ -20,7 +20,7 @@ use crate::world::queued::QueuedEvent;
 pub(crate) struct Node<M: Machine> {
     pub(crate) machine: Option<M>,
     /// The timers that are set, each with the token of its event.
-    pub(crate) timers: SmallVec<[(M::Timer, u32); 2]>,
+    pub(crate) timers: SmallVec<(M::Timer, u32), 2>,
     pub(crate) clock: Clock,
     /// While it is paused: the end of the pause, and its position in the plan.
     pub(crate) paused: Option<(Time, usize)>,

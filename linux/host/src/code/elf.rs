@@ -144,7 +144,7 @@ impl Elf {
             let table =
                 self.section_named(b".rela.dyn").or_else(|| self.section_named(b".rela"))?;
             let (bytes, address) = (self.read(&table)?, section.address.checked_add(offset)?);
-            let mut all = bytes.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+            let mut all = entries_in::<[u64; 3]>(&bytes);
             all.find_map(|[place, _, addend]| (place == address).then_some(addend))
         })
     }
@@ -153,7 +153,7 @@ impl Elf {
     pub(crate) fn slots_of(&self, targets: &[u64]) -> Vec<u64> {
         let table = self.section_named(b".rela.dyn").and_then(|it| self.read(&it));
         let table = table.unwrap_or_default();
-        let all = table.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+        let all = entries_in::<[u64; 3]>(&table);
         let wanted = all.filter(|[.., addend]| targets.binary_search(addend).is_ok());
         let mut slots = Vec::from_iter(wanted.map(|[slot, ..]| slot));
         slots.sort_unstable();
@@ -234,7 +234,7 @@ impl Elf {
         [(b".symtab", b".strtab"), (b".dynsym", b".dynstr")].into_iter().find_map(
             |(symbols, names)| {
                 let symbols = self.read(&self.section(symbols)?)?;
-                let mut symbols = symbols.chunks_exact(24).map(<(u32, u32, u64, u64)>::decode);
+                let mut symbols = entries_in::<(u32, u32, u64, u64)>(&symbols);
                 let (name, ..) =
                     symbols.find(|(_, _, start, size)| address.wrapping_sub(*start) < *size)?;
                 let names = self.read(&self.section(names)?)?;
@@ -277,7 +277,7 @@ impl Symbols {
 
     /// The symbols that the file does not import.
     pub(crate) fn defined(&self) -> impl Iterator<Item = u32> {
-        let all = self.table.chunks_exact(24).map(<(u32, u16, u16, u64, u64)>::decode);
+        let all = entries_in::<(u32, u16, u16, u64, u64)>(&self.table);
         all.filter_map(|(name, _, section, ..)| (section != 0).then_some(name))
     }
 
@@ -313,4 +313,9 @@ pub(super) fn search(count: u64, address: u64, start: impl Fn(u64) -> Option<u64
         if start(middle)? <= address { low = middle + 1 } else { high = middle }
     }
     low.checked_sub(1)
+}
+
+/// The entries of a table, such as its symbols or its relocations.
+pub(super) fn entries_in<T: Value>(table: &[u8]) -> impl Iterator<Item = T> + Clone {
+    table.chunks_exact(T::SIZE).map(T::decode)
 }

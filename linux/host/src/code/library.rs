@@ -5,11 +5,10 @@
 
 use std::path::Path;
 
-use stormglass_kernel::calls::Value;
 use stormglass_kernel::internal::preemption::PreemptionPoint;
 use stormglass_machine::internal::{hash_of_name, mix};
 
-use super::elf::{Content, Elf};
+use super::elf::{Content, Elf, entries_in};
 use super::names::printable;
 use super::stripped::imported_locks;
 
@@ -90,7 +89,7 @@ fn is_library(elf: &Elf) -> bool {
     let Some(bytes) = dynamic.and_then(|it| elf.content.read(it.offset, it.file_size)) else {
         return false;
     };
-    let entries = bytes.chunks_exact(size_of::<[u64; 2]>()).map(<[u64; 2]>::decode);
+    let entries = entries_in::<[u64; 2]>(&bytes);
     let value_of = |wanted| entries.clone().find_map(|[tag, it]| (tag == wanted).then_some(it));
     let is_flagged = value_of(DT_FLAGS_1).is_some_and(|flags| flags & DF_1_PIE != 0);
     let can_run = elf.of_kind(libc::PT_INTERP).next().is_some()

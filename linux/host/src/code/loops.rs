@@ -9,9 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
-use stormglass_kernel::calls::Value;
-
-use super::elf::{Content, Elf};
+use super::elf::{Content, Elf, entries_in};
 use super::functions::Label;
 use super::names::{Origin, name_of, synchronizes};
 use super::stripped;
@@ -66,7 +64,7 @@ impl File<'_> {
         let functions = BTreeMap::from_iter(all.into_iter().map(|it| (it.0.start, it)));
         let relocations = elf.section_named(b".rela.dyn").and_then(|table| elf.read(&table));
         let relocations = relocations.unwrap_or_default();
-        let slots = relocations.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+        let slots = entries_in::<[u64; 3]>(&relocations);
         let slots = slots.map(|[slot, _, target]| (slot, target));
         let slots = slots.filter(|(_, target)| functions.contains_key(target)).collect();
         let writable = elf.of_kind(libc::PT_LOAD).filter(|it| it.flags & libc::PF_W != 0);

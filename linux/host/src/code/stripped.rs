@@ -5,9 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use stormglass_kernel::calls::Value;
-
-use super::elf::{Content, Elf};
+use super::elf::{Content, Elf, entries_in};
 use super::functions::{Function, Functions, Label};
 use super::go;
 use super::names::{Origin, name_of, synchronizes};
@@ -15,8 +13,6 @@ use super::unwinding::unwound_functions;
 
 /// The size of an entry of the procedure linkage table.
 const STUB: u64 = 16;
-/// The size of a relocation.
-const RELOCATION: usize = 24;
 
 pub(super) fn functions(elf: &Elf) -> Option<Functions> {
     of_go(elf).or_else(|| unwound(elf))
@@ -62,7 +58,7 @@ pub(super) fn imported_locks(elf: &Elf) -> Option<Vec<u64>> {
     };
     let slots = |section: &[u8]| {
         let bytes = elf.section(section).and_then(|it| elf.read(&it)).unwrap_or_default();
-        let all = bytes.chunks_exact(RELOCATION).map(<(u64, u32, u32, u64)>::decode);
+        let all = entries_in::<(u64, u32, u32, u64)>(&bytes);
         BTreeMap::from_iter(all.map(|(slot, _, symbol, _)| (slot, is_lock(symbol))))
     };
     let mut all = slots(b".rela.dyn");

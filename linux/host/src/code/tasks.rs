@@ -5,8 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use stormglass_kernel::calls::Value as _;
-
+use super::elf::entries_in;
 use super::names::Origin;
 use super::source::{Frame, Source};
 use crate::processor::code::addresses_in;
@@ -54,7 +53,7 @@ impl Source {
     fn relocations(&self) -> BTreeMap<u64, u64> {
         let table = self.elf.section_named(b".rela.dyn").and_then(|it| self.elf.read(&it));
         let table = table.unwrap_or_default();
-        let entries = table.chunks_exact(size_of::<[u64; 3]>()).map(<[u64; 3]>::decode);
+        let entries = entries_in::<[u64; 3]>(&table);
         entries.map(|[place, _, value]| (place, value)).collect()
     }
 

@@ -25,8 +25,7 @@ impl Kernel {
 
     /// The other process that shares the private futexes of the running one.
     pub(crate) fn tracing_partner(&self) -> Option<ProcessId> {
-        let running =
-            Some(self.processes.running).filter(|_| self.process().inherited.is_sanitized)?;
+        let running = self.process().inherited.is_sanitized.then_some(self.processes.running)?;
         self.process().traced.or(self.processes.select(|it| it.traced == Some(running)).next())
     }
 

@@ -12,6 +12,11 @@ macro_rules! symbols {
         /// # Safety
         ///
         /// As for the function of the C library.
+        #[allow(
+            invalid_runtime_symbol_definitions,
+            suspicious_runtime_symbol_definitions,
+            reason = "the registers are those of C, whose functions unwind when a real thread is cancelled"
+        )]
         #[unsafe(no_mangle)]
         pub unsafe extern "C-unwind" fn $name($($argument: $type),*) -> $result {
             if $crate::system::switches::is_simulated() {

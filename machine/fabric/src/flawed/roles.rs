@@ -27,7 +27,7 @@ impl RoleMachine {
         let (promoted, demoted) = match &proposal.command {
             Command::Promote { node_id, .. } => (Some(*node_id), None),
             Command::Demote { node_id, roles_relinquished, .. } => {
-                (None, Some(*node_id).filter(|_| !roles_relinquished.is_empty()))
+                (None, (!roles_relinquished.is_empty()).then_some(*node_id))
             }
             _ => (None, None),
         };

@@ -47,9 +47,8 @@ impl RandomFaults {
         group.cluster.loss_per_million = *chance.pick(&[0, 10_000, 100_000]);
         group.cluster.duplicate_per_million = *chance.pick(&[0, 10_000, 200_000]);
         group.cluster.delay_max = *chance.pick(&[2, 10, 60, 140]) * MILLISECOND;
-        for node in 0..nodes {
-            let fast = chance.below(20_000) as i64 - 10_000;
-            group.cluster.processes[node].fast_per_million = fast;
+        for process in &mut group.cluster.processes[..nodes] {
+            process.fast_per_million = chance.below(20_000) as i64 - 10_000;
         }
         RandomFaults { group, chance, clients: vec![(0, 0); 3], asked: Vec::new() }
     }
@@ -174,7 +173,7 @@ impl RandomFaults {
                 ConfigurationChange::ReplaceVoters(some)
             }
             _ => {
-                let to = Some(other).filter(|_| self.chance.per_million(500_000));
+                let to = self.chance.per_million(500_000).then_some(other);
                 let id = self.group.ask(node, Request::TransferLeadership { to });
                 self.asked.push((id, node, boot));
                 return;

@@ -141,7 +141,7 @@ impl Redis {
     fn begin_reply(&mut self, kind: u8) {
         let expected = self.exchanges.next().copied();
         let may_notify = self.is_subscribed || matches!(expected, Some(Expected::Subscription(_)));
-        self.notification = Some(kind).filter(|_| kind == b'>' || kind == b'*' && may_notify);
+        self.notification = (kind == b'>' || kind == b'*' && may_notify).then_some(kind);
         if self.notification.is_some() {
             self.replies.strings = Some(Strings::default());
             return;

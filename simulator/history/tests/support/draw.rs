@@ -36,7 +36,7 @@ impl Draw for Map {
             2 | 3 => MapOperation::Put(key, first),
             4 => MapOperation::Delete(key),
             _ => {
-                let from = Some(first).filter(|_| rng.below(3) > 0);
+                let from = (rng.below(3) > 0).then_some(first);
                 MapOperation::CompareAndSet(key, from, second)
             }
         }

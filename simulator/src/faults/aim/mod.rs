@@ -100,7 +100,7 @@ pub(crate) struct Aim {
     longest_delay: Duration,
     loses_unflushed: bool,
     episodes_left: u32,
-    latest: SmallVec<[Latest; 16]>,
+    latest: SmallVec<Latest, 16>,
     interception: Option<Interception>,
     /// Position in the plan of the aimed cut that the next one ends.
     pub(crate) last_cut: Option<usize>,

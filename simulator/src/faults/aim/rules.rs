@@ -111,7 +111,7 @@ impl Rule {
 #[derive(Default)]
 pub(super) struct Rules {
     /// If several would add an episode in one step, the first does.
-    pub(super) list: SmallVec<[Rule; 6]>,
+    pub(super) list: SmallVec<Rule, 6>,
     /// The seed has hardly any random faults: they would keep the cluster from reaching the next moment.
     pub(super) is_quiet: bool,
 }

@@ -38,7 +38,7 @@ pub(crate) fn sites_in(
     let [mut pauses, mut plain, mut atomic] = [Vec::new(), Vec::new(), Vec::new()];
     let (mut values, mut before, mut exclusive_end) = ([Value::Unknown; 32], None, 0);
     for &(address, word, kind) in all.iter().filter(|(address, ..)| !data.contains(address)) {
-        let site = Some((address, 4)).filter(|_| address >= exclusive_end);
+        let site = (address >= exclusive_end).then_some((address, 4));
         match kind {
             Kind::Branch { links: true, distance, .. }
                 if synchronizing.binary_search(&address.wrapping_add_signed(distance)).is_ok() =>
