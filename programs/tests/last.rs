@@ -32,7 +32,7 @@ type Entries = Vec<[u64; 3]>;
 async fn serve(flaw: Flaw) {
     let socket = UdpSocket::bind("0.0.0.0:80").await.unwrap();
     let (mut entries, mut bytes, mut has_forgotten) = (Entries::new(), [0; 1024], false);
-    for nth in 0_u32.. {
+    for nth in 0..u32::MAX {
         let (length, client) = socket.recv_from(&mut bytes).await.unwrap();
         let new: Entries = serde_json::from_slice(&bytes[..length]).unwrap();
         let seconds = UNIX_EPOCH.elapsed().unwrap().as_secs();

@@ -51,7 +51,7 @@ fn busy(settings: Settings) -> Programs {
                 let _ = (peer.read_u8().await, save("data"), peer.write_u8(b'b').await);
             }
         });
-        for round in 1.. {
+        for round in 1..u32::MAX {
             sleep(ms(200)).await;
             println!("round {round} of {}", node.id());
             if let Ok(mut peer) = TcpStream::connect(format!("10.0.0.{}:80", 1 + round % 3)).await {

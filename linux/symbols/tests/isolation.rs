@@ -64,7 +64,7 @@ fn statics_stay_separate_while_each_side_changes_more_of_them() {
     in_child(|| {
         let mut processes = [1, 2].map(|side| {
             start(move || {
-                for round in 0.. {
+                for round in 0..usize::MAX {
                     change(side, round);
                     thread::sleep(Duration::from_secs(1));
                 }

@@ -99,7 +99,9 @@ impl<'r> Reader<'r> {
                 Error::new(self.file, Some(error.marker().line()), problem)
             })?;
             match event {
-                Event::SequenceEnd | Event::MappingEnd | Event::StreamEnd => break,
+                Event::SequenceEnd { .. } | Event::MappingEnd { .. } | Event::StreamEnd { .. } => {
+                    break;
+                }
                 event if event.is_node() => return Ok(Some((event, span.start.line()))),
                 _ => {}
             }
@@ -112,10 +114,12 @@ impl<'r> Reader<'r> {
         let tag = event.tag().map(Tag::suffix);
         let data = match event {
             _ if depth > DEEPEST => return Err(origin.error(TOO_DEEP)),
-            Event::Scalar(text, ScalarStyle::Plain, ..) if tag != Some("str") => typed(text),
-            Event::Scalar(text, ..) => Data::Text(text.to_string()),
-            Event::SequenceStart(..) => Data::List(self.items(&origin, depth + 1)?),
-            Event::MappingStart(..) => Data::Table(self.entries(&origin, depth + 1)?),
+            Event::Scalar { value, style: ScalarStyle::Plain { .. }, .. } if tag != Some("str") => {
+                typed(value)
+            }
+            Event::Scalar { value, .. } => Data::Text(value.to_string()),
+            Event::SequenceStart { .. } => Data::List(self.items(&origin, depth + 1)?),
+            Event::MappingStart { .. } => Data::Table(self.entries(&origin, depth + 1)?),
             alias => {
                 let anchored = alias.alias_id().and_then(|id| self.anchors.get(&id));
                 let anchored = anchored.ok_or_else(|| {
