@@ -93,10 +93,15 @@ pub struct Progress {
 }
 
 impl Progress {
-    /// True if the first pass of a reduced sweep has runs left.
-    pub fn is_in_first_pass(&self) -> bool {
+    /// Number of the runs that the first pass of a reduced sweep has left.
+    pub fn left_in_first_pass(&self) -> u64 {
         let [_, left] = self.passes[Pass::Effects as usize];
-        left > 0
+        left
+    }
+
+    /// True if the first pass has runs left.
+    pub fn is_in_first_pass(&self) -> bool {
+        self.left_in_first_pass() > 0
     }
 }
 

@@ -145,7 +145,15 @@ impl<'o> Done<'o> {
         }
         match before.steps {
             _ if now.steps <= before.steps => {}
-            0 => self.say(&format!("{name}: sweeps {steps} in {runs}, which take about {time}")),
+            0 => {
+                let first = match now.left_in_first_pass() {
+                    0 => String::new(),
+                    left => format!("; the first pass has {left} of these runs"),
+                };
+                self.say(&format!(
+                    "{name}: sweeps {steps} in {runs}, which take about {time}{first}"
+                ))
+            }
             _ => self.say(&format!("{name}: sweeps {steps} of retries and recoveries in {runs}")),
         }
     }
