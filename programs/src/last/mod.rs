@@ -16,7 +16,7 @@ use stormglass_kernel::internal::Family;
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::execution::Example;
-use stormglass_simulator::internal::strategy::Workload;
+use stormglass_simulator::internal::strategy::{Ignored, Workload};
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, Counters, LoggedRequest, Scenario};
 
@@ -117,6 +117,7 @@ where
         let name = |(.., request): (u32, NodeId, Q)| format!("{request:?}");
         let studying = self.driver.as_ref().and_then(|it| it.study());
         let studied = studying.and_then(|it| Some(it.variations(self.studied()?)));
+        let expiring = studying.and_then(|it| Some(it.expiring_keys(self.studied()?)));
         let unstudied = self.last.iter().flat_map(|it| it.workload.variations());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
@@ -126,6 +127,7 @@ where
             requests: examples.map(|(name, _)| name).collect(),
             variations: studied.into_iter().flatten().chain(unstudied).collect(),
             ignored: self.driver.as_ref().map(|it| it.ignored()).unwrap_or_default(),
+            expiring: Ignored { tables: expiring.unwrap_or_default(), nodes: Vec::new() },
             is_drawn: false,
             jobs: Vec::new(),
             cancels_calls: false,

@@ -38,6 +38,11 @@ pub trait Study {
         Vec::new()
     }
 
+    /// The patterns of the keys that expire, by a result of the experiments.
+    fn expiring_keys(&self, _studied: &str) -> Vec<String> {
+        Vec::new()
+    }
+
     /// Makes the experiments, and returns their result.
     ///
     /// # Errors

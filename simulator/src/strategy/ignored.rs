@@ -47,7 +47,7 @@ impl Ignored {
 
 /// The pattern in a name such as `user:* (hash)`.
 fn without_type(table: &str) -> Option<&str> {
-    Some(table.split_once(" (")?.0)
+    Some(table.rsplit_once(" (")?.0)
 }
 
 fn without_schema(table: &str) -> Option<&str> {
@@ -83,6 +83,7 @@ mod tests {
             ("shop", "shop.stock", false, false),
             ("visits", "visits (hash)", true, true),
             ("user:* (hash)", "user:#", false, true),
+            ("memo (*) (string, expiring)", "memo (#)", false, true),
             ("user:* (hash)", "user:* (list)", false, true),
         ] {
             let ignored = Ignored { tables: vec![name.to_owned()], nodes: Vec::new() };

@@ -167,6 +167,8 @@ pub struct Workload {
     pub variations: Vec<crate::execution::Variation>,
     /// The data whose steps get no faults.
     pub ignored: Ignored,
+    /// The keys that expire, as those of a cache do. The errors of their writes come last.
+    pub expiring: Ignored,
 }
 
 impl Workload {

@@ -30,7 +30,9 @@ impl Use<'_> {
             }
             // The error at the next effect leaves the same data as such a lost answer.
             let is_implied = entry.is_followed_by(FollowUp::KillAfterReaction);
-            entry.pass = if is_implied { Pass::Rest } else { pass };
+            let is_of_cache =
+                pass == Pass::Effects && self.system.workload.expiring.has_step(self.step(&item));
+            entry.pass = if is_implied || is_of_cache { Pass::Rest } else { pass };
         }
         entries
     }

@@ -27,6 +27,10 @@ impl Study for Manifest {
         self.flows.as_deref().map(of).unwrap_or_default()
     }
 
+    fn expiring_keys(&self, studied: &str) -> Vec<String> {
+        Studied::read(studied).extent.expiring_keys()
+    }
+
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
         let flows = self.flows.as_deref().expect("only flows need a study");
         let experiment = Experiment::new(flows, Bench::new(self, flows, laboratory)?);

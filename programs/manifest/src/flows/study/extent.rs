@@ -46,6 +46,11 @@ impl Extent {
         Extent { nothing: Some(Nothing::OldSide), ..Extent::default() }
     }
 
+    pub(super) fn expiring_keys(&self) -> Vec<String> {
+        let all = self.left_out.iter().filter(|(_, reason)| matches!(reason, Reason::Expiring));
+        all.map(|(name, _)| name.clone()).collect()
+    }
+
     pub(super) fn leave_out_access_logs(&mut self, tables: BTreeSet<String>) {
         self.left_out.extend(tables.into_iter().map(|it| (it, Reason::AccessLog)));
     }

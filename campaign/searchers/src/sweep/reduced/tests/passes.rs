@@ -98,6 +98,21 @@ fn the_commits_to_an_ignored_table_get_no_faults() {
 }
 
 #[test]
+fn the_errors_at_keys_that_expire_come_last_and_their_races_do_not() {
+    let passes = |expiring: &[&str]| {
+        let mut system = shop(&["buy"]);
+        system.workload.expiring.tables = expiring.iter().map(|it| (*it).to_owned()).collect();
+        let runs = search(&mut whole_sweep_of(&system), &[]);
+        let targets = runs.iter().filter_map(|it| it.proposal.target.as_ref());
+        let of_stock = targets.filter(|it| it.name.contains("stock"));
+        Vec::from_iter(of_stock.filter_map(|it| it.pass))
+    };
+    let (usual, cached) = (passes(&[]), passes(&["stock (string, expiring)"]));
+    assert!(usual.contains(&Pass::Effects) && !cached.contains(&Pass::Effects), "{cached:?}");
+    assert!(cached.contains(&Pass::Races) && cached.len() == usual.len(), "{cached:?}");
+}
+
+#[test]
 fn the_messages_of_an_opaque_protocol_follow_the_commits_in_the_first_pass() {
     const ENGINE: NodeId = NodeId(7);
     let call_first = |steps: &mut Vec<Step>| {
