@@ -16,6 +16,7 @@ use stormglass_machine::NodeId;
 use stormglass_process::faults::{FULL_DISK, GRACEFUL_STOP};
 use stormglass_process::{Executable, Programs};
 use stormglass_replay::{Form, Verdict, log_of, replay};
+use stormglass_simulator::internal::profile_of_test;
 use stormglass_simulator::{Deviation, Faults, Scenario, Settings, SiteFires, ensure};
 
 use crate::programs::Word;
@@ -270,8 +271,8 @@ fn prepared_files_of_all_kinds_survive_the_cache() {
 /// The entry that names a file that was read. It gets a new inode when it is written.
 pub fn entry_of_cache(marker: &str) -> PathBuf {
     let cache = std::env::var_os("STORMGLASS_CACHE").map(PathBuf::from);
-    let usual =
-        || std::env::current_exe().unwrap().parent().unwrap().with_file_name("stormglass-cache");
+    let test = std::env::current_exe().unwrap();
+    let usual = || profile_of_test(&test).unwrap().join("stormglass-cache");
     let paths =
         fs::read_dir(cache.unwrap_or_else(usual)).unwrap().map(|entry| entry.unwrap().path());
     let is_its = |path: &PathBuf| {

@@ -69,6 +69,7 @@
 #![forbid(unsafe_code)]
 
 mod cancel;
+mod cargo;
 mod checks;
 mod decisions;
 mod execution;
@@ -147,6 +148,7 @@ pub use world::shared;
 /// Items that only the other crates of Stormglass use. They may change in any release.
 #[doc(hidden)]
 pub mod internal {
+    pub use crate::cargo::profile_of_test;
     pub use crate::checks::counter_kind::{
         AssertionResult, CounterKind, OutageFigure, ScopePart, UNJUDGED,
     };

@@ -79,7 +79,7 @@ mod tests {
     fn a_program_that_cargo_has_built_writes_to_the_target_folder() {
         let disk = disk();
         for (program, target) in [
-            ("project/target/debug/deps/test", "project/target"),
+            ("project/target/debug/build/shop/1f/out/test-1f", "project/target"),
             ("project/target/debug/examples/example", "project/target"),
             ("project/target/debug/program", "project/target"),
             ("project/target/x86_64-unknown-linux-gnu/release/deps/test", "project/target"),

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
-use stormglass_simulator::internal::{USUAL_STEP_LIMIT, measurements};
+use stormglass_simulator::internal::{USUAL_STEP_LIMIT, measurements, profile_of_test};
 use stormglass_simulator::{Failure, Signature};
 
 use crate::build::this_program;
@@ -122,8 +122,7 @@ impl Launch {
     /// has started: the name of a test does not lead there.
     pub(crate) fn of_test(nth_check: u64) -> Option<Launch> {
         let program = std::env::current_exe().ok()?;
-        // Cargo puts tests there, and nothing else that calls `check`.
-        let is_test = program.parent()?.ends_with("deps");
+        let is_test = profile_of_test(&program).is_some();
         let thread = std::thread::current();
         let name = thread.name().filter(|name| is_test && *name != "main")?;
         let arguments = [name, "--exact", "--include-ignored", "--nocapture"];

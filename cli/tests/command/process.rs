@@ -4,9 +4,10 @@
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::process::ExitStatusExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Child, ChildStderr, Command, ExitStatus, Stdio};
 
+use stormglass_simulator::internal::profile_of_test;
 use tempfile::tempdir;
 
 use crate::{Ran, run, text};
@@ -14,7 +15,7 @@ use crate::{Ran, run, text};
 /// An example of this package. Cargo builds it with the tests.
 pub(crate) fn example(name: &str) -> Command {
     let tests = std::env::current_exe().expect("tests are a file");
-    let build = tests.ancestors().nth(2).map(PathBuf::from).expect("target/debug/deps/test");
+    let build = profile_of_test(&tests).expect("Cargo has built this test");
     let program = build.join("examples").join(name);
     assert!(program.exists(), "first: cargo build -p stormglass-cli --example {name}");
     let mut command = Command::new(program);

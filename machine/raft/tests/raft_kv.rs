@@ -22,7 +22,8 @@ const SNAPSHOT_EVERY: &str = "10";
 /// would reach cargo instead of the node.
 static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
     let test = std::env::current_exe().expect("a test is a program");
-    let build = test.ancestors().nth(2).expect("it is in target/debug/deps");
+    let build = test.ancestors().find(|it| it.join("examples").is_dir());
+    let build = build.expect("Cargo has a folder for examples");
     let program = build.join("examples/raft-kv").with_extension(std::env::consts::EXE_EXTENSION);
     assert!(program.exists(), "first: cargo build -p stormglass-raft --example raft-kv");
     program

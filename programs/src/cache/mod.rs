@@ -17,7 +17,7 @@ use std::time::Duration;
 
 use serde::Serialize;
 use serde::de::DeserializeOwned;
-use stormglass_simulator::internal::{cancel, is_disk_full};
+use stormglass_simulator::internal::{cancel, is_disk_full, profile_of_test};
 
 pub use self::key::Key;
 pub use self::sources::{Moment, Sources};
@@ -182,8 +182,7 @@ pub fn folder() -> Option<PathBuf> {
 
 fn folder_of_test() -> Option<PathBuf> {
     let program = env::current_exe().ok()?;
-    let deps = program.parent().filter(|folder| folder.ends_with("deps"))?;
-    Some(deps.with_file_name("stormglass-cache"))
+    Some(profile_of_test(&program)?.join("stormglass-cache"))
 }
 
 /// The hash of the running program. A CI job installs the same program anew each time.

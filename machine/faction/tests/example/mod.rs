@@ -24,7 +24,8 @@ impl Example {
     fn run(&self, arguments: &[&str]) -> Output {
         let (package, name) = (env!("CARGO_PKG_NAME"), self.0);
         let test = std::env::current_exe().expect("a test is a program");
-        let build = test.ancestors().nth(2).expect("it is in target/debug/deps");
+        let build = test.ancestors().find(|it| it.join("examples").is_dir());
+        let build = build.expect("Cargo has a folder for examples");
         let program = build.join("examples").join(name);
         let program = program.with_extension(std::env::consts::EXE_EXTENSION);
         assert!(program.exists(), "first: cargo build -p {package} --example {name}");
