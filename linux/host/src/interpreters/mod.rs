@@ -11,6 +11,7 @@ pub(crate) mod lines;
 pub(crate) mod tracer;
 pub(crate) mod tracing;
 
+use std::ffi::CStr;
 use std::path::Path;
 
 use stormglass_decoders::stacks::with_line_breaks;
@@ -24,6 +25,12 @@ use crate::protocol::Registers;
 const MOST_FRAMES: usize = 8;
 /// Number of the instructions of an endless loop at which an interpreter is asked. At some its state is not consistent.
 const TRIES: u32 = 5;
+
+/// `v8::Message::PrintCurrentStackTrace`, with and without its optional filter of frames.
+const PRINTERS_OF_V8: [&CStr; 2] = [
+    c"_ZN2v87Message22PrintCurrentStackTraceEPNS_7IsolateERSoPFbS2_NS_5LocalINS_6StringEEEE",
+    c"_ZN2v87Message22PrintCurrentStackTraceEPNS_7IsolateERSo",
+];
 
 /// A stack, from the innermost frame on.
 #[derive(Default)]
@@ -65,7 +72,7 @@ impl Interpreter {
             Some(Interpreter::V8 {
                 isolate: exports.find(c"_ZN2v87Isolate10GetCurrentEv")?,
                 interrupt: exports.find(c"_ZN2v87Isolate16RequestInterruptEPFvPS0_PvES2_")?,
-                print: exports.find(c"_ZN2v87Message22PrintCurrentStackTraceEPNS_7IsolateERSo")?,
+                print: PRINTERS_OF_V8.into_iter().find_map(|name| exports.find(name))?,
                 stream: exports.find(c"_ZSt4cerr")?,
             })
         })
