@@ -210,6 +210,31 @@ fn further_findings_are_explained_after_the_first_pass() {
 
 #[test]
 #[ignore = "slow"]
+fn the_writes_to_a_cache_are_not_in_the_first_pass() {
+    const WITH_CACHE: &str = r#"import socket
+listener, store = socket.create_server(("", 80)), socket.create_connection(("db", 6379))
+while client := listener.accept()[0]:
+    if client.recv(999):
+        for command in [f"set page:7:{it} html ex 9000" for it in "abc"] + ["rpush orders 1"]:
+            store.sendall(command.encode() + b"\r\n")
+            store.recv(99)
+        client.sendall(b"HTTP/1.0 201 X\r\nContent-Length: 0\r\n\r\n")
+    client.close()"#;
+    let first_pass = |source: &str| {
+        let shop = Shop::new("", "connection reset", "");
+        shop.write("shop.py", source);
+        let line = "campaign stormglass.toml -j1 --seeds 1 --sweep 6 --shrink-runs 0";
+        let errors = stormglass(shop.0.path(), line).errors;
+        let (_, rest) = errors.split_once("the first pass has ").expect(&errors);
+        rest.split(' ').next().unwrap().parse::<u32>().unwrap()
+    };
+    let lasting = first_pass(&WITH_CACHE.replace(" ex 9000", ""));
+    // Each of the two steps has three writes to the cache, in the first use and in a later one.
+    assert_eq!(first_pass(WITH_CACHE), lasting - 2 * 3 * 2);
+}
+
+#[test]
+#[ignore = "slow"]
 fn after_a_change_the_sweep_begins_with_the_steps_that_run_the_changed_file() {
     let shop = Shop::new("order pay", "connection reset", "");
     let source = SOURCE.replace("else pay)", "else lambda *it: till.run(pay, *it))");
