@@ -66,14 +66,14 @@ proptest! {
 #[test]
 fn errors_contain_line_and_column() {
     // A replacement and the position of its error. That is the value itself if a tagged value is
-    // read as a whole, and the end of the parent if a key is missing.
+    // read as a whole, and the beginning of the parent if a key is missing.
     let table = [
         ("  phi_threshold: 8.0", "  phi_threshold: .nan", (9, 18)),
         ("  phi_threshold: 8.0", "  phi_threshold: .inf", (9, 18)),
         ("  millis: 500", "  millis: 0", (22, 3)),
         ("  millis: 500", "  millis: soon", (22, 11)),
         ("  millis: 500", "  millis: -1", (22, 11)),
-        ("  sync_cadence_ms: 200", "  sync_cadence: 200", (14, 3)),
+        ("  sync_cadence_ms: 200", "  sync_cadence: 200", (13, 3)),
         ("    algorithm: open-raft", "    algorithm: paxos", (4, 5)),
         ("    quorum_size: 3", "    quorum_size: [3", (6, 24)),
         ("  gossip_cadence_ms: 100", "\tgossip_cadence_ms: 100", (9, 18)),
