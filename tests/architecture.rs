@@ -181,7 +181,7 @@ const ARROWS: &[(&str, &[&str])] = &[
         ],
     ),
     ("stormglass-host", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
-    ("stormglass-symbols", &["stormglass-machine", "stormglass-kernel"]),
+    ("stormglass-symbols", &["stormglass-machine", "stormglass-decoders", "stormglass-kernel"]),
     (
         "stormglass-process",
         &[

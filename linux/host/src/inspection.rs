@@ -14,6 +14,7 @@ use stormglass_kernel::calls::Memory;
 
 use crate::Processes;
 use crate::code::elf::Elf;
+use crate::code::names::name_in_rust;
 use crate::interpreters::{Interpreter, callers};
 use crate::memory::Space;
 use crate::processor::registers::{DIALECT, DWARF, RETURN_ADDRESS, STACK_POINTER};
@@ -123,7 +124,7 @@ fn stack(space: &mut Space, registers: &Registers) -> Vec<String> {
         && let Some((path, elf, address)) = space.code_at(frame[PROGRAM_COUNTER].wrapping_sub(1))
     {
         names.push(match elf.symbol_at(address) {
-            Some(name) => format!("{:#}", rustc_demangle::demangle(&name)),
+            Some(symbol) => name_in_rust(&symbol).unwrap_or(symbol),
             None => format!("{} {address:#x}", path.file_name().unwrap_or_default().display()),
         });
         next = caller(space, &elf, address, &frame);

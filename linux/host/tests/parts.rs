@@ -10,7 +10,7 @@ mod regions;
 use stormglass_machine::Rng;
 
 use self::names::Origin::{Excluded, Program, Runtime};
-use self::names::{LastName, is_surely_excluded, name_of, without_hash};
+use self::names::{LastName, is_surely_excluded, name_of, synchronizes, without_hash};
 use self::regions::{Region, Regions};
 
 #[test]
@@ -42,6 +42,46 @@ fn functions_have_readable_names_and_origins() {
     for (symbol, name, origin) in others {
         assert_eq!(name_of(symbol, false), (name.to_owned(), origin));
         assert_eq!(name_of(symbol, true).1, Excluded);
+    }
+}
+
+#[test]
+fn an_instance_has_the_name_and_the_origin_of_its_generic_function() {
+    let (bank, core, std) = ("CsbBS3nn0cbAq_4bank", "CsiNekjdl96nZ_4core", "Cs6dJFaLZZr4u_3std");
+    let symbols = [
+        (format!("NCINv{bank}3payNCNvB4_4main0E0B4_"), "bank::pay::[closure]", Program),
+        (
+            format!("NvX{bank}NtB2_4TillNtNtNt{core}3ops4drop4Drop4drop"),
+            "<bank::Till as core::ops::drop::Drop>::drop",
+            Program,
+        ),
+        (
+            format!("INvNtNt{std}3sys9backtrace28___rust_begin_short_backtraceFEuuE{bank}"),
+            "std::sys::backtrace::__rust_begin_short_backtrace",
+            Program,
+        ),
+        (
+            format!("NvMs5_NtNtNt{std}4sync6poison5mutexINtB5_5MutexNt{bank}4TillE4lockBZ_"),
+            "std::sync::poison::mutex::Mutex<T>::lock",
+            Runtime,
+        ),
+        (
+            format!("NvMsA_NtNt{core}4sync6atomicINtB5_6AtomichE9fetch_add{bank}"),
+            "core::sync::atomic::Atomic<T>::fetch_add",
+            Excluded,
+        ),
+        (format!("NvMNt{core}5sliceSNt{bank}4Till4iterBw_"), "<[bank::Till]>::iter", Excluded),
+        (
+            format!("NvYNt{bank}4TillNtNtNtNt{core}4iter6traits8iterator8Iterator4last"),
+            "core::iter::traits::iterator::Iterator::last",
+            Excluded,
+        ),
+    ];
+    for (path, name, origin) in symbols {
+        let symbol = format!("_R{path}");
+        assert_eq!(name_of(&symbol, true), (name.to_owned(), origin));
+        assert_eq!(synchronizes(name), name.contains("::sync::"), "{name}");
+        assert_eq!(is_surely_excluded(symbol.as_bytes()), name.ends_with("]>::iter"), "{name}");
     }
 }
 

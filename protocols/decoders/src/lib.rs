@@ -9,6 +9,8 @@ pub mod bson;
 #[doc(hidden)]
 pub mod protocols;
 #[doc(hidden)]
+pub mod rust_names;
+#[doc(hidden)]
 pub mod sanitizers;
 #[doc(hidden)]
 pub mod secrets;

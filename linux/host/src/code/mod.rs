@@ -6,7 +6,7 @@ pub(crate) mod go;
 pub(crate) mod library;
 pub(crate) mod loader;
 pub(crate) mod loops;
-mod names;
+pub(crate) mod names;
 pub(crate) mod own;
 mod sanitizers;
 pub(crate) mod scan;

@@ -1,5 +1,7 @@
 //! The names of functions in symbol tables, and the owners of their code.
 
+use stormglass_decoders::rust_names::{defining_path, without_instance};
+
 /// Number of characters that are kept of a name.
 const LONGEST: usize = 200;
 
@@ -105,6 +107,15 @@ pub(crate) fn is_pause(name: &str) -> bool {
 
 /// True for most symbols of excluded functions. It is much faster than [`name_of`].
 pub(crate) fn is_surely_excluded(symbol: &[u8]) -> bool {
+    if let Some(mut path) = defining_path(symbol) {
+        return match (path.next().unwrap_or_default(), path.next()) {
+            (b"core" | b"alloc", Some(b"sync" | b"core_arch")) | (b"stormglass_process", _) => {
+                false
+            }
+            (b"core" | b"alloc", _) => true,
+            (name, _) => is_excluded(name),
+        };
+    }
     let Some(mut path) = symbol.strip_prefix(b"_ZN") else { return false };
     while let [b'0'..=b'9', rest @ ..] = path {
         path = rest;
@@ -124,13 +135,19 @@ pub(crate) fn is_surely_excluded(symbol: &[u8]) -> bool {
 /// The readable name of a symbol, and its origin. With `is_shared`, the file also has the simulator. Its functions
 /// in other languages are then excluded, since they may belong to the C library.
 pub(crate) fn name_of(symbol: &str, is_shared: bool) -> (String, Origin) {
-    let (name, origin) = match rustc_demangle::try_demangle(symbol) {
-        Ok(name) => {
-            let name = format!("{name:#}");
-            let origin = origin_in_rust(&name);
+    let (name, origin) = match name_in_rust(symbol) {
+        Some(name) => {
+            let origin = match defining_path(symbol.as_bytes()) {
+                _ if name.contains("GlobalAlloc>") => Origin::Excluded,
+                Some(path) => {
+                    let parts = path.map(|it| String::from_utf8_lossy(it) + "::");
+                    origin_in_rust(&String::from_iter(parts))
+                }
+                None => origin_in_rust(first_path(&name)),
+            };
             (name, origin)
         }
-        Err(_) => {
+        None => {
             let name = path_in_cpp(symbol).unwrap_or_else(|| symbol.to_owned());
             let is_among = |starts: &[&str]| starts.iter().any(|start| name.starts_with(start));
             let is_runtime = is_among(RUNTIMES) && !is_among(CALLERS);
@@ -145,13 +162,29 @@ pub(crate) fn name_of(symbol: &str, is_shared: bool) -> (String, Origin) {
     (printable(&name), origin)
 }
 
+/// The name of a function of Rust, which is equal for all its instances.
+pub(crate) fn name_in_rust(symbol: &str) -> Option<String> {
+    let name = format!("{:#}", rustc_demangle::try_demangle(symbol).ok()?);
+    if !symbol.starts_with("_R") {
+        return Some(name);
+    }
+    let name = without_instance(&name);
+    // A method that a trait provides is the code of that trait, and not of its type.
+    let provided = name.rsplit_once(" as ").filter(|_| defining_path(symbol.as_bytes()).is_none());
+    match provided.and_then(|(_, rest)| rest.rsplit_once(">::")) {
+        Some((path, method)) => Some(format!("{path}::{method}")),
+        None => Some(name),
+    }
+}
+
 /// A name in the form that a replay log can have. Braces stand for the parameters of a fault there.
 pub(super) fn printable(name: &str) -> String {
     let name = name.chars().filter(|it| !it.is_control()).take(LONGEST).collect::<String>();
     name.replace("{{closure}}", "[closure]").replace('{', "[").replace('}', "]")
 }
 
-/// The last result of [`name_of`]. The instances of a generic function lie together, and differ only in their hashes.
+/// The last result of [`name_of`]. The instances of a generic function lie together, and in the former mangling differ only in
+/// their hashes.
 #[derive(Default)]
 pub(crate) struct LastName(Option<(String, (String, Origin))>);
 
@@ -196,16 +229,10 @@ pub(super) fn module_of(name: &str) -> &str {
     &path[..path.len() - rest.trim_start_matches(is_in_identifier).len()]
 }
 
-fn origin_in_rust(name: &str) -> Origin {
-    let path = first_path(name);
+fn origin_in_rust(path: &str) -> Origin {
     match RUST.iter().find(|(start, _)| path.starts_with(start)) {
         Some((_, origin)) => *origin,
-        None if path.starts_with("core::")
-            || is_excluded(path.as_bytes())
-            || name.contains("GlobalAlloc>") =>
-        {
-            Origin::Excluded
-        }
+        None if path.starts_with("core::") || is_excluded(path.as_bytes()) => Origin::Excluded,
         None => Origin::Program,
     }
 }
