@@ -51,8 +51,10 @@ export function serve(functions: Record<string, Handler>): void {
 }
 
 function printOnce(text: string): void {
-  if (!printed.has(text)) console.error(text);
-  printed.add(text);
+  // The frames of Node.js itself differ with the position of a request in its input.
+  const key = text.replaceAll(/^ *(at .*\bnode:|\.\.\. \d+ lines matching).*\n?/gm, "");
+  if (!printed.has(key)) console.error(text);
+  printed.add(key);
 }
 
 function isGenerator(value: unknown): value is AsyncIterable<unknown> {
