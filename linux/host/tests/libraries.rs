@@ -149,3 +149,24 @@ fn a_site_of_go_has_its_line_with_and_without_symbols() {
         assert_eq!(line, Some(("a.go".to_owned(), 3)), "{flags}");
     }
 }
+
+#[cfg(target_arch = "x86_64")]
+#[test]
+#[ignore = "slow"]
+fn an_instruction_without_a_line_has_that_of_the_next_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let code = "#[no_mangle] pub fn add(total: std::sync::Arc<std::sync::Mutex<i32>>) {
+        let seen = *total.lock().unwrap();
+        *total.lock().unwrap() = seen + 1; }
+        fn main() { add(Default::default()) }";
+    std::fs::write(folder.path().join("bank.rs"), code).unwrap();
+    let script = "rustc -g bank.rs && nm -S bank | grep ' add$'";
+    let listed = Command::new("sh").args(["-c", script]).current_dir(&folder).output().unwrap();
+    let listed = String::from_utf8(listed.stdout).unwrap();
+    let mut numbers = listed.split(' ').map(|it| u64::from_str_radix(it, 16).expect(&listed));
+    let (start, length) = (numbers.next().unwrap(), numbers.next().unwrap());
+    let source = Source::open(&folder.path().join("bank"), false).unwrap();
+    let line_at = |address| Some(source.caller(&[address])?.line?.1);
+    let lines = Vec::from_iter((start..start + length).map(line_at));
+    assert!(lines.contains(&Some(3)) && lines.is_sorted_by_key(Option::is_none), "{lines:?}");
+}

@@ -94,6 +94,18 @@ impl Source {
         Some(self.functions[position].0.end - start)
     }
 
+    fn function_at(&self, address: u64) -> Option<&(Range<u64>, u32)> {
+        let after = self.functions.partition_point(|(range, _)| range.start <= address);
+        self.functions[..after].last().filter(|(range, _)| range.contains(&address))
+    }
+
+    /// The first address from this one on that has a line in its function. Compilers give none to the loads before a call.
+    fn next_with_line(&self, address: u64) -> Option<u64> {
+        let (function, _) = self.function_at(address)?;
+        let mut rows = self.lines.as_ref()?.find_location_range(address, function.end).ok()?;
+        rows.find(|(.., location)| location.line.is_some()).map(|(start, ..)| start.max(address))
+    }
+
     /// The functions at an address, the inlined ones first.
     pub fn frames(&self, address: u64) -> Vec<Frame> {
         let frame = |symbol: &str, line| {
@@ -101,8 +113,9 @@ impl Source {
             Frame { function, address, line, origin }
         };
         let mut frames = Vec::new();
+        let lined = self.next_with_line(address).unwrap_or(address);
         let mut found =
-            self.lines.as_ref().and_then(|it| it.find_frames(address).skip_all_loads().ok());
+            self.lines.as_ref().and_then(|it| it.find_frames(lined).skip_all_loads().ok());
         while let Some(Ok(Some(next))) = found.as_mut().map(|found| found.next()) {
             let line = next.location.and_then(|it| Some((it.file?.to_owned(), it.line?)));
             let symbol = next.function.as_ref().and_then(|name| name.raw_name().ok());
@@ -117,14 +130,10 @@ impl Source {
         let lacks_path = |last: &Frame| self.is_shared && !last.function.contains("::");
         if let Some(symbols) =
             self.symbols.as_ref().filter(|_| frames.last().is_none_or(lacks_path))
+            && let Some((_, symbol)) = self.function_at(address)
         {
-            let after = self.functions.partition_point(|(range, _)| range.start <= address);
-            let function =
-                self.functions[..after].last().filter(|(range, _)| range.contains(&address));
-            if let Some((_, symbol)) = function {
-                let line = frames.pop().and_then(|last| last.line);
-                frames.push(frame(&symbols.name(*symbol), line));
-            }
+            let line = frames.pop().and_then(|last| last.line);
+            frames.push(frame(&symbols.name(*symbol), line));
         }
         frames
     }
