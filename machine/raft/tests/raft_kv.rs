@@ -3,11 +3,13 @@
 //!
 //! The tests wait for conditions without tight deadlines. They give up only after a very long time.
 
+#[path = "../../faction/tests/example/path.rs"]
+mod example;
+
 use std::io::{BufRead, BufReader, Read, Write};
 use std::net::{SocketAddr, TcpListener, TcpStream};
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Output, Stdio};
-use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use serde_json::json;
@@ -18,21 +20,8 @@ const SECONDS: &str = "120";
 /// Small enough that a node needs a snapshot after a restart.
 const SNAPSHOT_EVERY: &str = "10";
 
-/// Path of the example, which cargo builds with the tests. `cargo run` would not do, since a signal
-/// would reach cargo instead of the node.
-static PROGRAM: LazyLock<PathBuf> = LazyLock::new(|| {
-    let test = std::env::current_exe().expect("a test is a program");
-    let build = test.ancestors().find(|it| it.join("examples").is_dir());
-    let build = build.expect("Cargo has a folder for examples");
-    let program = build.join("examples/raft-kv").with_extension(std::env::consts::EXE_EXTENSION);
-    assert!(program.exists(), "first: cargo build -p stormglass-raft --example raft-kv");
-    program
-});
-
 fn program(arguments: &[&str]) -> Command {
-    let mut command = Command::new(&*PROGRAM);
-    command.args(arguments);
-    command
+    example::command("raft-kv", arguments)
 }
 
 fn output(arguments: &[&str]) -> Output {

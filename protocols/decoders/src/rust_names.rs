@@ -38,7 +38,8 @@ pub fn without_instance(name: &str) -> String {
     plain
 }
 
-fn is_in_identifier(character: char) -> bool {
+/// True for a character that a name in Rust may have.
+pub fn is_in_identifier(character: char) -> bool {
     character.is_alphanumeric() || character == '_'
 }
 

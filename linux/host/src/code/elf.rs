@@ -11,6 +11,16 @@ use std::path::Path;
 use stormglass_kernel::calls::Value;
 use stormglass_kernel::internal::ELF_MACHINE;
 
+/// A pointer that the loader fills.
+pub(crate) struct Relocation {
+    /// The address of the pointer.
+    pub(crate) slot: u64,
+    /// The position of its dynamic symbol, or 0.
+    pub(crate) symbol: u32,
+    /// The address that a pointer without a symbol gets, before the file is moved.
+    pub(crate) target: u64,
+}
+
 /// The bytes of a file.
 pub(crate) enum Content {
     Real { path: CString, file: File, length: u64 },
@@ -141,21 +151,33 @@ impl Elf {
     pub(crate) fn pointer_in(&self, section: &Section, offset: u64) -> Option<u64> {
         let stored: u64 = self.content.get(section.offset.checked_add(offset)?)?;
         Some(stored).filter(|it| *it != 0).or_else(|| {
-            let table =
-                self.section_named(b".rela.dyn").or_else(|| self.section_named(b".rela"))?;
-            let (bytes, address) = (self.read(&table)?, section.address.checked_add(offset)?);
-            let mut all = entries_in::<[u64; 3]>(&bytes);
-            all.find_map(|[place, _, addend]| (place == address).then_some(addend))
+            let address = section.address.checked_add(offset)?;
+            self.relocations().find(|it| it.slot == address).map(|it| it.target)
+        })
+    }
+
+    /// The relocations of its pointers. Those of the procedure linkage table have a section of their own.
+    pub(crate) fn relocations(&self) -> impl Iterator<Item = Relocation> + use<> {
+        let table = self.section_named(b".rela.dyn").or_else(|| self.section_named(b".rela"));
+        self.relocations_in(table)
+    }
+
+    pub(crate) fn relocations_in(
+        &self,
+        table: Option<Section>,
+    ) -> impl Iterator<Item = Relocation> + use<> {
+        type Entry = (u64, u32, u32, u64);
+        let bytes = table.and_then(|it| self.read(&it)).unwrap_or_default();
+        (0..bytes.len() / Entry::SIZE).map(move |nth| {
+            let (slot, _, symbol, target) = Entry::decode(&bytes[nth * Entry::SIZE..][..Entry::SIZE]);
+            Relocation { slot, symbol, target }
         })
     }
 
     /// The slots that the loader fills with one of these addresses. Both lists are in ascending order.
     pub(crate) fn slots_of(&self, targets: &[u64]) -> Vec<u64> {
-        let table = self.section_named(b".rela.dyn").and_then(|it| self.read(&it));
-        let table = table.unwrap_or_default();
-        let all = entries_in::<[u64; 3]>(&table);
-        let wanted = all.filter(|[.., addend]| targets.binary_search(addend).is_ok());
-        let mut slots = Vec::from_iter(wanted.map(|[slot, ..]| slot));
+        let wanted = self.relocations().filter(|it| targets.binary_search(&it.target).is_ok());
+        let mut slots = Vec::from_iter(wanted.map(|it| it.slot));
         slots.sort_unstable();
         slots
     }

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::path::Path;
 
-use super::elf::{Content, Elf, entries_in};
+use super::elf::{Content, Elf};
 use super::functions::Label;
 use super::names::{Origin, name_of, synchronizes};
 use super::stripped;
@@ -62,10 +62,7 @@ impl File<'_> {
             }
         };
         let functions = BTreeMap::from_iter(all.into_iter().map(|it| (it.0.start, it)));
-        let relocations = elf.section_named(b".rela.dyn").and_then(|table| elf.read(&table));
-        let relocations = relocations.unwrap_or_default();
-        let slots = entries_in::<[u64; 3]>(&relocations);
-        let slots = slots.map(|[slot, _, target]| (slot, target));
+        let slots = elf.relocations().map(|it| (it.slot, it.target));
         let slots = slots.filter(|(_, target)| functions.contains_key(target)).collect();
         let writable = elf.of_kind(libc::PT_LOAD).filter(|it| it.flags & libc::PF_W != 0);
         let constants =

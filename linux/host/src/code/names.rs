@@ -1,6 +1,6 @@
 //! The names of functions in symbol tables, and the owners of their code.
 
-use stormglass_decoders::rust_names::{defining_path, without_instance};
+use stormglass_decoders::rust_names::{defining_path, is_in_identifier, without_instance};
 
 /// Number of characters that are kept of a name.
 const LONGEST: usize = 200;
@@ -210,10 +210,6 @@ pub(crate) fn without_hash(symbol: &str) -> &str {
 
 fn is_special(byte: u8) -> bool {
     byte == b'{' || byte == b'}' || byte.is_ascii_control()
-}
-
-fn is_in_identifier(character: char) -> bool {
-    character.is_alphanumeric() || character == '_'
 }
 
 /// A name from its first path on. For a method of a trait, that is usually the path of its type.

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use super::elf::{Content, Elf, entries_in};
+use super::elf::{Content, Elf, Relocation};
 use super::functions::{Function, Functions, Label};
 use super::go;
 use super::names::{Origin, name_of, synchronizes};
@@ -56,17 +56,14 @@ pub(super) fn imported_locks(elf: &Elf) -> Option<Vec<u64>> {
             name.and_then(|it| elf.content.symbol_name(names.offset.checked_add(it.into())?));
         name.is_some_and(|it| is_lock_of_c(&it))
     };
-    let slots = |section: &[u8]| {
-        let bytes = elf.section(section).and_then(|it| elf.read(&it)).unwrap_or_default();
-        let all = entries_in::<(u64, u32, u32, u64)>(&bytes);
-        BTreeMap::from_iter(all.map(|(slot, _, symbol, _)| (slot, is_lock(symbol))))
-    };
-    let mut all = slots(b".rela.dyn");
+    let slot = |it: Relocation| (it.slot, is_lock(it.symbol));
+    let mut all = BTreeMap::from_iter(elf.relocations().map(slot));
     // The stubs have the order of their slots. A header, whose size depends on the processor, may precede them.
     if let Some(stubs) = elf.section_named(b".plt.sec").or_else(|| elf.section_named(b".plt")) {
         let end = stubs.address.wrapping_add(stubs.size);
         let from_last = (1..).map(|nth| end.wrapping_sub(nth * STUB));
-        all.extend(from_last.zip(slots(b".rela.plt").into_values().rev()));
+        let slots = BTreeMap::from_iter(elf.relocations_in(elf.section(b".rela.plt")).map(slot));
+        all.extend(from_last.zip(slots.into_values().rev()));
     }
     Some(all.into_iter().filter_map(|(address, is_lock)| is_lock.then_some(address)).collect())
 }

@@ -5,7 +5,6 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::elf::entries_in;
 use super::names::Origin;
 use super::source::{Frame, Source};
 use crate::processor::code::addresses_in;
@@ -51,10 +50,7 @@ impl Source {
 
     /// The value that the loader gives each pointer, by its address.
     fn relocations(&self) -> BTreeMap<u64, u64> {
-        let table = self.elf.section_named(b".rela.dyn").and_then(|it| self.elf.read(&it));
-        let table = table.unwrap_or_default();
-        let entries = entries_in::<[u64; 3]>(&table);
-        entries.map(|[place, _, value]| (place, value)).collect()
+        self.elf.relocations().map(|it| (it.slot, it.target)).collect()
     }
 
     /// The instructions of a function that refer to another function or to its pointer, each with that function.

@@ -1,6 +1,8 @@
 //! Runs an example of the package under test. The tests of replica and workflow use it, too.
 
-use std::process::{Command, Output};
+mod path;
+
+use std::process::Output;
 
 /// The name of an example, which cargo builds with the tests.
 pub struct Example(pub &'static str);
@@ -22,13 +24,6 @@ impl Example {
     }
 
     fn run(&self, arguments: &[&str]) -> Output {
-        let (package, name) = (env!("CARGO_PKG_NAME"), self.0);
-        let test = std::env::current_exe().expect("a test is a program");
-        let build = test.ancestors().find(|it| it.join("examples").is_dir());
-        let build = build.expect("Cargo has a folder for examples");
-        let program = build.join("examples").join(name);
-        let program = program.with_extension(std::env::consts::EXE_EXTENSION);
-        assert!(program.exists(), "first: cargo build -p {package} --example {name}");
-        Command::new(program).args(arguments).output().expect("the example runs")
+        path::command(self.0, arguments).output().expect("the example runs")
     }
 }
