@@ -296,6 +296,7 @@ where
         if let Event::Input { node, input } = event {
             let program = cluster.machine(node);
             program.elapsed.set(cluster.now().since(Time::ZERO));
+            program.extension_of_holds.set(cluster.extension_of_holds());
             program.follow_moves(cluster);
             program.watch_lookups(cluster.common());
             // An aimed partition may end sooner than its search knows, and a long outage later.

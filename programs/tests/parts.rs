@@ -36,7 +36,7 @@ fn only_whole_names_of_preemptions_are_read() {
     assert_ne!(in_code("instruction 3 of 17 in a::b"), in_code("instruction 3 of 18 in a::b"));
     for other in [
         "a thread is held for {0} ms before write",
-        "a thread is held for {1001} ms before it reads a clock",
+        "a thread is held for {30001} ms before it reads a clock",
         "a thread gives way before lunch",
         "a thread gives way at instruction 3 of 99999 in a::b",
         "a sync takes {3} ms ",

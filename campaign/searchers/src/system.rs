@@ -11,9 +11,12 @@ use stormglass_simulator::internal::execution::{
 };
 use stormglass_simulator::internal::strategy::places::Harm;
 use stormglass_simulator::internal::strategy::{
-    Profile, Strategy, Workload, affordable_extension, whole_millis,
+    Operator, Profile, Strategy, Workload, affordable_extension, whole_millis,
 };
 use stormglass_simulator::{Clog, Crash, Settings, Shape};
+
+/// Most starts of an operator that has no limit of its own.
+const MOST_STARTS: u32 = 100;
 
 /// The facts of a scenario that searchers know.
 #[derive(Clone, Debug)]
@@ -30,6 +33,8 @@ pub struct System {
     pub warm_up: Duration,
     /// The wish of the campaign.
     pub depth: Depth,
+    /// The first seed of the campaign. It chooses the stress tests, and the order of the holds under load.
+    pub first_seed: u64,
     /// The work that runs changed code, each with its type of request.
     pub changed: BTreeSet<(u32, Job)>,
 }
@@ -59,6 +64,7 @@ impl System {
             settings: scenario.settings(),
             warm_up: scenario.warm_up(),
             depth,
+            first_seed: 0,
             changed: BTreeSet::new(),
         })
     }
@@ -152,9 +158,19 @@ impl System {
         Schedule { episodes, constant_families, ..schedule }
     }
 
-    /// A stall of a disk, as far as the scenario allows it.
+    /// A stall of a disk within the usual fault phase, as far as the scenario allows it.
     pub(crate) fn stall(&self, at: Duration, lasts: Duration) -> Option<Holds> {
-        let left = self.settings.storm.checked_sub(at)?.min(self.strategy.room(at, self.latest()));
+        self.stall_until(self.settings.storm, at, lasts)
+    }
+
+    /// A stall of a disk that is over by the `end` of all holds.
+    pub(crate) fn stall_until(
+        &self,
+        end: Duration,
+        at: Duration,
+        lasts: Duration,
+    ) -> Option<Holds> {
+        let left = end.checked_sub(at)?.min(self.strategy.room(at, self.latest()));
         let lasts = whole_millis(lasts.min(left).min(self.workload.longest_stall?));
         (!lasts.is_zero()).then_some(Holds::AtSyncs { at, lasts })
     }
@@ -162,6 +178,16 @@ impl System {
     /// The start of the operator with a position.
     pub(crate) fn start_of(&self, operator: u32, at: Duration) -> Ask {
         Ask::Procedure(self.workload.procedures.len() as u32 + operator, at)
+    }
+
+    /// Most starts of the operator with a position, in a run that repeats operators.
+    pub(crate) fn most_starts(&self, operator: u32) -> u32 {
+        match self.workload.operators[operator as usize] {
+            // A server may be unable to join or leave twice in a row.
+            Operator { affects_server: true, .. } => 1,
+            Operator { may_repeat: true, .. } => MOST_STARTS,
+            Operator { times, .. } => times,
+        }
     }
 
     /// The positions of the operators that leave their servers running.

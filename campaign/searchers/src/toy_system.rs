@@ -39,6 +39,7 @@ pub(crate) fn system() -> System {
         settings,
         warm_up: Duration::from_secs(1),
         depth: Depth::Unreduced,
+        first_seed: 0,
         changed: Default::default(),
     }
 }

@@ -26,6 +26,9 @@ pub(crate) struct SweptPart {
     /// The names of the counters of the [scope](crate::Scope) that the runs have raised.
     pub(crate) scope: BTreeSet<String>,
     pub(crate) depth: Depth,
+    /// See [`System::first_seed`](stormglass_searchers::System::first_seed).
+    #[serde(default)]
+    pub(crate) first_seed: u64,
     /// The tables that are wrong without faults. Their commits get no faults.
     #[serde(default)]
     pub(crate) wrong_tables: Vec<String>,
@@ -39,7 +42,8 @@ impl SweptPart {
     /// Adds the results of another part. Only a scheduler can then count the runs, since parts share some.
     pub(crate) fn merge(&mut self, other: SweptPart) {
         self.results.merge(other.results);
-        (self.depth, self.wrong_tables) = (other.depth, other.wrong_tables);
+        (self.depth, self.first_seed) = (other.depth, other.first_seed);
+        self.wrong_tables = other.wrong_tables;
         other.hits.into_iter().for_each(|(it, hit)| _ = self.hits.entry(it).or_insert(hit));
         self.elapsed = self.elapsed.saturating_add(other.elapsed);
         self.scope.extend(other.scope);

@@ -47,7 +47,7 @@ fn resembles(way: Way, kind: Severity) -> bool {
         // One long silence breaks as many connections as a series of resets.
         Way::Error | Way::Close(_) | Way::Victim | Way::Silence => matches!(kind, Reset | Outage),
         Way::Delay(_) | Way::Pause => matches!(kind, Noise | Outage),
-        Way::Hold(_) | Way::HoldBefore { .. } | Way::HoldInCode { .. } => {
+        Way::Hold(_) | Way::HoldBefore { .. } | Way::HoldAtCaller(_) => {
             matches!(kind, Noise | Preemption)
         }
         Way::Stop | Way::KillWorker | Way::Kill | Way::PowerFailure | Way::CrashAfter => {

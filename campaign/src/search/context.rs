@@ -25,6 +25,8 @@ pub struct Extras<'e> {
     pub swept_runs: u64,
     /// The part of the sweep that it wants.
     pub depth: Depth,
+    /// The first seed of the whole campaign, from which the sweep draws its random runs.
+    pub first_seed: u64,
     /// The sweep takes the results of earlier commands from the cache, and leaves its own there.
     pub keeps_sweep: bool,
     /// It ignores those earlier results, and replaces them.

@@ -54,7 +54,7 @@ impl SweepSize {
             (None, ..MANY_SEEDS) => (seeds * RUNS_PER_SEED, Depth::Checked),
             (None, _) => (seeds.saturating_mul(RUNS_PER_SEED), Depth::Open),
         };
-        Extras { swept_runs, depth, ..Extras::default() }
+        Extras { swept_runs, depth, first_seed: options.seeds.start, ..Extras::default() }
     }
 }
 
@@ -85,10 +85,15 @@ impl Searchers {
         // A merge only counts the runs of its parts.
         if extras.swept_runs > 0 {
             part.depth = extras.depth;
+            // A ledger continues the random runs of its first night.
+            if part.earlier_runs == 0 {
+                part.first_seed = extras.first_seed;
+            }
             let tables = options.known.iter().filter_map(KnownFailure::table_of);
             part.wrong_tables = tables.map(str::to_owned).collect();
         }
         let mut system = System::of(scenario.scenario(), part.depth).filter(|_| !options.beyond)?;
+        system.first_seed = part.first_seed;
         system.workload.ignored.tables.extend(part.wrong_tables.iter().cloned());
         if let Some(diagnoser) = extras.diagnoser.filter(|_| system.workload.is_self_contained) {
             system.changed = changed_work((scenario, options), &system, diagnoser, changed_files);

@@ -21,6 +21,8 @@ use crate::workload::{Workload, numbered, type_of};
 const READ_KEYS: u64 = 2;
 /// Number of the tries to draw a request of one type.
 const DRAWS: u32 = 32;
+/// A searcher's request can refer to so many earlier ones. A dense run has thousands.
+const LATEST_REQUESTS: usize = 320;
 
 impl Manifest {
     pub(crate) fn last(&self) -> Option<Last<Request, Answer>> {
@@ -94,7 +96,8 @@ impl LastWorkload<Request, Answer> for Clients {
         let (name, example) = self.examples(first).into_iter().nth(kind)?;
         let Some(checker) = &self.workload.checker else { return Some(example) };
         let keys = Keys::fixed(checker.keys().min(READ_KEYS));
-        let earlier = Vec::from_iter(earlier.iter().map(|it| it.request.clone()));
+        let latest = &earlier[earlier.len().saturating_sub(LATEST_REQUESTS)..];
+        let earlier = Vec::from_iter(latest.iter().map(|it| it.request.clone()));
         let draw = Draw { number: first, times: u32::MAX, keys, earlier: &earlier };
         let rng = &mut Rng::new(first, "example", 0);
         let mut drawn = (0..DRAWS).map(|_| checker.draw(&draw, rng));

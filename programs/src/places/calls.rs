@@ -27,11 +27,20 @@ pub(super) const ON_NAMES: [&str; 13] = [
 pub(super) const ON_CONTENTS: [&str; 7] =
     ["pwrite64", "ftruncate", "openat", "open", "write", "writev", "fcntl"];
 
-/// The numbers of the calls that can open, change or sync files.
-pub(crate) fn calls_on_files() -> impl Iterator<Item = u64> {
+/// The names of the calls that can open, change or sync files.
+fn names_on_files() -> impl Iterator<Item = &'static str> {
     let of_contents = ON_CONTENTS.into_iter().filter(|it| *it != "fcntl");
-    let all = ON_NAMES.into_iter().chain(of_contents).chain(["fsync", "fdatasync"]);
-    all.filter_map(|name| Some(name.parse::<Sysno>().ok()?.id() as u64))
+    ON_NAMES.into_iter().chain(of_contents).chain(["fsync", "fdatasync"])
+}
+
+/// The numbers of those calls.
+pub(crate) fn calls_on_files() -> impl Iterator<Item = u64> {
+    names_on_files().filter_map(|name| Some(name.parse::<Sysno>().ok()?.id() as u64))
+}
+
+/// True for the number of such a call.
+pub(super) fn is_on_files(call: u64) -> bool {
+    Sysno::new(call as usize).is_some_and(|call| names_on_files().any(|it| it == call.name()))
 }
 
 pub(crate) fn tracker(sites: &mut Sites) -> Option<&mut Tracker> {

@@ -12,11 +12,12 @@ use stormglass_kernel::{Action, Kernel, Packet, Segment};
 use stormglass_machine::internal::{Point, hash_of};
 use stormglass_machine::{NodeId, Sites};
 use stormglass_simulator::internal::steps::{
-    self, Actor, Change, Meaning, Operation, Passage, Step, StepFault, Visit, Way,
+    self, Actor, Caller, Change, Meaning, Operation, Passage, PlaceKind, Step, StepFault, Visit,
+    Way,
 };
 use stormglass_simulator::internal::strategy::places::{Aiming, Harm};
 
-use super::calls::{ON_CONTENTS, ON_NAMES, tracker};
+use super::calls::{ON_CONTENTS, ON_NAMES, is_on_files, tracker};
 use super::faults::{Act, Fault};
 use super::kinds::{FileKind, MessageKind, verb};
 use super::noted::NotedStep;
@@ -151,16 +152,23 @@ impl Places {
         Some(())
     }
 
-    /// Lists the locks that the threads have passed in an input, and their readings of clocks.
+    /// Lists the callers of the locks, the clocks and the calls on files that the threads have passed in an input.
     #[inline]
     pub(crate) fn list_code(&self, kernel: &mut Kernel, preemptor: &Preemptor, sites: &mut Sites) {
         if !self.names_steps {
             return;
         }
-        for ((place, caller), nth) in kernel.take_callers() {
-            let name = ("stands", preemptor.instruction(place));
-            let occurrence = Occurrence::of_call(kernel.node(), name, caller);
-            self.visit(occurrence, |_| vec![Way::HoldInCode { place: place.key(), nth }], sites);
+        for (place, context) in kernel.take_callers() {
+            let kind = match place.call() {
+                _ if !preemptor.may_hold_at(place, sites) => continue,
+                Some((call, false)) if is_on_files(call) => PlaceKind::Call,
+                Some(_) => continue,
+                None if place == PreemptionPoint::CLOCK => PlaceKind::Clock,
+                None => PlaceKind::Lock,
+            };
+            let name = ("stands", preemptor.name_of(place));
+            let way = Way::HoldAtCaller(Caller { place: place.key(), kind, context });
+            self.visit(Occurrence::of_call(kernel.node(), name, context), |_| vec![way], sites);
         }
     }
 

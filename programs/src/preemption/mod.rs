@@ -2,6 +2,7 @@
 
 pub(crate) mod names;
 pub(crate) mod notes;
+mod planned;
 pub(crate) mod priorities;
 mod schedules;
 mod tables;
@@ -26,6 +27,7 @@ use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
 
+use self::planned::NextHold;
 use self::priorities::{Account, PRIORITY};
 pub(crate) use self::tables::Tables;
 use crate::places::{calls_on_files, tracker};
@@ -86,22 +88,28 @@ pub(crate) struct Preemptor {
     changes: u32,
     /// The [hold at a step](Preemptor::hold_at_step) that the plan has.
     named: Option<Hold>,
+    /// The first planned hold of its schedule that can still occur.
+    next_hold: Option<NextHold>,
+    /// The true time of the current step.
+    elapsed: Duration,
     /// The kernel has the counts of passes.
     is_active: bool,
 }
 
 impl Preemptor {
     pub(crate) fn new(node: NodeId, limits: Limits, tables: Arc<Tables>) -> Self {
-        Preemptor { node, limits, tables, planned: None, changes: 0, named: None, is_active: false }
+        let (planned, changes, named, next_hold, elapsed, is_active) = Default::default();
+        Preemptor { node, limits, tables, planned, changes, named, next_hold, elapsed, is_active }
     }
 
-    /// Lets the kernel preempt threads until the [end](Preemptor::end). `elapsed` is the true time of `now`.
+    /// Lets the kernel preempt threads until the [end](Preemptor::end). `elapsed` is the true time of `now`. Holds may
+    /// last for an `extension` beyond the usual fault phase.
     pub(crate) fn begin(
         &mut self,
         kernel: &mut Kernel,
         sites: &mut Sites,
-        now: Time,
-        elapsed: Duration,
+        (now, elapsed): (Time, Duration),
+        extension: Duration,
     ) {
         if !sites.is_open() {
             return;
@@ -109,9 +117,11 @@ impl Preemptor {
         let places = sites.aims().and_then(|aims| Some((aims.seed, aims.plan?)));
         let of_schedule = sites.aims().and_then(|it| (!it.holds.is_empty()).then_some(it.seed));
         let seed = sites.seed().or(places.map(|(seed, _)| seed)).or(of_schedule);
-        let (changes, named) = (Anchor::changes(sites), self.hold_at_step(sites));
-        let has_changed = (self.changes, self.named) != (changes, named);
-        (self.changes, self.named) = (changes, named);
+        self.elapsed = elapsed;
+        let state @ (_, named, _) =
+            (Anchor::changes(sites), self.hold_at_step(sites), self.find_next_hold(sites));
+        let has_changed = (self.changes, self.named, self.next_hold) != state;
+        (self.changes, self.named, self.next_hold) = state;
         if has_changed || self.planned.as_ref().is_none_or(|(planned, _)| *planned != seed) {
             let plan = match (places, sites.seed()) {
                 (Some((seed, places)), None) => self.aimed(seed, places, sites),
@@ -130,10 +140,11 @@ impl Preemptor {
         }
         if let Some((_, Some(plan))) = &self.planned {
             // In the extension of a seed, a hold only gives way, as its logs expect. Only a run of the sweep lasts longer.
+            let end = self.limits.until + extension;
             let until = now
                 + match elapsed > self.limits.until + LONGEST_EXTENSION {
                     true => LATE_HOLD,
-                    false => self.limits.until.saturating_sub(elapsed + STAGGER * self.node.0),
+                    false => end.saturating_sub(elapsed + STAGGER * self.node.0),
                 };
             kernel.begin_preemptions(plan.clone(), sites.passes(self.node), until);
             self.is_active = true;
@@ -155,9 +166,22 @@ impl Preemptor {
         }
     }
 
-    /// The name of an instruction that a thread has passed.
-    pub(crate) fn instruction(&self, place: PreemptionPoint) -> names::Instruction<'_> {
-        names::Instruction { place, tables: &self.tables }
+    /// The name of a place that a thread has passed.
+    pub(crate) fn name_of(&self, place: PreemptionPoint) -> names::PlaceName<'_> {
+        names::PlaceName { place, tables: &self.tables }
+    }
+
+    /// True if a search may hold a thread at a place.
+    pub(crate) fn may_hold_at(&self, place: PreemptionPoint, sites: &Sites) -> bool {
+        let [_, may_hold] = self.allowed_at(place, sites);
+        may_hold
+    }
+
+    /// True if a thread may give way at a place, and true if it may be held there.
+    fn allowed_at(&self, place: PreemptionPoint, sites: &Sites) -> [bool; 2] {
+        let kind = usize::from(place.call().is_none());
+        let [gives_way, holds] = FAMILIES[kind].map(|family| sites.allows_on(self.node, family));
+        [gives_way, holds && self.limits.may_hold(kind)]
     }
 
     /// Reports the preemption that has just begun. Returns false if there is none.
@@ -187,25 +211,24 @@ impl Preemptor {
         {
             aims.note_try(0, aims.outage.clone());
         }
+        self.follow_planned_hold(sites);
         true
     }
 
     /// The hold at a named step. The kernel counts calls only for a hold, so a run that lists them has one that never comes.
     fn hold_at_step(&self, sites: &mut Sites) -> Option<Hold> {
         let fault = tracker(sites).filter(|it| it.counts_calls())?.hold(self.node);
-        let (kind, pass) = match fault.map(|it| it.way) {
-            Some(Way::HoldInCode { place, nth }) => (1, (PreemptionPoint::of_key(place), nth)),
-            Some(Way::HoldBefore { call, nth }) => (0, (PreemptionPoint::before(call.into()), nth)),
-            _ => (0, (PreemptionPoint::before(0), u32::MAX)),
+        let pass = match fault.map(|it| it.way) {
+            Some(Way::HoldBefore { call, nth }) => (PreemptionPoint::before(call.into()), nth),
+            _ => (PreemptionPoint::before(0), u32::MAX),
         };
         let lasts = fault.map_or(0, |it| it.lasts.min(self.limits.longest_hold).as_millis() as u64);
-        self.limits.may_hold(kind).then_some((pass, Some(lasts)))
+        self.limits.may_hold(0).then_some((pass, Some(lasts)))
     }
 
     fn listed(&self, sites: &mut Sites, named: Option<Hold>) -> Plan {
-        let notes_callers = tracker(sites).is_some_and(|it| it.lists_code())
-            && self.limits.may_hold(1)
-            && sites.allows_on(self.node, HOLD_IN_CODE.point());
+        let notes_callers = tracker(sites).is_some_and(|it| it.lists_code());
+        let notes_code = notes_callers && self.may_hold_at(PreemptionPoint::CLOCK, sites);
         let parsed = sites
             .listed(self.node)
             .filter_map(|(name, nth)| names::parse(name).map(|(place, hold)| ((place, nth), hold)));
@@ -216,11 +239,12 @@ impl Preemptor {
         };
         plan.priorities = priorities::listed(sites.listed(self.node));
         plan.holds_in_code = self.limits.holds[1] || plan.listed.iter().any(is_hold_in_code);
-        let places = plan.listed.keys().map(|(place, _)| *place);
+        self.add_planned_holds(&mut plan, sites);
+        let places = plan.listed.keys().map(|(place, _)| *place).chain(plan.awaited.clone());
         let mut places: BTreeSet<_> = places.filter(|place| place.call().is_none()).collect();
-        plan.traps_clocks = places.remove(&PreemptionPoint::CLOCK) || notes_callers;
+        plan.traps_clocks = places.remove(&PreemptionPoint::CLOCK) || notes_code;
         let tables = self.tables.clone();
-        if notes_callers {
+        if notes_code {
             plan.breakpoints = Some(Box::new(move |path: &Path| tables.locks(path)));
         } else if !places.is_empty() || plan.traps_clocks {
             plan.breakpoints = Some(Box::new(move |path: &Path| tables.at(path, &places)));
@@ -241,9 +265,14 @@ impl Preemptor {
                 let calls = only_files.then(|| calls_on_files().collect());
                 Some(Rule::AtRareCallers { odds: odds(one_in), calls })
             }
+            Holds::AtNewCallers { from, one_in, milliseconds } => Some(Rule::AtNewCallers {
+                odds: odds(one_in),
+                from,
+                milliseconds: milliseconds.into(),
+            }),
             Holds::AtStarts { one_in } => Some(Rule::AtStarts(odds(one_in))),
             Holds::AtSyncs { at, lasts } => may_stall.then(|| Rule::AtSyncs(at..at + lasts)),
-            Holds::Surveyed | Holds::AtPlace(_) | Holds::ByPriorities => None,
+            Holds::AtCaller(_) | Holds::Surveyed | Holds::AtPlace(_) | Holds::ByPriorities => None,
         };
         aims.holds.iter().filter(|(node, _)| *node == self.node).filter_map(rule).collect()
     }

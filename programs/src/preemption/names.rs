@@ -24,8 +24,6 @@ const SITES: [&str; 2] = ["at instruction ", "at atomic operation "];
 const OF_LIBRARY: &str = " of the library ";
 const LINE: &str = "at line ";
 const CLOCK: &str = "before it reads a clock";
-/// Most milliseconds of a hold between two instructions.
-const LONGEST_IN_CODE: u64 = 1_000;
 
 /// The place and the milliseconds of a hold in a name of a log. `None` if it names another fault.
 pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
@@ -44,12 +42,17 @@ pub fn parse(name: &str) -> Option<(PreemptionPoint, Option<u64>)> {
     let at_call =
         call(SIDES[0]).map(PreemptionPoint::before).or(call(SIDES[1]).map(PreemptionPoint::after));
     let in_code = || match text {
-        _ if hold > Some(LONGEST_IN_CODE) => None,
         CLOCK => Some(PreemptionPoint::CLOCK),
         _ if let Some(line) = parse_line(text) => Some(line.place()),
         _ => Some(parse_site(text)?.place()),
     };
     Some((at_call.or_else(in_code)?, hold))
+}
+
+/// `before fsync`.
+fn describe_call((call, is_after): (u64, bool)) -> String {
+    let name = Sysno::new(call as usize).map_or("", |call| call.name());
+    format!("{}{name}", SIDES[usize::from(is_after)])
 }
 
 /// `at instruction 3 of 17 in bank::pay`, perhaps followed by `of the library libbank.so`.
@@ -82,20 +85,23 @@ fn parse_line(text: &str) -> Option<LineName> {
     Some(LineName { file: file.to_owned(), number: number.parse().ok()? })
 }
 
-/// The place of an instruction. Only its display reads the executable.
-pub(crate) struct Instruction<'t> {
+/// The name of a place. Only its display reads the executable.
+pub(crate) struct PlaceName<'t> {
     pub(super) place: PreemptionPoint,
     pub(super) tables: &'t Tables,
 }
 
-impl Hash for Instruction<'_> {
+impl Hash for PlaceName<'_> {
     fn hash<H: Hasher>(&self, into: &mut H) {
         self.place.key().hash(into);
     }
 }
 
-impl fmt::Display for Instruction<'_> {
+impl fmt::Display for PlaceName<'_> {
     fn fmt(&self, out: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if let Some(call) = self.place.call() {
+            return out.write_str(&describe_call(call));
+        }
         if self.place == PreemptionPoint::CLOCK {
             return out.write_str(CLOCK);
         }
@@ -110,10 +116,7 @@ impl fmt::Display for Instruction<'_> {
 pub(super) fn describe(mut preempted: Preempted, tables: &Tables) -> (String, Account) {
     let place = preempted.preemption.place;
     let (text, executable) = match place.call() {
-        Some((call, is_after)) => {
-            let call = Sysno::new(call as usize).map_or("", |call| call.name());
-            (format!("{}{call}", SIDES[usize::from(is_after)]), OWN_EXECUTABLE.into())
-        }
+        Some(call) => (describe_call(call), OWN_EXECUTABLE.into()),
         None if place == PreemptionPoint::CLOCK => (CLOCK.to_owned(), PathBuf::new()),
         None if place.is_line() => (describe_line(place), PathBuf::new()),
         None => {

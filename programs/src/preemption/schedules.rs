@@ -10,19 +10,12 @@ use stormglass_simulator::internal::execution::{Holds, Preemptions};
 use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_symbols::internal::OWN_EXECUTABLE;
 
-use super::{FAMILIES, Preemptor};
+use super::Preemptor;
 
 /// Most places that a survey lists. Further ones count only if they touch shared data.
 const MOST_PLACES: usize = 20_000;
 
 impl Preemptor {
-    /// True if a thread may give way at a place, and true if it may be held there.
-    fn allowed_at(&self, place: PreemptionPoint, sites: &Sites) -> [bool; 2] {
-        let kind = usize::from(place.call().is_none());
-        let [gives_way, holds] = FAMILIES[kind].map(|family| sites.allows_on(self.node, family));
-        [gives_way, holds && self.limits.may_hold(kind)]
-    }
-
     /// The plan of the node in a run of the sweep of schedules. `None` in any other run.
     pub(super) fn swept(&self, sites: &mut Sites) -> Option<Plan> {
         let aims = sites.aims()?;

@@ -98,6 +98,8 @@ pub struct Program<Q, A> {
     loaded: usize,
     /// True time of its latest input, since the start of the run.
     pub(crate) elapsed: Cell<Duration>,
+    /// The time beyond the usual fault phase in which its threads can be held.
+    pub(crate) extension_of_holds: Cell<Duration>,
     /// The same on its own clock.
     stepped_at: Time,
     /// Number of new addresses that each node had got by then.
@@ -164,6 +166,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             visit: None,
             loaded: 0,
             elapsed: Cell::default(),
+            extension_of_holds: Cell::default(),
             stepped_at: Time::ZERO,
             moves: RefCell::default(),
         }

@@ -15,7 +15,8 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let (now, mut preemptor) =
             (env.now(), self.preemptor.as_mut().filter(|_| running.may_be_preempted()));
         if let Some((preemptor, sites)) = preemptor.as_mut().zip(env.sites()) {
-            preemptor.begin(running.kernel(), sites, now, self.elapsed.get());
+            let extension = self.extension_of_holds.get();
+            preemptor.begin(running.kernel(), sites, (now, self.elapsed.get()), extension);
             self.inspection.watch_threads(running.kernel(), self.boot.node, sites);
         }
         self.inspection.prepare(running);

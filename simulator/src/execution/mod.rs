@@ -27,7 +27,8 @@ pub(crate) mod underway;
 pub use self::branch::Branch;
 pub use self::observed::{Fallback, Observed};
 pub use self::schedule::{
-    Ask, Episode, Example, Holds, Job, Occasion, Preemptions, Schedule, Stage, Variation,
+    Ask, Episode, Example, FaultAfterHold, Holds, Job, Occasion, PlannedHold, Preemptions,
+    Schedule, Stage, Variation,
 };
 pub use self::spec::{End, Further, Plan, RunSpec, Spec};
 pub use self::start::Start;

@@ -6,7 +6,9 @@ use serde::{Deserialize, Serialize};
 use stormglass_machine::{FaultSwitch, NodeId};
 
 use crate::faults::RequestOf;
+use crate::steps::Caller;
 use crate::strategy::Strategy;
+use crate::strategy::places::Harm;
 use crate::strategy::times::{MILLISECOND, fit_outages};
 use crate::{Asked, Clog, Crash, Cut, Deviation, Pause, Scenario, Settings, Tuned, World};
 
@@ -28,9 +30,12 @@ pub struct Schedule {
     /// The positions of the families that occur at random calls, each with its probability in a million.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub random_families: Vec<(u32, u32)>,
-    /// The holds of threads, each with its node. They end within the usual fault phase.
+    /// The holds of threads, each with its node.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub holds: Vec<(NodeId, Holds)>,
+    /// Threads are also held in the extension. Otherwise all holds end within the usual fault phase.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub extends_holds: bool,
     /// Clients give up within most calls of one kind of request. The kinds count from 0, in the order of their first calls.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancelled_kind: Option<u32>,
@@ -58,6 +63,17 @@ pub enum Holds {
         /// Only the calls that can open, change or sync files have holds.
         only_files: bool,
     },
+    /// Slow motion of new work: a caller is held at its first pass, unless it has had one before a time.
+    AtNewCallers {
+        /// That time.
+        from: Duration,
+        /// One in so many callers has a hold.
+        one_in: u32,
+        /// The length of each hold.
+        milliseconds: u32,
+    },
+    /// One thread is held, on the first of the nodes with this hold that passes its caller.
+    AtCaller(PlannedHold),
     /// New threads and processes begin late.
     AtStarts {
         /// One in so many of them does.
@@ -76,6 +92,32 @@ pub enum Holds {
     AtPlace(Preemptions),
     /// New threads get random priorities.
     ByPriorities,
+}
+
+/// A hold of a [`Schedule`] at one caller. The planned holds of a schedule have the order of their times, and do not overlap.
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub struct PlannedHold {
+    /// The place, and the way in which a thread reaches it.
+    pub caller: Caller,
+    /// The earliest time of the pass.
+    pub from: Duration,
+    /// The time from which no pass is held.
+    pub until: Duration,
+    /// The length of the hold.
+    pub milliseconds: u32,
+    /// The fault that then hits the node of the thread.
+    pub fault: Option<FaultAfterHold>,
+}
+
+/// A fault that follows the beginning of a [`PlannedHold`].
+#[derive(Clone, Copy, Debug, PartialEq, Hash, Serialize, Deserialize)]
+pub struct FaultAfterHold {
+    /// Its kind.
+    pub harm: Harm,
+    /// The time from the beginning of the hold.
+    pub delay: Duration,
+    /// Its duration.
+    pub lasts: Duration,
 }
 
 /// The preemptions of a [`Schedule`] at one place. Passes at which no other thread could act do not count.
@@ -291,7 +333,8 @@ impl Schedule {
         (&self.date, &self.constant_families, so_far(self))
             == (&other.date, &other.constant_families, so_far(other))
             && (&self.random_families, &self.holds) == (&other.random_families, &other.holds)
-            && self.cancelled_kind == other.cancelled_kind
+            && (self.cancelled_kind, self.extends_holds)
+                == (other.cancelled_kind, other.extends_holds)
             && episodes.all(|it| it.deviation().at() > Some(until))
     }
 }

@@ -1,11 +1,10 @@
 //! The description of a run.
 
 use serde::{Deserialize, Serialize};
-use stormglass_machine::NodeId;
 
 use super::Schedule;
 use crate::decisions::anchors::Anchors;
-use crate::steps::{Listing, StepFault, Way};
+use crate::steps::{Listing, StepFault};
 use crate::{Deviation, FatalStep};
 
 /// The description of a run. `P` is the form of a list of deviations: between processes it is JSON, since the number of
@@ -147,14 +146,10 @@ impl<P> RunSpec<P> {
         self.listing.is_some() || !self.faults.is_empty()
     }
 
-    /// The system calls and the instructions whose passes its nodes count. Runs can share a snapshot only if these are equal.
-    pub(super) fn counted_passes(&self) -> (bool, bool, Option<(NodeId, u64)>) {
+    /// True if its nodes count their system calls, and true if they note callers. Runs can share a snapshot only if both are equal.
+    pub(super) fn counted_passes(&self) -> (bool, bool) {
         let Listing { holds, code, .. } = self.listing.unwrap_or_default();
-        let instruction = self.faults.iter().find_map(|it| match it.way {
-            Way::HoldInCode { place, .. } => Some((it.step.node, place)),
-            _ => None,
-        });
-        (holds || self.faults.iter().any(|it| it.way.is_preemption()), code, instruction)
+        (holds || self.faults.iter().any(|it| it.way.is_preemption()), code)
     }
 }
 

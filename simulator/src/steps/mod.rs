@@ -127,13 +127,9 @@ pub enum Way {
         /// Number of its earlier passes.
         nth: u32,
     },
-    /// A thread is held before it takes or releases a lock, or reads a clock.
-    HoldInCode {
-        /// The key of the instruction.
-        place: u64,
-        /// Number of its earlier passes.
-        nth: u32,
-    },
+    /// A thread is held at a caller. Only a [schedule](crate::execution::Holds::AtCaller) can have this fault.
+    #[serde(alias = "HoldInCode")]
+    HoldAtCaller(Caller),
     /// The node stands still after the step.
     Pause,
     /// The node is cut off for a long time.
@@ -150,6 +146,33 @@ pub enum Way {
     CrashAfter,
 }
 
+/// One use of a place at which a thread can be held.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct Caller {
+    /// The key of the place.
+    pub place: u64,
+    /// The kind of the place.
+    #[serde(default)]
+    pub kind: PlaceKind,
+    /// A digest of the thread's stack and of its latest calls, which tells the uses of the place apart.
+    #[serde(default)]
+    pub context: u64,
+}
+
+/// The action before which a thread is held.
+#[derive(
+    Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize,
+)]
+pub enum PlaceKind {
+    /// It takes or releases a lock, or uses an atomic variable.
+    #[default]
+    Lock,
+    /// It reads a clock.
+    Clock,
+    /// It makes a system call that can concern a file.
+    Call,
+}
+
 impl Way {
     /// True if the step only waits.
     pub fn is_stall(self) -> bool {
@@ -158,7 +181,7 @@ impl Way {
 
     /// True for a hold whose moment the kernel finds by counting passes.
     pub fn is_preemption(self) -> bool {
-        matches!(self, Way::HoldBefore { .. } | Way::HoldInCode { .. })
+        matches!(self, Way::HoldBefore { .. })
     }
 
     /// True if processes end at once.
@@ -229,7 +252,7 @@ pub struct Listing {
     pub late_from: Option<Duration>,
     /// It includes the system calls before which a thread can be held. The nodes must count their calls for that.
     pub holds: bool,
-    /// It also includes the locks and the readings of clocks. Each pass then costs a trap.
+    /// It includes the [callers](Caller) of locks, clocks and calls on files. Each pass of a lock or a clock then costs a trap.
     pub code: bool,
     /// It has only the *reaction* to the last fault: the steps up to the next answer that a client gets, within this time.
     pub reaction: Option<Duration>,

@@ -97,7 +97,7 @@ impl Tracker {
         self.listing.is_some_and(|it| it.holds)
     }
 
-    /// True if the run lists the locks and the readings of clocks.
+    /// True if the run lists the callers of locks, clocks and calls on files.
     pub fn lists_code(&self) -> bool {
         self.listing.is_some_and(|it| it.code)
     }

@@ -98,7 +98,7 @@ impl Episodes<'_> {
         let extension =
             kept.unwrap_or(Duration::from_secs(needed.as_millis().div_ceil(1_000) as u64));
         times_of_requests(self.plan).filter(|at| **at > usual).for_each(|at| *at += extension);
-        self.plan.extend(Tuned::of_search(extension, Some(guide.profile)));
+        self.plan.extend(Tuned::of_search((extension, false), Some(guide.profile)));
         self.start_date(&guide.profile.occasions);
         if kind == SeedKind::Idle {
             space_requests(self.plan, usual, &spaced);

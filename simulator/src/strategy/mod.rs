@@ -189,6 +189,8 @@ pub struct Operator {
     pub affects_server: bool,
     /// Most starts in a seed.
     pub times: u32,
+    /// The test sets no limit, so a searcher may start it more often.
+    pub may_repeat: bool,
 }
 
 /// The faults of the nodes' operating system that a campaign tells from all others.

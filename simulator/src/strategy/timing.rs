@@ -12,6 +12,8 @@ use crate::{Cluster, Deviation, Scenario, Settings, Tuned, World};
 
 /// Further milliseconds of the fault phase.
 const EXTENSION: &str = "extension of the fault phase";
+/// Like [`EXTENSION`], but threads are also held in these milliseconds. Otherwise they only give way there.
+const EXTENSION_WITH_HOLDS: &str = "extension of the fault phase and of its holds";
 /// Further milliseconds of the recovery phase. Only the runs of summaries have it.
 const RESPITE: &str = "extension of the recovery phase";
 /// Begins the name of a [lower bound](Profile::bounds). Its unit follows.
@@ -32,6 +34,7 @@ pub const LONGEST_EXTENSION: Duration = Duration::from_secs(180);
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Timing {
     pub(crate) extension: Duration,
+    extends_holds: bool,
     respite: Duration,
     pub(crate) seeds_per_start: Option<u64>,
     pub(crate) is_prompt: bool,
@@ -45,6 +48,7 @@ impl Timing {
         let unlearned = value_of(UNLEARNED, plan);
         Timing {
             extension: Deviation::extension(plan),
+            extends_holds: value_of(EXTENSION_WITH_HOLDS, plan).is_some(),
             respite: Duration::from_millis(value_of(RESPITE, plan).unwrap_or(0)).min(LONGEST),
             seeds_per_start: unlearned
                 .or(value_of(SEEDS_PER_START, plan))
@@ -65,7 +69,8 @@ impl<R> Deviation<R> {
     /// The time by which a list lengthens the fault phase.
     #[doc(hidden)]
     pub fn extension(all: &[Self]) -> Duration {
-        Duration::from_millis(value_of(EXTENSION, all).unwrap_or(0)).min(LONGEST_PAUSE)
+        let millis = value_of(EXTENSION, all).or_else(|| value_of(EXTENSION_WITH_HOLDS, all));
+        Duration::from_millis(millis.unwrap_or(0)).min(LONGEST_PAUSE)
     }
 
     /// The end of the fault phase in the run of a list.
@@ -80,7 +85,7 @@ impl Deviation {
     pub(crate) fn extend(all: &mut [Self], by: Duration) {
         for deviation in all {
             if let Deviation::Knob(knob) = deviation
-                && knob.name == EXTENSION
+                && knob.is_extension()
             {
                 knob.value += by.as_millis() as u64;
             }
@@ -103,10 +108,11 @@ impl Tuned {
 
     /// The knobs by which a search passes the extension of its fault phase, and its profile, to a replay.
     pub(crate) fn of_search(
-        extension: Duration,
+        (extension, extends_holds): (Duration, bool),
         profile: Option<&Profile>,
     ) -> impl Iterator<Item = Deviation> + use<> {
-        let extension = Tuned { name: EXTENSION.to_owned(), value: extension.as_millis() as u64 };
+        let name = if extends_holds { EXTENSION_WITH_HOLDS } else { EXTENSION };
+        let extension = Tuned { name: name.to_owned(), value: extension.as_millis() as u64 };
         let bounds = profile.map_or_else(Vec::new, |it| it.bounds.clone());
         [extension].into_iter().chain(bounds).filter(|it| it.value > 0).map(Deviation::Knob)
     }
@@ -126,7 +132,11 @@ impl Tuned {
     /// True if it has no effect before the faults end, so that runs with and without it can share their start.
     #[doc(hidden)]
     pub fn changes_only_end(&self) -> bool {
-        [EXTENSION, RESPITE].contains(&&*self.name) || self.is_bound()
+        self.is_extension() || self.name == RESPITE || self.is_bound()
+    }
+
+    fn is_extension(&self) -> bool {
+        [EXTENSION, EXTENSION_WITH_HOLDS].contains(&&*self.name)
     }
 
     /// True if it is a fact of the fault-free run that a checker needs, and so no cause of a failure.
@@ -146,7 +156,7 @@ impl Tuned {
             name if let Some(unit) = name.strip_prefix(BOUND) => {
                 Some(format!("the fault-free run has at least {} {unit}", self.value))
             }
-            EXTENSION => Some(format!(
+            EXTENSION | EXTENSION_WITH_HOLDS => Some(format!(
                 "the fault phase is {} longer",
                 span_in_words(Duration::from_millis(self.value))
             )),
@@ -181,6 +191,12 @@ impl<M: Machine> Cluster<M> {
     /// The time by which the fault phase of this run is longer than that of the settings.
     pub fn extension(&self) -> Duration {
         self.timing.extension
+    }
+
+    /// The part of the [extension](Cluster::extension) in which threads can be held.
+    #[inline]
+    pub fn extension_of_holds(&self) -> Duration {
+        if self.timing.extends_holds { self.timing.extension } else { Duration::ZERO }
     }
 
     /// The end of the [warm-up](Scenario::warm_up).

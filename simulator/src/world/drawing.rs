@@ -124,7 +124,8 @@ impl<S: Scenario> World<'_, S> {
         let (hooks, plan) = (self.scenario.hooks(), &mut self.cluster.plan);
         let (strategy, schedule) = (hooks.strategy(), spec.schedule());
         if let Some(schedule) = schedule {
-            plan.extend(Tuned::of_search(schedule.extension, hooks.profile()));
+            let extension = (schedule.extension, schedule.extends_holds);
+            plan.extend(Tuned::of_search(extension, hooks.profile()));
             plan.extend(schedule.date.clone().map(Deviation::Knob));
             plan.extend(schedule.episodes.iter().map(Episode::deviation));
         }

@@ -17,7 +17,7 @@ pub(super) const DOWN: Duration = Duration::from_millis(100);
 /// The length of a silence. It outlasts the usual limits of 30 s, also if a program only polls for them.
 const SILENCE: Duration = Duration::from_secs(35);
 /// The longest hold of a thread at one step.
-const LONGEST_HOLD: Duration = Duration::from_secs(1);
+pub(super) const LONGEST_HOLD: Duration = Duration::from_secs(1);
 /// Number of the repetitions of a fault: twice the usual size of a pool.
 const REPETITIONS: u32 = 20;
 /// Fewer repetitions are not worth a run.
@@ -85,11 +85,6 @@ impl Breaker<'_> {
     /// Lets it outlast one request of each type.
     pub(super) fn held_for_round(&self, fault: StepFault) -> StepFault {
         self.outlasting(fault, (0..self.system.types()).map(|it| self.took(it)).sum())
-    }
-
-    /// Lets a hold last as long as it can.
-    pub(super) fn longest_hold(&self, fault: StepFault) -> StepFault {
-        self.outlasting(fault, LONGEST_HOLD)
     }
 
     /// The lengths up to `longest` that just exceed a timeout of its node or its peer, the longest first.

@@ -11,7 +11,7 @@
 //! | `reduced` | the runs that follow from the durable effects of an application |
 //! | `general` | each fault at each step, for servers and for the check of that reduction |
 //! | `discovery` | a second searcher, for the steps that only seeds reach |
-//! | `holds` | a third searcher, which holds threads at locks, clocks and files while other work goes on |
+//! | `holds` | a third searcher, which holds threads at locks, clocks and files, and crashes or isolates their nodes meanwhile |
 //! | `stress` | a fourth searcher, whose runs crowd a store with random requests, operators and faults |
 //! | `schedules` | a fifth searcher, which switches the threads of a job at each place that they pass |
 //! | `cancellations` | a sixth searcher, whose clients give up within the calls of one kind of request |

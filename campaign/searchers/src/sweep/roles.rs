@@ -1,6 +1,6 @@
 //! The roles of the nodes, as far as their steps show them.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use stormglass_machine::NodeId;
 use stormglass_simulator::Shape;
@@ -31,6 +31,8 @@ pub(super) struct Roles {
     pub(super) writers: BTreeSet<NodeId>,
     /// The servers that talk with other servers.
     pub(super) members: BTreeSet<NodeId>,
+    /// Each server, with the servers that have one of its steps, too. Those run the same program.
+    pub(super) groups: BTreeMap<NodeId, BTreeSet<NodeId>>,
 }
 
 impl Roles {
@@ -45,13 +47,25 @@ impl Roles {
         let servers = BTreeSet::from_iter(of(Actor::Server).map(|it| it.id.node));
         let is_inner = |[node, peer]: &[NodeId; 2]| node != peer && servers.contains(peer);
         let writes = of(Actor::Server).filter(|it| it.action.is_on_file());
+        let mut makers = BTreeMap::<u64, BTreeSet<NodeId>>::new();
+        of(Actor::Server).for_each(|it| _ = makers.entry(it.place).or_default().insert(it.id.node));
+        let group = |node: &NodeId| {
+            makers.values().filter(|it| it.contains(node)).flatten().copied().collect()
+        };
         Roles {
+            groups: servers.iter().map(|it| (*it, group(it))).collect(),
             is_store: !system.workload.is_self_contained
                 && steps.clone().any(|it| syncs(it) && asked.contains(&it.id.node)),
             writers: writes.map(|it| it.id.node).collect(),
             members: of(Actor::Server).filter_map(link).filter(is_inner).flatten().collect(),
             asked,
         }
+    }
+
+    /// The writers of the groups that the clients talk to.
+    pub(super) fn asked_writers(&self) -> impl Iterator<Item = NodeId> {
+        let is_asked = |node: &&NodeId| !self.groups[node].is_disjoint(&self.asked);
+        self.writers.iter().filter(is_asked).copied()
     }
 
     /// The links between a member and all others. Without them, the clients still reach it, so it may give stale answers.

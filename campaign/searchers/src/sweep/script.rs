@@ -21,8 +21,6 @@ pub(super) struct Script {
     pub(super) crash: Option<Duration>,
     /// The link of the late message is clogged for the length of the fault.
     pub(super) has_clog: bool,
-    /// The operators that the run does not test start with the script.
-    pub(super) starts_other_operators: bool,
     /// The virtual times between which the tested operator runs again, and the system settles.
     pub(super) rerun: Option<Range<Duration>>,
 }
@@ -87,20 +85,6 @@ impl Script {
     pub(super) fn each_type(system: &System, delay: Duration) -> Script {
         let request = |kind| Request { kind, round: 1, delay, ..Request::default() };
         Script::of((0..system.types()).map(request))
-    }
-
-    /// A client sends each type of request twice, and the other operators start.
-    pub(super) fn overlap(system: &System) -> Script {
-        let client = system.workload.has_second_client().into();
-        let of_round = |round| {
-            (0..system.types()).map(move |kind| Request {
-                client,
-                kind,
-                round,
-                ..Request::default()
-            })
-        };
-        Script { starts_other_operators: true, ..Script::of([1, 2].into_iter().flat_map(of_round)) }
     }
 
     /// The link of a late message is clogged, while all clients send as many requests as they can. So buffers fill, and callers wait for pools.

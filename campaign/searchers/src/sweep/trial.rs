@@ -19,8 +19,8 @@ const INTERVAL: Duration = Duration::from_millis(500);
 pub(super) const LEAD: u32 = 10;
 /// All types of requests begin within this fraction of it.
 const SHARE: u32 = 4;
-/// The time after a restart in which the steps of the recovery are listed.
-const RECOVERY: Duration = Duration::from_secs(2);
+/// The usual time in which a node recovers after its start, or after an outage. The steps of a recovery are listed for so long.
+pub(super) const RECOVERY: Duration = Duration::from_secs(2);
 /// The time after the fault phase in which the steps of flows are still listed. It covers a job that runs once a minute.
 const LATE_WORK: Duration = Duration::from_secs(65);
 /// Of equal steps, so many of the first ones are listed, and the last one.
@@ -144,10 +144,7 @@ impl Trial {
     fn starts_of_operator(&self, system: &System) -> impl Iterator<Item = Ask> {
         let again = self.script.rerun.as_ref().map(|it| it.start);
         let times = [system.after_requests()].into_iter().chain(again);
-        let hold = self.faults.first().filter(|_| self.script.starts_other_operators);
-        let others = system.plain_operators().filter(|it| Some(*it) != self.operator);
-        let beside = others.filter_map(move |it| Some(system.start_of(it, script::start(hold?))));
-        times.filter_map(|at| Some(system.start_of(self.operator?, at))).chain(beside)
+        times.filter_map(|at| Some(system.start_of(self.operator?, at)))
     }
 
     /// The script in which a client sends each type of request, when the system has recovered from a fault. Then the operator,

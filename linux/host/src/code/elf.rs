@@ -169,7 +169,8 @@ impl Elf {
         type Entry = (u64, u32, u32, u64);
         let bytes = table.and_then(|it| self.read(&it)).unwrap_or_default();
         (0..bytes.len() / Entry::SIZE).map(move |nth| {
-            let (slot, _, symbol, target) = Entry::decode(&bytes[nth * Entry::SIZE..][..Entry::SIZE]);
+            let (slot, _, symbol, target) =
+                Entry::decode(&bytes[nth * Entry::SIZE..][..Entry::SIZE]);
             Relocation { slot, symbol, target }
         })
     }

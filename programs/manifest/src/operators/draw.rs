@@ -20,18 +20,24 @@ impl Manifest {
 
     /// One start of each operator, and of each `anytime` command, with its client.
     pub(crate) fn starts_of_operators(&self) -> Vec<(u32, Request, Searched)> {
-        let start = |client, node, request: Request, affects_server, times| {
+        let start = |client, node, request: Request, affects_server, (times, may_repeat)| {
             let name = format!("{request:?}");
-            (client, request, Searched { name, node, affects_server, times })
+            (client, request, Searched { name, node, affects_server, times, may_repeat })
         };
-        let operator = |Operator { name, targets, effect, times, .. }: &Operator| {
+        let operator = |Operator { name, targets, effect, times, may_repeat, .. }: &Operator| {
             let fits = |it: &&NodeId| Members::default().allow(&self.operators, *effect, **it);
             let (node, request) =
                 (*targets.keys().find(fits)?, Request::Operator(Text(name.clone())));
-            Some(start(self.operating_client(node), node, request, effect.is_some(), *times))
+            Some(start(
+                self.operating_client(node),
+                node,
+                request,
+                effect.is_some(),
+                (*times, *may_repeat),
+            ))
         };
         let check = |node: NodeId| {
-            start(node.0 - self.client_nodes().start, node, Request::Check, false, 1)
+            start(node.0 - self.client_nodes().start, node, Request::Check, false, (1, true))
         };
         let checks = self.nodes_of(Role::Anytime).into_iter().map(check);
         self.operators.all.iter().filter_map(operator).chain(checks).collect()

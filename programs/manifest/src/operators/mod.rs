@@ -40,8 +40,10 @@ pub(crate) struct Operator {
     /// The servers in which it may run, or its own node.
     pub(crate) targets: Targets,
     pub(crate) effect: Option<Effect>,
-    /// Most starts in a run.
+    /// Most starts in a seed.
     pub(crate) times: u32,
+    /// It has neither an effect nor a limit of its own, so a searcher may start it more often.
+    pub(crate) may_repeat: bool,
     /// Time for its command, and for a server to stop.
     pub(crate) within: Duration,
 }

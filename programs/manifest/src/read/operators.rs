@@ -152,6 +152,7 @@ impl Reader<'_> {
             name: name.to_owned(),
             targets,
             effect,
+            may_repeat: effect.is_none() && times.is_none(),
             times: times.unwrap_or(if effect.is_some() { 1 } else { 3 }),
             within: table.read("within", |it| it.duration(TIMES))?.unwrap_or(WITHIN),
         })

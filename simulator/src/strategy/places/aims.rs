@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
+use serde::{Deserialize, Serialize};
 use stormglass_machine::internal::{Passed, SearchState};
 use stormglass_machine::{NodeId, Rng, Sites};
 
@@ -112,7 +113,7 @@ pub struct Strike {
 }
 
 /// The fault of a [`Strike`].
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub enum Harm {
     /// The node crashes, and loses so many unflushed records.
     Crash(u32),

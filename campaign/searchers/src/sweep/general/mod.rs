@@ -83,7 +83,7 @@ fn choices(breaker: &Breaker<'_>) -> Vec<(Tactic, (StepFault, Script))> {
                 runs.extend(beside(fault));
                 runs.extend(cancellations(breaker, fault));
             }
-            Way::Hold(_) | Way::HoldBefore { .. } | Way::HoldInCode { .. } => {
+            Way::Hold(_) | Way::HoldBefore { .. } | Way::HoldAtCaller(_) => {
                 runs.extend(beside(fault))
             }
             Way::Pause => {

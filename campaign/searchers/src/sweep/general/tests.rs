@@ -47,8 +47,13 @@ fn a_recovery_and_each_retry_get_one_second_fault() {
 
 #[test]
 fn an_operator_that_never_ends_leaves_the_sweep_incomplete() {
-    let compact =
-        Operator { name: "compact".to_owned(), node: DB, affects_server: false, times: 1 };
+    let compact = Operator {
+        name: "compact".to_owned(),
+        node: DB,
+        affects_server: false,
+        times: 1,
+        may_repeat: false,
+    };
     for (operators, unlisted) in [(vec![], 0), (vec![compact], 1)] {
         let mut system = system();
         system.workload.operators = operators;

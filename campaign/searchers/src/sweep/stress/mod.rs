@@ -3,7 +3,9 @@
 //! The restarts and the final checks of a store cost more than a swept fault, and a seed spreads its requests and operators so
 //! widely that few of them meet. A stress test gathers them in a few short [scenes], and slows the threads down so that
 //! faults land inside the work. One such run tries dozens of overlaps, in states that no single request prepares.
+//! Some tests are [dense] instead, and much longer.
 
+mod dense;
 mod scenes;
 mod store;
 #[cfg(test)]
@@ -20,6 +22,12 @@ use crate::{Coverage, Proposal, Searcher, System};
 const FIRST_SEED: u64 = 480_000_000;
 /// The results of a search stay in its ledger, so it must end.
 const MOST_TESTS: u64 = 10_000;
+/// Campaigns whose first seeds differ by less than this have different tests.
+const CAMPAIGNS: u64 = 1 << 32;
+/// The distance of the first tests of two campaigns. It exceeds their number, and divides by the usual numbers of seeds per start.
+const DISTANCE: u64 = 10_080;
+/// One in so many tests is dense. Those take about half of the time.
+const DENSE: u64 = 4;
 /// Number of the tests of a wave.
 const WAVE: u64 = 64;
 /// A campaign makes one test for so many runs of the sweep.
@@ -49,9 +57,15 @@ impl Searcher for Stress {
         let (first, end) = (self.proposed, MOST_TESTS.min(self.proposed + WAVE));
         self.proposed = end;
         let target = Targets::default().add("requests, operators and faults meet at random");
-        let test =
-            |seed| RunSpec::new(seed, Plan::Scheduled(scenes::draw(&self.system, store, seed)));
-        (first..end).map(|nth| Proposal::sample(test(FIRST_SEED + nth), target.clone())).collect()
+        let test = |nth: u64| {
+            let seed = FIRST_SEED + self.system.first_seed % CAMPAIGNS * DISTANCE + nth;
+            let schedule = match nth % DENSE == DENSE - 1 {
+                true => dense::draw(&self.system, store, (nth / DENSE, seed)),
+                false => scenes::draw(&self.system, store, seed),
+            };
+            RunSpec::new(seed, Plan::Scheduled(schedule))
+        };
+        (first..end).map(|nth| Proposal::sample(test(nth), target.clone())).collect()
     }
 
     fn observe(&mut self, _position: usize, observed: &mut Observed, has_failed: bool) {
@@ -66,7 +80,7 @@ impl Searcher for Stress {
     }
 
     fn share(&self) -> u64 {
-        200
+        800
     }
 
     fn most_runs(&self, of_sweep: u64) -> u64 {

@@ -46,7 +46,7 @@ const FIRST_ROUNDS: u64 = 120;
 
 /// The damage of the crashes of a test.
 #[derive(Clone, Copy, PartialEq)]
-enum Crashes {
+pub(super) enum Crashes {
     None,
     Kills,
     /// A power failure loses all unsynced changes.
@@ -55,25 +55,25 @@ enum Crashes {
     Reorderings,
 }
 
-struct Draft<'d> {
-    system: &'d System,
-    store: &'d Store,
-    rng: Rng,
+pub(super) struct Draft<'d> {
+    pub(super) system: &'d System,
+    pub(super) store: &'d Store,
+    pub(super) rng: Rng,
     /// The types of requests. Frequent ones occur several times.
-    kinds: Vec<u32>,
+    pub(super) kinds: Vec<u32>,
     /// The position of an operator, once for each of its remaining starts.
     starts: Vec<u32>,
     /// The writer that gets most faults.
     focus: NodeId,
-    crashes: Crashes,
+    pub(super) crashes: Crashes,
     has_absences: bool,
     has_stops: bool,
     is_slow: bool,
     /// The time from which each sender is probably free.
     free: Vec<Duration>,
-    round: u32,
-    asks: Vec<Ask>,
-    episodes: Vec<Episode>,
+    pub(super) round: u32,
+    pub(super) asks: Vec<Ask>,
+    pub(super) episodes: Vec<Episode>,
 }
 
 /// The schedule of the test with a seed.
@@ -88,11 +88,12 @@ pub(super) fn draw(system: &System, store: &Store, seed: u64) -> Schedule {
             (end, now) = draft.scene(requests, now..last);
         }
     }
-    draft.finish(end)
+    let (holds, random_families) = (draft.holds(), draft.families());
+    draft.complete(holds, random_families, end)
 }
 
 impl<'d> Draft<'d> {
-    fn new(system: &'d System, store: &'d Store, mut rng: Rng) -> Self {
+    pub(super) fn new(system: &'d System, store: &'d Store, mut rng: Rng) -> Self {
         let mut kinds = Vec::new();
         for kind in 0..system.types() {
             kinds.extend((0..*rng.pick(&[0, 0, 1, 1, 4])).map(|_| kind));
@@ -161,12 +162,12 @@ impl<'d> Draft<'d> {
         (end, end + start * self.rng.below(2) as u32)
     }
 
-    fn time_in(&mut self, times: &Range<Duration>) -> Duration {
+    pub(super) fn time_in(&mut self, times: &Range<Duration>) -> Duration {
         time_in(&mut self.rng, &(whole_millis(times.start)..times.end))
     }
 
     /// The mean time of its requests.
-    fn usual_time(&self) -> Duration {
+    pub(super) fn usual_time(&self) -> Duration {
         let all = self.kinds.iter().map(|it| self.store.times[*it as usize]);
         all.sum::<Duration>() / self.kinds.len() as u32
     }
@@ -229,7 +230,7 @@ impl<'d> Draft<'d> {
     }
 
     /// Crashes one writer, or all. Returns false if the scenario allows none of that.
-    fn add_crash(&mut self, at: Duration) -> bool {
+    pub(super) fn add_crash(&mut self, at: Duration) -> bool {
         let (system, writers) = (self.system, &self.store.roles.writers);
         let lose = match self.crashes {
             Crashes::None | Crashes::Kills => 0,
@@ -250,7 +251,7 @@ impl<'d> Draft<'d> {
         self.episodes.len() > before
     }
 
-    fn pick<T: Clone>(&mut self, all: impl Iterator<Item = T>) -> Option<T> {
+    pub(super) fn pick<T: Clone>(&mut self, all: impl Iterator<Item = T>) -> Option<T> {
         let all = Vec::from_iter(all);
         (!all.is_empty()).then(|| self.rng.pick(&all).clone())
     }
@@ -301,8 +302,12 @@ impl<'d> Draft<'d> {
     }
 
     /// Completes the schedule, whose last scene ends at a time.
-    fn finish(mut self, end: Duration) -> Schedule {
-        let (holds, random_families) = (self.holds(), self.families());
+    pub(super) fn complete(
+        mut self,
+        holds: Vec<(NodeId, Holds)>,
+        random_families: Vec<(u32, u32)>,
+        end: Duration,
+    ) -> Schedule {
         self.asks.sort_by_key(Ask::at);
         let asks = Some(self.asks);
         let schedule = Schedule { asks, random_families, holds, ..Schedule::default() };

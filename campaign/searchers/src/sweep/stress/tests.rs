@@ -17,7 +17,13 @@ const TESTS: u64 = 200;
 
 fn store(faults: Faults) -> System {
     let mut system = System { depth: Depth::Open, ..system() };
-    let operator = |times| Operator { name: String::new(), node: DB, affects_server: false, times };
+    let operator = |times| Operator {
+        name: String::new(),
+        node: DB,
+        affects_server: false,
+        times,
+        may_repeat: false,
+    };
     system.workload.operators = vec![operator(1), operator(3)];
     (system.workload.senders, system.settings.faults) = (2, faults);
     system

@@ -80,6 +80,13 @@ impl Kernel {
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, passes), passes)?;
                 Some(length_of_hold(magnitude, part))
             }
+            Rule::AtNewCallers { odds, from, milliseconds } => {
+                let is_place =
+                    matches!(call, Some((_, false))) && !self.runs_command_without_data();
+                let is_new = is_place && self.count_caller(caller) == 1;
+                (is_new && self.write_back.time.now >= *from).then_some(())?;
+                self.draw_useful(*odds, (caller, 1), 1).map(|_| *milliseconds)
+            }
             Rule::AtStarts(odds) => {
                 is_new.then_some(())?;
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, pass.nth), 1)?;

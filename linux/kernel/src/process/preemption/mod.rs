@@ -24,7 +24,7 @@ use stormglass_machine::Time;
 use self::draws::Pass;
 pub use self::lines::WaitAtLine;
 pub use self::places::{Breakpoint, INVALID, PreemptionPoint};
-pub use self::plan::{Breakpoints, Odds, Plan, Rule, Switch};
+pub use self::plan::{ArmedHold, Breakpoints, Odds, Plan, Rule, Switch};
 pub(crate) use self::priorities::Priority;
 pub use self::priorities::{HIGHEST_PRIORITY, Priorities, Prioritized};
 use self::state::MOST;
@@ -37,7 +37,7 @@ use crate::{Kernel, ThreadId};
 const RETIRED: u32 = u32::MAX;
 /// Number of calls of `sched_yield` that end a hold: the others probably wait for that thread.
 const MOST_YIELDS: u32 = 200;
-/// Most passes of an instruction that a plan [notes](Plan::notes_callers). A hold at a later pass would cost too many traps.
+/// Most passes of an instruction that a plan [notes](Plan::notes_callers). Further ones would cost too many traps.
 const MOST_NOTED: u32 = 10_000;
 
 impl Kernel {
@@ -85,7 +85,7 @@ impl Kernel {
         self.preemptions.plan.as_ref().is_some_and(|it| it.traps_clocks)
     }
 
-    /// The callers that have passed breakpoints since the last call, if the plan notes them.
+    /// The callers that have passed places since the last call, if the plan notes them.
     #[doc(hidden)]
     pub fn take_callers(&mut self) -> Callers {
         take(&mut self.preemptions.callers)
@@ -151,8 +151,14 @@ impl Kernel {
         *count += 1;
         state.passed[usize::from(is_code)] += 1;
         let plan = self.preemptions.plan.as_ref()?;
-        if is_code && plan.notes_callers {
-            self.preemptions.callers.entry((place, caller)).or_insert(nth);
+        if plan.notes_callers {
+            self.preemptions.callers.insert((place, caller));
+        }
+        if let Some(armed) = plan.armed.filter(|it| (it.place, it.caller) == (place, caller))
+            && self.may_hold()
+            && self.preemptions.fired.replace(armed.number) != Some(armed.number)
+        {
+            return Some(Preemption { thread, place, nth, hold: Some(armed.milliseconds) });
         }
         if plan.surveys {
             if !place.is_alone() {
@@ -195,6 +201,7 @@ impl Kernel {
             (_, Some(switch)) => self.switches_again(*switch, (place, next)),
             _ if plan.surveys => state.survey.examines(place),
             _ if plan.notes_callers => next < MOST_NOTED,
+            _ if plan.awaited.contains(&place) => true,
             _ => plan.listed.range((place, next)..=(place, RETIRED)).next().is_some(),
         };
         if !is_needed {

@@ -1,6 +1,6 @@
 //! The preemptions that a seed, a sweep or a list wants for a node.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::panic::RefUnwindSafe;
 use std::path::Path;
@@ -23,6 +23,10 @@ pub struct Plan {
     pub in_code: Option<Odds>,
     /// Further holds of a search. The first rule that draws a hold applies.
     pub rules: Vec<Rule>,
+    /// The hold that the next pass of a caller gets.
+    pub armed: Option<ArmedHold>,
+    /// The places at which a hold is armed, now or later. Their passes count until then.
+    pub awaited: BTreeSet<PreemptionPoint>,
     /// The longest hold that a search may draw, if the scenario has a bound. Successive holds of a thread share it.
     pub longest_hold: Option<Duration>,
     /// Number of threads that belong to the simulation, and not to the program.
@@ -33,7 +37,7 @@ pub struct Plan {
     pub holds_in_code: bool,
     /// The [clocks](PreemptionPoint::CLOCK) have breakpoints.
     pub traps_clocks: bool,
-    /// The kernel [notes](crate::Kernel::take_callers) the callers that pass breakpoints.
+    /// The kernel [notes](crate::Kernel::take_callers) the callers that pass places.
     pub notes_callers: bool,
     /// Those of the sweep of schedules.
     pub switches: BTreeMap<PreemptionPoint, Switch>,
@@ -48,7 +52,6 @@ impl Plan {
     pub fn is_empty(&self) -> bool {
         self.at_calls.or(self.in_code).is_none()
             && self.priorities.is_none()
-            && !self.notes_callers
             && !self.counts_calls()
     }
 
@@ -58,8 +61,23 @@ impl Plan {
         !self.rules.is_empty()
             || !self.listed.is_empty()
             || !self.switches.is_empty()
+            || !self.awaited.is_empty()
+            || self.notes_callers
             || self.surveys
     }
+}
+
+/// A hold that occurs once, at the next pass of a caller.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct ArmedHold {
+    /// Tells it from the other holds of its run.
+    pub number: usize,
+    /// Its place.
+    pub place: PreemptionPoint,
+    /// The use of that place, as the kernel has [noted](crate::Kernel::take_callers) it.
+    pub caller: u64,
+    /// Its length.
+    pub milliseconds: u64,
 }
 
 /// The random preemptions of a seed at one kind of place.
@@ -84,6 +102,15 @@ pub enum Rule {
         odds: Odds,
         /// The numbers of the only calls with holds.
         calls: Option<Vec<u64>>,
+    },
+    /// A caller is held before its first call, unless it has made that before a time.
+    AtNewCallers {
+        /// The odds of a caller.
+        odds: Odds,
+        /// That true time.
+        from: Duration,
+        /// The length of each hold.
+        milliseconds: u64,
     },
     /// One in so many threads is held at its first call.
     AtStarts(Odds),

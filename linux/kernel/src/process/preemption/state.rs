@@ -16,8 +16,8 @@ use crate::{ProcessId, ThreadId};
 /// Most preemptions that a seed draws between two starts of a node.
 pub(super) const MOST: u32 = 64;
 
-/// For each instruction and caller, the number of the instruction's passes before the first one from that caller.
-pub type Callers = BTreeMap<(PreemptionPoint, u64), u32>;
+/// Places, each with a caller that has passed it.
+pub type Callers = BTreeSet<(PreemptionPoint, u64)>;
 
 /// One preemption.
 #[derive(Clone, Copy, Debug)]
@@ -66,6 +66,8 @@ pub(crate) struct Preemptions {
     pub(super) in_code: [Option<ThreadId>; 2],
     pub(super) unreported: Option<Preempted>,
     pub(super) callers: Callers,
+    /// The number of the latest [armed](Plan::armed) hold that has occurred.
+    pub(super) fired: Option<usize>,
     /// Number of the preemptions by each of the [switches](Plan::switches).
     pub(super) switched: BTreeMap<PreemptionPoint, u32>,
     pub(super) survey: Survey,

@@ -1,0 +1,160 @@
+//! Holds a thread at each lock, clock and file that a request or an operator passes, while other requests and operators go on.
+//!
+//! A *trial* holds one thread, and may crash or isolate its node meanwhile. The recovery and the checks of a run cost as much as
+//! several trials, so each run makes a series of them. A large server passes thousands of locks, so these runs are samples.
+//!
+//! | module | job |
+//! |---|---|
+//! | `places` | the callers that the runs without faults have passed, and their order |
+//! | `series` | the schedule of one run |
+
+mod places;
+mod series;
+#[cfg(test)]
+mod tests;
+
+use std::collections::{BTreeSet, VecDeque};
+
+use stormglass_machine::Rng;
+use stormglass_simulator::internal::execution::{Observed, RunSpec};
+use stormglass_simulator::internal::steps::Listing;
+
+use self::places::{Fault, Place, in_order};
+use self::series::Series;
+use super::general::operators;
+use super::roles::{Roles, first_run, is_application};
+use super::trial::{Trial, spec_of};
+use super::waves::Targets;
+use crate::{Coverage, Proposal, Searcher, System};
+
+/// Of the equal calls of a request or an operator, so many of the first ones are listed.
+const PASSES: u32 = 4;
+/// A campaign makes one of its runs for so many runs of the sweep, if the fault phase has room for only one trial.
+const SWEPT_RUNS: u64 = 5;
+/// A series of trials counts as so many of those runs.
+const COST_OF_SERIES: u64 = 4;
+/// Number of the runs of a wave.
+const WAVE: usize = 64;
+/// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system.
+const SHARES: (u64, u64) = (500, 33);
+
+#[derive(Clone, Copy, PartialEq)]
+enum Wave {
+    /// A cheap run shows whether the system is an application, whose databases need no test.
+    Probe,
+    Lists,
+    Trials,
+}
+
+/// The places of one subject that still need a trial with one fault.
+struct Queue {
+    fault: Fault,
+    places: VecDeque<Place>,
+    /// It gets one run for so many runs of a queue with the weight 1.
+    weight: u64,
+    runs: u64,
+}
+
+struct Holds {
+    system: System,
+    wave: Option<Wave>,
+    /// Known after the probe, unless the system needs no holds.
+    roles: Option<Roles>,
+    /// The keys of the listed steps.
+    known: BTreeSet<u64>,
+    queues: Vec<Queue>,
+    /// Number of the places, and of the proposed series.
+    places: u64,
+    series: u64,
+}
+
+pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
+    system.has_open_sweep().then_some(())?;
+    let (wave, roles, known, queues, places, series) = Default::default();
+    Some(Box::new(Holds { system: system.clone(), wave, roles, known, queues, places, series }))
+}
+
+/// The runs without faults whose places get holds. One list has all requests, since it is expensive.
+fn subjects(system: &System) -> impl Iterator<Item = Trial> {
+    [Trial::of_all_types(system)].into_iter().chain(operators::trials(system))
+}
+
+fn listing(system: &System, trial: &Trial) -> RunSpec {
+    // The list of an operator begins after the requests.
+    let after_requests = system.types().min(if trial.operator.is_some() { u32::MAX } else { 1 });
+    let listing =
+        Listing { after_requests, first: PASSES, last: true, code: true, ..Listing::default() };
+    RunSpec { listing: Some(listing), ..trial.spec(system) }
+}
+
+impl Holds {
+    /// Queues the new places of a list.
+    fn add_list(&mut self, position: usize, observed: &mut Observed) -> Option<()> {
+        let Holds { system, roles, known, .. } = self;
+        let (roles, operator) = (roles.as_ref()?, subjects(system).nth(position)?.operator);
+        let places = places::of_list((system, roles), operator, observed, known);
+        // All operators together get half as many runs as the requests.
+        let weight = operator.map_or(1, |_| 2 * system.workload.operators.len() as u64);
+        for (fault, stream) in Fault::ALL.into_iter().zip(0..) {
+            let fitting = places.iter().filter(|it| fault.fits(system, roles, it.node()));
+            let rng = &mut Rng::new(system.first_seed, "order of holds", stream);
+            let (places, weight) = (in_order(fitting, fault, rng), weight * fault.weight());
+            self.queues.push(Queue { fault, places, weight, runs: 0 });
+        }
+        self.places += places.len() as u64;
+        Some(())
+    }
+
+    /// The next run of the queue whose turn it is.
+    fn next_series(&mut self) -> Option<RunSpec> {
+        let open = self.queues.iter_mut().filter(|it| !it.places.is_empty());
+        let queue = open.min_by_key(|it| (it.runs + 1) * it.weight)?;
+        let rng = Rng::new(self.system.first_seed, "series of holds", self.series);
+        let mut series = Series::new(&self.system, self.roles.as_ref()?, queue.fault, rng);
+        while let Some(place) = queue.places.pop_front_if(|it| series.has_room_for(it)) {
+            series.add(&place);
+        }
+        (queue.runs, self.series) = (queue.runs + 1, self.series + 1);
+        Some(spec_of(series.finish()))
+    }
+}
+
+impl Searcher for Holds {
+    fn propose(&mut self) -> Vec<Proposal> {
+        let (wave, specs) = match self.wave {
+            None => (Wave::Probe, vec![first_run(&self.system)]),
+            Some(Wave::Probe) => {
+                let all = subjects(&self.system).filter(|_| self.roles.is_some());
+                (Wave::Lists, all.map(|it| listing(&self.system, &it)).collect())
+            }
+            Some(_) => (Wave::Trials, (0..WAVE).map_while(|_| self.next_series()).collect()),
+        };
+        self.wave = Some(wave);
+        let target = Targets::default().add("threads are held under load");
+        let target = target.filter(|_| wave == Wave::Trials);
+        specs.into_iter().map(|it| Proposal::sample(it, target.clone())).collect()
+    }
+
+    fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
+        match self.wave {
+            _ if has_failed => observed.steps.clear(),
+            Some(Wave::Probe) if is_application(&self.system, &observed.steps) => {}
+            Some(Wave::Probe) => self.roles = Some(Roles::of(&self.system, observed.steps.iter())),
+            Some(Wave::Lists) => _ = self.add_list(position, observed),
+            _ => {}
+        }
+    }
+
+    fn coverage(&self) -> Coverage {
+        Coverage { held: self.places, ..Coverage::default() }
+    }
+
+    fn share(&self) -> u64 {
+        if self.roles.as_ref().is_some_and(|it| it.is_store) { SHARES.0 } else { SHARES.1 }
+    }
+
+    fn most_runs(&self, of_sweep: u64) -> u64 {
+        let is_long = self.system.latest() > self.system.settings.storm;
+        of_sweep / SWEPT_RUNS / if is_long { COST_OF_SERIES } else { 1 }
+    }
+}

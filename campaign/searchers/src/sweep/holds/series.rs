@@ -1,0 +1,173 @@
+//! Draws the schedule of a run that makes several trials, one after another.
+
+use std::time::Duration;
+
+use stormglass_machine::Rng;
+use stormglass_simulator::internal::execution::{
+    Ask, Example, FaultAfterHold, Holds, PlannedHold, Schedule,
+};
+use stormglass_simulator::internal::strategy::places::Harm;
+use stormglass_simulator::internal::strategy::{MILLISECOND, time_in, whole_millis};
+
+use super::places::{Cause, Fault, Place};
+use crate::System;
+use crate::sweep::faults::{DOWN, LONGEST_HOLD};
+use crate::sweep::roles::Roles;
+use crate::sweep::script::crash_within;
+use crate::sweep::trial::{LEAD, RECOVERY};
+
+/// Most trials of a run. A longer run would take too long to shrink.
+const TRIALS: u32 = 12;
+/// So many requests come before a hold is armed, and as many after that. The first ones leave unsynced changes, and replace the
+/// connections that the last trial has broken.
+const REQUESTS: u32 = 3;
+/// The lengths of isolations. They exceed the usual timeouts after which a cluster replaces a member.
+const ISOLATIONS: std::ops::Range<Duration> = Duration::from_secs(3)..Duration::from_secs(5);
+
+pub(super) struct Series<'s> {
+    system: &'s System,
+    roles: &'s Roles,
+    fault: Fault,
+    rng: Rng,
+    /// The other operators start during each hold.
+    has_operators: bool,
+    /// Number of the starts of each operator so far.
+    starts: Vec<u32>,
+    trials: u32,
+    /// The beginning of the next trial.
+    now: Duration,
+    /// The earliest end of the fault phase that leaves the trials their room.
+    end: Duration,
+    schedule: Schedule,
+}
+
+impl<'s> Series<'s> {
+    pub(super) fn new(system: &'s System, roles: &'s Roles, fault: Fault, mut rng: Rng) -> Self {
+        let now = system.warm_up + whole_millis(system.phase() / LEAD);
+        Series {
+            system,
+            roles,
+            fault,
+            // An operator may also repair the state that shows a bug.
+            has_operators: rng.below(2) == 0,
+            rng,
+            starts: vec![0; system.workload.operators.len()],
+            trials: 0,
+            now,
+            end: now,
+            schedule: Schedule { asks: Some(Vec::new()), ..Schedule::default() },
+        }
+    }
+
+    /// True if a trial of this place fits into the run. The first one always does.
+    pub(super) fn has_room_for(&self, place: &Place) -> bool {
+        let may_start = !matches!(place.cause, Cause::Operator(it) if !self.may_start(it));
+        let end = self.now + place.delay + LONGEST_HOLD + RECOVERY;
+        self.trials == 0 || self.trials < TRIALS && may_start && end <= self.system.latest()
+    }
+
+    pub(super) fn add(&mut self, place: &Place) {
+        let pace = whole_millis(place.request_time) + MILLISECOND;
+        let (from, due) = self.add_cause(place, pace);
+        // Other requests and operators can delay the work, and timers have another phase than in the list.
+        let until = due + pace * REQUESTS + place.delay.min(LONGEST_HOLD) + DOWN;
+        let (hold, fault) = self.draw_lengths(due, pace);
+        self.add_overlap(due + pace, place.cause);
+        let milliseconds = hold.as_millis() as u32;
+        let planned = PlannedHold { caller: place.caller, from, until, milliseconds, fault };
+        let nodes = place.nodes.iter().filter(|it| self.fault.fits(self.system, self.roles, **it));
+        self.schedule.holds.extend(nodes.map(|it| (*it, Holds::AtCaller(planned))));
+        (self.trials, self.now) = (self.trials + 1, until + hold);
+        if let Some(FaultAfterHold { harm, delay, lasts }) = fault {
+            if harm == Harm::Isolation {
+                self.add_each_type(until + lasts * 3 / 4);
+            }
+            self.end = until + delay + self.system.strategy.span_of_outage(lasts);
+            self.now = self.now.max(until + delay + lasts + RECOVERY);
+        }
+        self.end = self.end.max(self.now);
+        self.add_reads();
+    }
+
+    /// Adds the work that passes a place. Returns the time at which its hold is armed, and the probable time of the pass.
+    fn add_cause(&mut self, place: &Place, pace: Duration) -> (Duration, Duration) {
+        let kind = if let Cause::Request(kind) = place.cause { kind } else { 0 };
+        let (start, from) = (self.now, self.now + pace * REQUESTS);
+        (0..REQUESTS).for_each(|nth| self.ask(kind, start + pace * nth));
+        match place.cause {
+            Cause::Request(_) => (0..REQUESTS).for_each(|nth| self.ask(kind, from + pace * nth)),
+            Cause::Operator(operator) => self.start(operator, from),
+            Cause::Idle => {}
+        }
+        (from, from + whole_millis(place.delay))
+    }
+
+    /// The length of a hold that probably begins at a time, and its fault.
+    fn draw_lengths(&mut self, at: Duration, pace: Duration) -> (Duration, Option<FaultAfterHold>) {
+        let (system, work) = (self.system, pace * 2 * self.system.types().max(1));
+        let crash = |harm, delay| (LONGEST_HOLD, Some(FaultAfterHold { harm, delay, lasts: DOWN }));
+        match self.fault {
+            Fault::None => (LONGEST_HOLD, None),
+            // Meanwhile, a periodic sync may store the half-done work.
+            Fault::Kill => crash(Harm::KILL, crash_within(LONGEST_HOLD, LONGEST_HOLD)),
+            Fault::LossDuring => crash(Harm::POWER_FAILURE, crash_within(LONGEST_HOLD, work)),
+            Fault::LossAfter => crash(Harm::POWER_FAILURE, LONGEST_HOLD + work + DOWN),
+            Fault::Isolation => {
+                let room = whole_millis(system.strategy.room(at, system.latest()));
+                let lasts = time_in(&mut self.rng, &ISOLATIONS).min(room);
+                let fault = FaultAfterHold { harm: Harm::Isolation, delay: Duration::ZERO, lasts };
+                (lasts + RECOVERY, Some(fault))
+            }
+        }
+    }
+
+    /// Sends each type of request during a hold, and perhaps starts the other operators.
+    fn add_overlap(&mut self, at: Duration, cause: Cause) {
+        self.add_each_type(at);
+        let has_operators = self.has_operators;
+        let others = self.system.plain_operators().filter(|it| cause != Cause::Operator(*it));
+        others.filter(|_| has_operators).for_each(|it| self.start(it, at));
+    }
+
+    fn add_each_type(&mut self, at: Duration) {
+        (0..self.system.types()).for_each(|kind| self.ask(kind, at));
+    }
+
+    /// Lets clients read before the next trial can overwrite a loss. The last type of request is a read, if there is any.
+    fn add_reads(&mut self) {
+        let (kind, at) = (self.system.types().saturating_sub(1), self.now);
+        (0..REQUESTS).for_each(|_| self.ask(kind, at));
+    }
+
+    /// The senders take turns.
+    fn ask(&mut self, kind: u32, at: Duration) {
+        let (system, asks) = (self.system, self.schedule.asks.get_or_insert_default());
+        let round = asks.len() as u32;
+        if kind < system.types() && at < system.latest() {
+            let client = round % system.workload.senders.max(1);
+            asks.push(Ask::Fresh(Example { kind, round, client, at }));
+        }
+    }
+
+    fn may_start(&self, operator: u32) -> bool {
+        self.starts[operator as usize] < self.system.most_starts(operator)
+    }
+
+    fn start(&mut self, operator: u32, at: Duration) {
+        if self.may_start(operator) && at < self.system.latest() {
+            self.starts[operator as usize] += 1;
+            self.schedule.asks.get_or_insert_default().push(self.system.start_of(operator, at));
+        }
+    }
+
+    pub(super) fn finish(mut self) -> Schedule {
+        self.schedule.asks.iter_mut().for_each(|asks| asks.sort_by_key(Ask::at));
+        let late_write_backs = self.system.workload.late_write_backs.iter().copied();
+        Schedule {
+            extension: self.system.extension_until(self.end + MILLISECOND),
+            extends_holds: true,
+            constant_families: late_write_backs.filter(|_| self.fault.loses_power()).collect(),
+            ..self.schedule
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! Draws the schedule of a *dense* stress test, which lasts for minutes, keeps its senders busy, and repeats its operators.
+//!
+//! The start, the recovery and the checks of a run cost as much as hundreds of requests. A dense test pays for them once, and
+//! reaches states that need many requests in flight, or several faults and operators at a time. Its holds and stalls outlast
+//! the timeouts of the system.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use stormglass_machine::{NodeId, Rng};
+use stormglass_simulator::internal::execution::{Ask, Episode, Example, Holds, Schedule};
+use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
+use stormglass_simulator::{Clog, Cut, Pause};
+
+use super::scenes::{Crashes, Draft};
+use super::store::Store;
+use crate::System;
+use crate::sweep::faults::LONGEST_HOLD;
+use crate::sweep::trial::{LEAD, RECOVERY};
+
+/// Most requests of a test.
+const REQUESTS: u32 = 2_048;
+/// Most outages of a test with overlapping ones.
+const SCENES: u64 = 8;
+/// The lengths of the first outage of a scene. They exceed the usual timeouts after which a cluster replaces a member.
+const OUTAGES: Range<Duration> = Duration::from_secs(3)..Duration::from_secs(6);
+/// The times between two starts of an operator.
+const INTERVALS: Range<Duration> = Duration::from_millis(300)..Duration::from_millis(1_500);
+/// The longest time in slow motion.
+const SLOW_MOTION: Duration = Duration::from_secs(120);
+/// Each sender has sent so many requests when slow motion begins, so that their callers are not new.
+const FIRST_ROUNDS: u32 = 8;
+
+/// The schedule of the dense test with a number and a seed.
+pub(super) fn draw(system: &System, store: &Store, (nth, seed): (u64, u64)) -> Schedule {
+    let mut draft = Draft::new(system, store, Rng::new(seed, "dense", 0));
+    let start = system.warm_up + whole_millis(system.phase() / LEAD);
+    let has_slow_motion = system.plain_operators().next().is_some();
+    let (holds, end) = match nth % 2 == 0 && has_slow_motion {
+        true => draft.slow_operators((nth / 2 % u64::from(system.types())) as u32, start),
+        false => draft.overlapping_outages(start),
+    };
+    Schedule { extends_holds: true, ..draft.complete(holds, Vec::new(), end) }
+}
+
+impl Draft<'_> {
+    /// Steady requests of one type go on while operators work in slow motion. Each key then changes within each step of an operator.
+    fn slow_operators(&mut self, kind: u32, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
+        let (system, senders) = (self.system, self.system.workload.senders);
+        self.kinds = vec![kind];
+        let (round, one_in) = (self.usual_time(), 1 + self.rng.below(2) as u32);
+        let hold = (round * (1 << self.rng.below(2))).min(LONGEST_HOLD);
+        let from = start + whole_millis(round * FIRST_ROUNDS);
+        let length = (round * REQUESTS / senders).min(SLOW_MOTION) / one_in;
+        let end = (from + whole_millis(length)).min(system.latest());
+        self.keep_busy(start..end, REQUESTS / one_in);
+        let operators = self.some_operators();
+        self.asks
+            .extend(operators.iter().filter(|_| from < end).map(|it| system.start_of(*it, from)));
+        let milliseconds = hold.as_millis().max(1) as u32;
+        let holds = Holds::AtNewCallers { from, one_in, milliseconds };
+        (self.store.roles.asked_writers().map(|it| (it, holds)).collect(), end)
+    }
+
+    /// Scenes in which members are away or stalled at the same time, while operators repeat.
+    fn overlapping_outages(&mut self, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
+        // A restart repairs all state in memory.
+        if self.rng.below(2) == 0 {
+            self.crashes = Crashes::None;
+        }
+        let (scenes, latest) = (self.rng.within(2..=SCENES), self.system.latest());
+        let requests = (REQUESTS >> self.rng.within(1..=4)) / scenes as u32;
+        let (mut holds, mut now) = (Vec::new(), start);
+        for _ in 0..scenes {
+            if now < latest {
+                now = self.scene_of_outages(requests, now, &mut holds).min(latest);
+            }
+        }
+        self.repeat_operators(start..now);
+        (holds, now)
+    }
+
+    /// Adds a burst of requests, and the outages that begin within it. Returns the end of the scene.
+    fn scene_of_outages(
+        &mut self,
+        requests: u32,
+        start: Duration,
+        holds: &mut Vec<(NodeId, Holds)>,
+    ) -> Duration {
+        let (system, round) = (self.system, self.usual_time());
+        let rounds = requests.div_ceil(system.workload.senders);
+        let burst =
+            start..(start + whole_millis(round * rounds) + MILLISECOND).min(system.latest());
+        self.keep_busy(burst.clone(), requests);
+        // An outage in the last round leaves no backlog, which would soon change the state that the outage has left.
+        let last_round = burst.end.saturating_sub(round).max(start)..burst.end;
+        let onset = if self.rng.below(2) == 0 { last_round } else { burst };
+        let (at, lasts) = (self.time_in(&onset), self.time_in(&OUTAGES));
+        let Some(member) = self.pick(self.store.roles.members.iter().copied()) else {
+            self.add_crash_of_scene(at);
+            return at + RECOVERY;
+        };
+        let others = Vec::from_iter(self.store.roles.members.iter().filter(|it| **it != member));
+        let other = self.pick(others.iter().copied().copied());
+        match self.rng.below(2) {
+            0 => self.add_outage(member, at, lasts, holds),
+            // The member can still exchange heartbeats with the others, but they store nothing.
+            _ => {
+                holds.extend(others.iter().filter_map(|it| Some((**it, self.stall_at(at, lasts)?))))
+            }
+        }
+        let second = self.time_in(&(at + lasts / 2..at + lasts));
+        let is_stalled = |(node, holds): &(NodeId, Holds)| {
+            *node != member && matches!(holds, Holds::AtSyncs { at: begins, .. } if *begins == at)
+        };
+        let victim = if holds.iter().any(is_stalled) { Some(member) } else { other };
+        if let Some(victim) = victim.filter(|_| self.rng.below(3) > 0) {
+            let lasts = self.time_in(&(RECOVERY / 2..RECOVERY));
+            self.add_outage(victim, second, lasts, holds);
+        }
+        let quiet = self.time_in(&(at + lasts / 2..at + lasts));
+        let few = self.rng.below(u64::from(system.workload.senders)) as u32;
+        self.keep_busy(quiet..(quiet + round).min(system.latest()), few);
+        self.add_crash_of_scene(at + lasts);
+        at + lasts + RECOVERY * 2
+    }
+
+    fn stall_at(&self, at: Duration, lasts: Duration) -> Option<Holds> {
+        self.system.stall_until(self.system.latest(), at, lasts)
+    }
+
+    /// Partitions, clogs, pauses or stalls a member, as far as the scenario allows that.
+    fn add_outage(
+        &mut self,
+        node: NodeId,
+        at: Duration,
+        lasts: Duration,
+        holds: &mut Vec<(NodeId, Holds)>,
+    ) {
+        let (system, shape) = (self.system, self.store.roles.links_of(node));
+        if self.rng.below(5) == 0 {
+            return holds.extend(self.stall_at(at, lasts).map(|it| (node, it)));
+        }
+        let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
+        let clog = Episode::Clog(Clog { shape, at, lasts });
+        let all = [cut.clone(), cut, clog, Episode::Pause(Pause { node, at, lasts })];
+        let allowed = all.into_iter().filter_map(|it| system.allowed(it));
+        let outage = self.pick(allowed.filter(|_| at < system.latest()));
+        self.episodes.extend(outage);
+    }
+
+    fn add_crash_of_scene(&mut self, at: Duration) {
+        if self.crashes != Crashes::None && at < self.system.latest() && self.rng.below(3) == 0 {
+            self.add_crash(at);
+        }
+    }
+
+    /// Spreads so many requests evenly over a time. The senders take turns.
+    fn keep_busy(&mut self, times: Range<Duration>, requests: u32) {
+        let length = times.end.saturating_sub(times.start);
+        for nth in (0..requests).take_while(|_| !length.is_zero()) {
+            self.round += 1;
+            self.asks.push(Ask::Fresh(Example {
+                kind: *self.rng.pick(&self.kinds),
+                round: self.round,
+                client: nth % self.system.workload.senders,
+                at: whole_millis(times.start + length * nth / requests),
+            }));
+        }
+    }
+
+    /// Draws a mix of the operators that leave their servers running. It has one at least, if there is any.
+    fn some_operators(&mut self) -> Vec<u32> {
+        let sure = self.pick(self.system.plain_operators());
+        let all = self.system.plain_operators();
+        all.filter(|it| Some(*it) == sure || self.rng.below(3) == 0).collect()
+    }
+
+    /// Starts each operator of a mix again and again, as often as it may.
+    fn repeat_operators(&mut self, times: Range<Duration>) {
+        for operator in self.some_operators() {
+            let (most, length) = (self.system.most_starts(operator), times.end - times.start);
+            let interval = self.time_in(&INTERVALS).max(whole_millis(length / most));
+            let first = self.time_in(&(times.start..times.start + interval));
+            let starts =
+                (0..most).map(|nth| first + interval * nth).take_while(|it| *it < times.end);
+            self.asks.extend(starts.map(|at| self.system.start_of(operator, at)));
+        }
+    }
+}
