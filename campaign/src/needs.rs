@@ -6,7 +6,8 @@
 //! the need only if the shrunk log [proves](proves_need) it. Runs and logs keep the signature of the violation.
 //!
 //! Likewise, many applications lose work in a crash, and one check sees that and all their other bugs. So a seed that
-//! fails without a crash gets a longer signature, if the first one needs a crash. The same holds for reset connections.
+//! fails without a crash gets a longer signature, if the first one needs a crash. The same holds for reset connections,
+//! and for a run that needs other operators.
 
 use stormglass_replay::{AnyWorld, Log, most_events};
 use stormglass_simulator::internal::strategy::SiteKind;
@@ -18,11 +19,17 @@ pub(crate) enum Need {
     Forgotten,
     /// The failure occurs without these faults.
     NoneOf(Harsh),
+    /// Its shrunk log has other operators than that of the plain signature.
+    OtherOperators,
 }
 
 impl Need {
-    const ALL: [Need; 3] =
-        [Need::Forgotten, Need::NoneOf(Harsh::Crashes), Need::NoneOf(Harsh::CrashesAndResets)];
+    const ALL: [Need; 4] = [
+        Need::Forgotten,
+        Need::NoneOf(Harsh::Crashes),
+        Need::NoneOf(Harsh::CrashesAndResets),
+        Need::OtherOperators,
+    ];
 
     /// Reports and ledgers store these words, so they are final.
     fn words(self) -> &'static str {
@@ -30,6 +37,7 @@ impl Need {
             Need::Forgotten => "needs a forgotten connection",
             Need::NoneOf(Harsh::Crashes) => "needs no crash",
             Need::NoneOf(Harsh::CrashesAndResets) => "needs no crash or reset",
+            Need::OtherOperators => "needs other operators",
         }
     }
 

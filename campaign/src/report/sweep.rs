@@ -7,6 +7,7 @@ use stormglass_simulator::internal::CounterKind;
 
 use super::data::{Found, Report};
 use super::scope::SweptShare;
+use crate::needs::Need;
 use crate::results::SweptPart;
 use crate::words::{counted, rounded};
 
@@ -41,6 +42,9 @@ impl Report {
         match self.of_swept_failure(found) {
             _ if self.needs_no_fault(found) && !self.fails_without_faults() => {
                 "the run without faults".to_owned()
+            }
+            _ if Need::of_printed(&found.signature) == Some(Need::OtherOperators) => {
+                "one of the runs that fail this check".to_owned()
             }
             Tally { total: 0, .. } => seeds(found.count),
             Tally { total, runs: 0, .. } => counted(total, "swept run"),

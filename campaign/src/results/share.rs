@@ -1,11 +1,11 @@
-use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
+use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::internal::{View, as_list};
 use stormglass_replay::{AnyWorld, Totals};
 use stormglass_searchers::Run;
-use stormglass_simulator::internal::execution::{End, Observed, RunSpec};
+use stormglass_simulator::internal::execution::{Ask, End, Observed, RunSpec};
 use stormglass_simulator::{
     Deviation, Distribution, Facts, FatalStep, Outcome, Recorded, Seeds, Signature,
 };
@@ -67,10 +67,19 @@ pub(crate) struct Hit {
     /// The first run of the sweep that fails so. It comes before all seeds, and the details are its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) swept: Option<Run>,
+    /// The first further run of the sweep for each set of operators, the smallest sets first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(crate) other_runs: Vec<Run>,
 }
 
-/// Number of further seeds that are kept of a failure.
+/// Number of further seeds, and of further swept runs, that are kept of a failure.
 const MOST_OTHERS: usize = 7;
+
+/// The positions of the operators and procedures that a swept run starts.
+fn operators_of(run: &Run) -> BTreeSet<u32> {
+    let asks = run.proposal.spec.schedule().into_iter().flat_map(|it| it.asks.iter().flatten());
+    asks.filter_map(|it| if let Ask::Procedure(nth, _) = it { Some(*nth) } else { None }).collect()
+}
 
 impl Hit {
     /// The failure of one seed.
@@ -88,6 +97,7 @@ impl Hit {
             without_crash: None,
             without_reset: None,
             swept: None,
+            other_runs: Vec::new(),
         }
     }
 
@@ -118,6 +128,12 @@ impl Hit {
             Some(run) => run.proposal.spec.with_list(|json| world.numbered(json)),
             None => RunSpec::of_seed(self.seed),
         }
+    }
+
+    /// The descriptions of its further runs that it has kept.
+    pub(crate) fn further_runs(&self) -> impl Iterator<Item = RunSpec> {
+        let swept = self.other_runs.iter().map(|it| it.proposal.spec.clone());
+        swept.chain(self.others.iter().copied().map(RunSpec::of_seed))
     }
 
     /// The lowest seed that is known to have none of these faults.
@@ -167,6 +183,14 @@ impl Hit {
         self.others.sort_unstable();
         // No seed is likely to shrink further than a swept run.
         self.others.truncate(if self.swept.is_some() { 0 } else { MOST_OTHERS });
+        let runs = &mut self.other_runs;
+        runs.extend(other.swept.into_iter().chain(other.other_runs));
+        runs.sort_by_cached_key(|it| {
+            let operators = operators_of(it);
+            (operators.len(), operators, it.searcher, it.position)
+        });
+        runs.dedup_by_key(|it| operators_of(it));
+        runs.truncate(MOST_OTHERS);
     }
 }
 

@@ -17,6 +17,7 @@ mod diagnosis;
 mod journal;
 mod kept;
 mod nights;
+mod other_cause;
 mod progress;
 mod ranking;
 mod reducer;

@@ -12,6 +12,7 @@ use stormglass_simulator::{
 use super::context::Campaign;
 use super::deadline::Deadline;
 use super::journal::MOST_SHRUNK;
+use super::other_cause::failure_of_other_operators;
 use super::ranking::rank;
 use super::reducer::{Confirmed, Reducer};
 use crate::clock::Stopwatch;
@@ -123,7 +124,8 @@ pub(super) fn complete(
     }
 }
 
-/// The further seeds of a failure that need ever milder faults. They no longer count for the first one.
+/// The further seeds of a failure that need ever milder faults, which no longer count for the first one. If there is none, a
+/// run that needs other operators.
 fn hidden_failures(
     campaign: &Campaign<'_>,
     (signature, hit, first): (&Signature, &Hit, &mut Found),
@@ -142,6 +144,14 @@ fn hidden_failures(
         ));
     }
     first.count -= hidden.len() as u64;
+    if hidden.is_empty() {
+        hidden.extend(failure_of_other_operators(
+            campaign,
+            (signature, hit, first),
+            reducer,
+            limit,
+        ));
+    }
     hidden
 }
 
