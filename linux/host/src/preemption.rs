@@ -9,7 +9,7 @@ use crate::End;
 use crate::interpreters::tracing::is_request;
 use crate::memory::Space;
 use crate::processes::{Next, Processes, Stop};
-use crate::processor::steps::Stepper;
+use crate::processor::steps::{Stepper, enter_clock};
 use crate::protocol::{PC, SP, Trap};
 use crate::thread::{Thread, Watch};
 
@@ -111,6 +111,9 @@ impl Processes {
         }
         if place.is_none_or(|place| place != PreemptionPoint::PAUSE && self.kernel.retires(place)) {
             space.remove_breakpoint(address);
+            return Ok(None);
+        }
+        if place == Some(PreemptionPoint::CLOCK) && enter_clock(space, &mut thread.registers) {
             return Ok(None);
         }
         space.set_breakpoint(address, false);

@@ -29,6 +29,7 @@ crate::vdso::vdso!(
 3:
     .endm
 
+// The host emulates the first instruction of this function and of the next one, which must load EAX.
 .Lclock_gettime:
     mov eax, 228
     // The clocks 0 and 5 are the wall clock; 1, 4, 6 and 7 are monotonic.

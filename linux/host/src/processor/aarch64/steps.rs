@@ -19,6 +19,11 @@ pub(crate) fn own_step(_: &Registers) -> Option<Trap> {
     None
 }
 
+/// False, since the first instruction of a clock of the vDSO is stepped like any other.
+pub(crate) fn enter_clock(_: &mut Space, _: &mut Registers) -> bool {
+    false
+}
+
 /// Makes consecutive steps of one thread.
 #[derive(Default)]
 pub(crate) struct Stepper {

@@ -2,9 +2,10 @@
 
 use iced_x86::{Mnemonic, OpKind, Register};
 use libc::{SIGALRM, SIGTRAP, SIGVTALRM, TRAP_TRACE};
+use stormglass_kernel::calls::Memory as _;
 
 use super::instructions::{decode, locate};
-use super::registers::{FLAGS, RIP, Registers, SINGLE_STEP};
+use super::registers::{FLAGS, RAX, RIP, Registers, SINGLE_STEP};
 use crate::Error;
 use crate::memory::Space;
 use crate::protocol::{ARCHITECTURE, Trap};
@@ -19,6 +20,18 @@ pub(crate) fn own_step(registers: &Registers) -> Option<Trap> {
         architecture: ARCHITECTURE,
         exception: [0, DEBUG_EXCEPTION],
     })
+}
+
+/// Emulates the first instruction of a clock of the vDSO, which loads a number into EAX. A step over its breakpoint would cost
+/// a second trap and two changes of code, and a runtime reads its clock thousands of times a second. False if that step is needed.
+pub(crate) fn enter_clock(space: &mut Space, registers: &mut Registers) -> bool {
+    let (address, mut number) = (registers.general[RIP], [0; 4]);
+    let is_emulated = own_step(registers).is_none() && space.read(address + 1, &mut number).is_ok();
+    if is_emulated {
+        registers.general[RAX] = u32::from_le_bytes(number).into();
+        registers.general[RIP] = address + 1 + number.len() as u64;
+    }
+    is_emulated
 }
 
 /// Makes consecutive steps of one thread.

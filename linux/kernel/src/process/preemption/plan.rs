@@ -103,7 +103,7 @@ pub enum Rule {
         /// The numbers of the only calls with holds.
         calls: Option<Vec<u64>>,
     },
-    /// A caller is held before its first call, unless it has made that before a time.
+    /// A caller is held before its first call, unless it has made that before a time. The odds hold for newer threads.
     AtNewCallers {
         /// The odds of a caller.
         odds: Odds,
