@@ -11,9 +11,12 @@ use super::reduced::has_stock_database;
 use super::trial::Trial;
 use crate::System;
 
+/// Of equal steps, the first run lists so many. The members of a cluster make equal steps, and each must appear.
+const PASSES: u32 = 16;
+
 /// The first run of each searcher that samples. It sends each type of request, and the scheduler makes it once for all.
 pub(super) fn first_run(system: &System) -> RunSpec {
-    let listing = Some(Listing { first: 1, ..Listing::default() });
+    let listing = Some(Listing { first: PASSES, ..Listing::default() });
     RunSpec { listing, ..Trial::of_all_types(system).spec(system) }
 }
 

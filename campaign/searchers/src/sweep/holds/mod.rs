@@ -17,7 +17,7 @@ use std::collections::{BTreeSet, VecDeque};
 
 use stormglass_machine::Rng;
 use stormglass_simulator::internal::execution::{Observed, RunSpec};
-use stormglass_simulator::internal::steps::Listing;
+use stormglass_simulator::internal::steps::{Listing, PlaceKind};
 
 use self::places::{Fault, Place, in_order};
 use self::series::Series;
@@ -33,16 +33,19 @@ const PASSES: u32 = 4;
 const SWEPT_RUNS: u64 = 5;
 /// A series of trials counts as so many of those runs.
 const COST_OF_SERIES: u64 = 4;
-/// Number of the runs of a wave.
-const WAVE: usize = 64;
+/// Most trials of a run. A longer run would take too long to shrink.
+const TRIALS: usize = 12;
+/// Number of the runs of a wave while lists are left, and that of a later wave. A list costs as much as a series.
+const WAVES: (usize, usize) = (6, 64);
 /// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system.
-const SHARES: (u64, u64) = (500, 33);
+const SHARES: (u64, u64) = (800, 33);
 
 #[derive(Clone, Copy, PartialEq)]
 enum Wave {
     /// A cheap run shows whether the system is an application, whose databases need no test.
     Probe,
-    Lists,
+    /// The run without faults of the next subject.
+    List,
     Trials,
 }
 
@@ -60,6 +63,8 @@ struct Holds {
     wave: Option<Wave>,
     /// Known after the probe, unless the system needs no holds.
     roles: Option<Roles>,
+    /// Number of the subjects that have had their list.
+    listed: usize,
     /// The keys of the listed steps.
     known: BTreeSet<u64>,
     queues: Vec<Queue>,
@@ -70,8 +75,17 @@ struct Holds {
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
     system.has_open_sweep().then_some(())?;
-    let (wave, roles, known, queues, places, series) = Default::default();
-    Some(Box::new(Holds { system: system.clone(), wave, roles, known, queues, places, series }))
+    let (wave, roles, listed, known, queues, places, series) = Default::default();
+    Some(Box::new(Holds {
+        system: system.clone(),
+        wave,
+        roles,
+        listed,
+        known,
+        queues,
+        places,
+        series,
+    }))
 }
 
 /// The runs without faults whose places get holds. One list has all requests, since it is expensive.
@@ -89,9 +103,9 @@ fn listing(system: &System, trial: &Trial) -> RunSpec {
 
 impl Holds {
     /// Queues the new places of a list.
-    fn add_list(&mut self, position: usize, observed: &mut Observed) -> Option<()> {
-        let Holds { system, roles, known, .. } = self;
-        let (roles, operator) = (roles.as_ref()?, subjects(system).nth(position)?.operator);
+    fn add_list(&mut self, observed: &mut Observed) -> Option<()> {
+        let Holds { system, roles, listed, known, .. } = self;
+        let (roles, operator) = (roles.as_ref()?, subjects(system).nth(*listed - 1)?.operator);
         let places = places::of_list((system, roles), operator, observed, known);
         // All operators together get half as many runs as the requests.
         let weight = operator.map_or(1, |_| 2 * system.workload.operators.len() as u64);
@@ -111,7 +125,13 @@ impl Holds {
         let queue = open.min_by_key(|it| (it.runs + 1) * it.weight)?;
         let rng = Rng::new(self.system.first_seed, "series of holds", self.series);
         let mut series = Series::new(&self.system, self.roles.as_ref()?, queue.fault, rng);
-        while let Some(place) = queue.places.pop_front_if(|it| series.has_room_for(it)) {
+        // Each reading of a clock costs a trap, until the last hold at a clock.
+        let next = queue.places.len().min(TRIALS);
+        queue.places.make_contiguous()[..next].sort_by_key(|it| it.caller.kind != PlaceKind::Clock);
+        for _ in 0..next {
+            let Some(place) = queue.places.pop_front_if(|it| series.has_room_for(it)) else {
+                break;
+            };
             series.add(&place);
         }
         (queue.runs, self.series) = (queue.runs + 1, self.series + 1);
@@ -121,13 +141,18 @@ impl Holds {
 
 impl Searcher for Holds {
     fn propose(&mut self) -> Vec<Proposal> {
-        let (wave, specs) = match self.wave {
-            None => (Wave::Probe, vec![first_run(&self.system)]),
-            Some(Wave::Probe) => {
-                let all = subjects(&self.system).filter(|_| self.roles.is_some());
-                (Wave::Lists, all.map(|it| listing(&self.system, &it)).collect())
+        let unlisted = subjects(&self.system).nth(self.listed).filter(|_| self.roles.is_some());
+        let has_places = self.queues.iter().any(|it| !it.places.is_empty());
+        let (wave, specs) = match (self.wave, unlisted) {
+            (None, _) => (Wave::Probe, vec![first_run(&self.system)]),
+            (Some(wave), Some(subject)) if wave != Wave::List || !has_places => {
+                self.listed += 1;
+                (Wave::List, vec![listing(&self.system, &subject)])
             }
-            Some(_) => (Wave::Trials, (0..WAVE).map_while(|_| self.next_series()).collect()),
+            (_, unlisted) => {
+                let runs = if unlisted.is_some() { WAVES.0 } else { WAVES.1 };
+                (Wave::Trials, (0..runs).map_while(|_| self.next_series()).collect())
+            }
         };
         self.wave = Some(wave);
         let target = Targets::default().add("threads are held under load");
@@ -135,12 +160,12 @@ impl Searcher for Holds {
         specs.into_iter().map(|it| Proposal::sample(it, target.clone())).collect()
     }
 
-    fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
+    fn observe(&mut self, _position: usize, observed: &mut Observed, has_failed: bool) {
         match self.wave {
             _ if has_failed => observed.steps.clear(),
             Some(Wave::Probe) if is_application(&self.system, &observed.steps) => {}
             Some(Wave::Probe) => self.roles = Some(Roles::of(&self.system, observed.steps.iter())),
-            Some(Wave::Lists) => _ = self.add_list(position, observed),
+            Some(Wave::List) => _ = self.add_list(observed),
             _ => {}
         }
     }

@@ -16,6 +16,8 @@ use crate::sweep::roles::Roles;
 const AFTERMATH: Duration = Duration::from_secs(2);
 /// Most callers of one lock that get holds. All callers of a shared function of locks meet in one place.
 const MOST_CALLERS: u64 = 32;
+/// The places that only one request passes get one trial for so many trials of the others.
+const RARE: u64 = 6;
 
 /// A caller that a run without faults has passed.
 #[derive(Clone, Debug)]
@@ -29,6 +31,8 @@ pub(super) struct Place {
     /// The time that a request of its list takes.
     pub(super) request_time: Duration,
     reach: Reach,
+    /// A later request has passed it, too. The other places often belong to a first use, which no trial repeats.
+    is_usual: bool,
 }
 
 /// The work that has passed a place first.
@@ -115,6 +119,11 @@ impl Place {
     pub(super) fn node(&self) -> NodeId {
         self.nodes[0]
     }
+
+    /// True if any node of its group will pass it, so that a trial can choose one.
+    pub(super) fn is_replicated(&self) -> bool {
+        self.reach == Reach::Replicas
+    }
 }
 
 fn caller_of(step: &Step) -> Option<Caller> {
@@ -173,6 +182,7 @@ pub(super) fn of_list(
             delay: first.at.saturating_sub(start),
             request_time: took.min(system.workload.timeout).max(system.settings.latency),
             reach,
+            is_usual: typed.iter().any(|it| first.at < it.start && it.start <= last.at),
         })
     };
     passes.values().filter_map(place).collect()
@@ -186,6 +196,7 @@ fn numbered<T, K: Ord>(items: Vec<T>, key: impl Fn(&T) -> K) -> Vec<(u64, T)> {
 }
 
 /// The order of the trials with a fault. Locks, clocks and calls take turns, and each lock gets one caller before any gets its second.
+/// A lock with several callers comes later, since it usually belongs to a utility, such as a logger.
 pub(super) fn in_order<'p>(
     places: impl Iterator<Item = &'p Place>,
     fault: Fault,
@@ -194,14 +205,16 @@ pub(super) fn in_order<'p>(
     let mut places = Vec::from_iter(places);
     rng.shuffle(&mut places);
     // All readings of clocks have one place, and so have all calls with one number.
-    let lock = |it: &&Place| {
+    let lock = |it: &Place| {
         let Caller { place, kind, context } = it.caller;
-        (it.reach, place, (kind != PlaceKind::Lock).then_some(context))
+        (place, (kind != PlaceKind::Lock).then_some(context))
     };
-    let mut callers = numbered(places, lock);
+    let mut callers = numbered(places, |it| lock(it));
+    let shared = BTreeSet::from_iter(callers.iter().filter(|it| it.0 > 0).map(|it| lock(it.1)));
     callers.retain(|(earlier, _)| *earlier < MOST_CALLERS);
-    callers.sort_by_key(|(earlier, _)| *earlier);
-    let mut turns = numbered(callers, |(_, it)| (it.reach, it.caller.kind));
-    turns.sort_by_key(|(turn, (_, it))| (turn + 1) * fault.weight_of(it.reach));
+    callers.sort_by_key(|(earlier, it)| earlier + u64::from(shared.contains(&lock(it))));
+    let mut turns = numbered(callers, |(_, it)| (it.reach, it.is_usual, it.caller.kind));
+    let weight = |it: &Place| fault.weight_of(it.reach) * if it.is_usual { 1 } else { RARE };
+    turns.sort_by_key(|(turn, (_, it))| (turn + 1) * weight(it));
     turns.into_iter().map(|(_, (_, place))| place.clone()).collect()
 }

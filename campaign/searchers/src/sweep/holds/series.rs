@@ -16,8 +16,6 @@ use crate::sweep::roles::Roles;
 use crate::sweep::script::crash_within;
 use crate::sweep::trial::{LEAD, RECOVERY};
 
-/// Most trials of a run. A longer run would take too long to shrink.
-const TRIALS: u32 = 12;
 /// So many requests come before a hold is armed, and as many after that. The first ones leave unsynced changes, and replace the
 /// connections that the last trial has broken.
 const REQUESTS: u32 = 3;
@@ -33,7 +31,7 @@ pub(super) struct Series<'s> {
     has_operators: bool,
     /// Number of the starts of each operator so far.
     starts: Vec<u32>,
-    trials: u32,
+    trials: usize,
     /// The beginning of the next trial.
     now: Duration,
     /// The earliest end of the fault phase that leaves the trials their room.
@@ -63,7 +61,7 @@ impl<'s> Series<'s> {
     pub(super) fn has_room_for(&self, place: &Place) -> bool {
         let may_start = !matches!(place.cause, Cause::Operator(it) if !self.may_start(it));
         let end = self.now + place.delay + LONGEST_HOLD + RECOVERY;
-        self.trials == 0 || self.trials < TRIALS && may_start && end <= self.system.latest()
+        self.trials == 0 || may_start && end <= self.system.latest()
     }
 
     pub(super) fn add(&mut self, place: &Place) {
@@ -75,8 +73,13 @@ impl<'s> Series<'s> {
         self.add_overlap(due + pace, place.cause);
         let milliseconds = hold.as_millis() as u32;
         let planned = PlannedHold { caller: place.caller, from, until, milliseconds, fault };
-        let nodes = place.nodes.iter().filter(|it| self.fault.fits(self.system, self.roles, **it));
-        self.schedule.holds.extend(nodes.map(|it| (*it, Holds::AtCaller(planned))));
+        let mut nodes = place.nodes.clone();
+        nodes.retain(|it| self.fault.fits(self.system, self.roles, *it));
+        // The leader would nearly always come first.
+        if place.is_replicated() {
+            nodes = vec![*self.rng.pick(&nodes)];
+        }
+        self.schedule.holds.extend(nodes.into_iter().map(|it| (it, Holds::AtCaller(planned))));
         (self.trials, self.now) = (self.trials + 1, until + hold);
         if let Some(FaultAfterHold { harm, delay, lasts }) = fault {
             if harm == Harm::Isolation {

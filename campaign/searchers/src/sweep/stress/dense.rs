@@ -21,11 +21,13 @@ use crate::sweep::trial::{LEAD, RECOVERY};
 /// Most requests of a test.
 const REQUESTS: u32 = 2_048;
 /// Most outages of a test with overlapping ones.
-const SCENES: u64 = 8;
+const SCENES: u64 = 4;
 /// The lengths of the first outage of a scene. They exceed the usual timeouts after which a cluster replaces a member.
 const OUTAGES: Range<Duration> = Duration::from_secs(3)..Duration::from_secs(6);
 /// The times between two starts of an operator.
 const INTERVALS: Range<Duration> = Duration::from_millis(300)..Duration::from_millis(1_500);
+/// One in so many dense tests has operators in slow motion.
+const SLOW: u64 = 6;
 /// The longest time in slow motion.
 const SLOW_MOTION: Duration = Duration::from_secs(120);
 /// Each sender has sent so many requests when slow motion begins, so that their callers are not new.
@@ -36,8 +38,8 @@ pub(super) fn draw(system: &System, store: &Store, (nth, seed): (u64, u64)) -> S
     let mut draft = Draft::new(system, store, Rng::new(seed, "dense", 0));
     let start = system.warm_up + whole_millis(system.phase() / LEAD);
     let has_slow_motion = system.plain_operators().next().is_some();
-    let (holds, end) = match nth % 2 == 0 && has_slow_motion {
-        true => draft.slow_operators((nth / 2 % u64::from(system.types())) as u32, start),
+    let (holds, end) = match nth.is_multiple_of(SLOW) && has_slow_motion {
+        true => draft.slow_operators(nth / SLOW, start),
         false => draft.overlapping_outages(start),
     };
     Schedule { extends_holds: true, ..draft.complete(holds, Vec::new(), end) }
@@ -45,16 +47,22 @@ pub(super) fn draw(system: &System, store: &Store, (nth, seed): (u64, u64)) -> S
 
 impl Draft<'_> {
     /// Steady requests of one type go on while operators work in slow motion. Each key then changes within each step of an operator.
-    fn slow_operators(&mut self, kind: u32, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
-        let (system, senders) = (self.system, self.system.workload.senders);
-        self.kinds = vec![kind];
-        let (round, one_in) = (self.usual_time(), 1 + self.rng.below(2) as u32);
-        let hold = (round * (1 << self.rng.below(2))).min(LONGEST_HOLD);
-        let from = start + whole_millis(round * FIRST_ROUNDS);
-        let length = (round * REQUESTS / senders).min(SLOW_MOTION) / one_in;
+    ///
+    /// The types take turns in these tests. The first turn has all operators and all their callers, and later ones have samples.
+    fn slow_operators(&mut self, nth: u64, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
+        let (system, types) = (self.system, u64::from(self.system.types()));
+        self.kinds = vec![(nth % types) as u32];
+        let (operators, one_in) = match nth < types {
+            true => (system.plain_operators().collect(), 1),
+            false => (self.some_operators(), 2),
+        };
+        let round = self.usual_time();
+        let (hold, from) =
+            ((round * 2).min(LONGEST_HOLD), start + whole_millis(round * FIRST_ROUNDS));
+        let length = (round * REQUESTS / system.workload.senders).min(SLOW_MOTION) / one_in;
         let end = (from + whole_millis(length)).min(system.latest());
-        self.keep_busy(start..end, REQUESTS / one_in);
-        let operators = self.some_operators();
+        let rounds = (end.saturating_sub(start).div_duration_f64(round) as u32).max(1);
+        self.keep_busy(start..end, rounds.saturating_mul(system.workload.senders).min(REQUESTS));
         self.asks
             .extend(operators.iter().filter(|_| from < end).map(|it| system.start_of(*it, from)));
         let milliseconds = hold.as_millis().max(1) as u32;
@@ -69,7 +77,7 @@ impl Draft<'_> {
             self.crashes = Crashes::None;
         }
         let (scenes, latest) = (self.rng.within(2..=SCENES), self.system.latest());
-        let requests = (REQUESTS >> self.rng.within(1..=4)) / scenes as u32;
+        let requests = (REQUESTS >> self.rng.within(2..=5)) / scenes as u32;
         let (mut holds, mut now) = (Vec::new(), start);
         for _ in 0..scenes {
             if now < latest {
