@@ -131,7 +131,7 @@ pub mod internal {
     pub use crate::outside::{Fires, Service, ServicePlan};
     pub use crate::places::NotedStep;
     pub use crate::preparation::{
-        Branch, Commits, Laboratory, Outlet, Study, Unprepared, observe_activities,
+        Branch, Commits, Laboratory, Outlet, Study, SweepFacts, Unprepared, observe_activities,
     };
     pub use crate::program::exec::{Console, Exec};
     pub use crate::program::jobs::{Job, JobEnd, Wanted};

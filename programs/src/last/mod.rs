@@ -116,8 +116,7 @@ where
         let examples = self.last.iter().flat_map(|last| last.workload.examples(0));
         let name = |(.., request): (u32, NodeId, Q)| format!("{request:?}");
         let studying = self.driver.as_ref().and_then(|it| it.study());
-        let studied = studying.and_then(|it| Some(it.variations(self.studied()?)));
-        let expiring = studying.and_then(|it| Some(it.expiring_keys(self.studied()?)));
+        let facts = studying.and_then(|it| Some(it.for_sweep(self.studied()?))).unwrap_or_default();
         let unstudied = self.last.iter().flat_map(|it| it.workload.variations());
         let (needed, clients) =
             (self.last.as_ref().and_then(|it| it.swept_clients), self.client_nodes().len() as u32);
@@ -125,9 +124,10 @@ where
         let stalls = families.has(Family::HOLD_AT_CALL) && families.has(Family::SLOW_SYNC);
         Workload {
             requests: examples.map(|(name, _)| name).collect(),
-            variations: studied.into_iter().flatten().chain(unstudied).collect(),
+            // The scripts come last, so that a study without them gives all other runs the same descriptions.
+            variations: unstudied.chain(facts.variations).collect(),
             ignored: self.driver.as_ref().map(|it| it.ignored()).unwrap_or_default(),
-            expiring: Ignored { tables: expiring.unwrap_or_default(), nodes: Vec::new() },
+            expiring: Ignored { tables: facts.expiring_keys, nodes: Vec::new() },
             is_drawn: false,
             jobs: Vec::new(),
             cancels_calls: false,

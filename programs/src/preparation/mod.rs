@@ -39,7 +39,7 @@ use self::rehearsal::Rehearsal;
 pub(crate) use self::rehearsal::{Steps, elsewhere};
 use self::state::Base;
 pub(crate) use self::state::{Inputs, Prepared, Stage};
-pub use self::study::{Commits, Laboratory, Study};
+pub use self::study::{Commits, Laboratory, Study, SweepFacts};
 use crate::boot::{Boot, Common};
 use crate::cache::{Moment, Sources};
 use crate::executable::Code as Source;

@@ -33,15 +33,8 @@ pub trait Study {
     /// A key that differs if its result may, apart from the nodes and their files.
     fn key(&self) -> Key;
 
-    /// The variations of requests for which a result of the experiments has the right outcomes.
-    fn variations(&self, _studied: &str) -> Vec<Variation> {
-        Vec::new()
-    }
-
-    /// The patterns of the keys that expire, by a result of the experiments.
-    fn expiring_keys(&self, _studied: &str) -> Vec<String> {
-        Vec::new()
-    }
+    /// The part of a result of the experiments that the sweep needs.
+    fn for_sweep(&self, studied: &str) -> SweepFacts;
 
     /// Makes the experiments, and returns their result.
     ///
@@ -49,6 +42,15 @@ pub trait Study {
     ///
     /// The reason why no run can be made.
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String>;
+}
+
+/// The results of a [`Study`] that the sweep needs.
+#[derive(Default)]
+pub struct SweepFacts {
+    /// The variations of requests whose right outcomes the study knows.
+    pub variations: Vec<Variation>,
+    /// The patterns of the keys that expire.
+    pub expiring_keys: Vec<String>,
 }
 
 /// The signs of transactions that have ended during a wait.

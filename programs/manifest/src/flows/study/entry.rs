@@ -2,8 +2,7 @@
 
 use stormglass_decoders::secrets::masked;
 use stormglass_machine::NodeId;
-use stormglass_process::internal::{Key, Laboratory, Study};
-use stormglass_simulator::internal::execution::Variation;
+use stormglass_process::internal::{Key, Laboratory, Study, SweepFacts};
 
 use super::Studied;
 use super::bench::Bench;
@@ -20,15 +19,13 @@ impl Study for Manifest {
         self.key_without_accepted()
     }
 
-    fn variations(&self, studied: &str) -> Vec<Variation> {
-        let of = |flows: &Flows| {
-            crate::flows::variations::of(&Studied::read(studied).knowledge.references, flows)
-        };
-        self.flows.as_deref().map(of).unwrap_or_default()
-    }
-
-    fn expiring_keys(&self, studied: &str) -> Vec<String> {
-        Studied::read(studied).extent.expiring_keys()
+    fn for_sweep(&self, studied: &str) -> SweepFacts {
+        let Studied { knowledge, extent, .. } = Studied::read(studied);
+        let of = |flows: &Flows| crate::flows::variations::of(&knowledge.references, flows);
+        SweepFacts {
+            variations: self.flows.as_deref().map(of).unwrap_or_default(),
+            expiring_keys: extent.expiring_keys(),
+        }
     }
 
     fn run(&self, laboratory: &mut Laboratory<'_>) -> Result<String, String> {
