@@ -211,13 +211,13 @@ impl Plan<'_> {
 
     fn add_variation(&mut self, nth: u32, items: &[Item]) {
         let (used, mut seen) = (self.used, BTreeSet::new());
-        let Variation { kind, occasion, .. } = used.system.workload.variations[nth as usize];
+        let Variation { kind, occasion, ref name, .. } =
+            used.system.workload.variations[nth as usize];
         let items = &used.work_of(items);
         let (places, fitting) = used.places(occasion, items);
         if places.len() < fitting {
-            let flow = &used.system.workload.requests[kind as usize];
-            let text = format!("the scripts of `{flow}` get faults at only some of their places");
-            self.gaps.add(&text, "");
+            // The text has no number, so that all scripts of one step share a gap.
+            self.gaps.add(&format!("{name} gets faults at only some of its places"), "");
         }
         for item in places {
             let faults = match occasion {

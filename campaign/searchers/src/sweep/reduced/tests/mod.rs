@@ -225,7 +225,7 @@ fn each_commit_fails_loses_its_answer_and_meets_a_kill() {
 }
 
 #[test]
-fn a_script_without_a_second_client_is_a_gap() {
+fn a_script_without_a_second_client_or_with_too_many_places_is_a_gap() {
     let gaps = |clients, variations| {
         let mut system = System { depth: Depth::Reduced, ..shop(&["buy"]) };
         (system.workload.clients, system.workload.variations) = (clients, variations);
@@ -236,6 +236,14 @@ fn a_script_without_a_second_client_is_a_gap() {
     let race = variation(0, Occasion::EqualWrites);
     assert_eq!(gaps(1, vec![variation(0, Occasion::EachStall)]), "");
     assert!(gaps(1, vec![race]).contains("the scripts that need a second client are left out"));
+    let first_step = Stage { writes: 0, is_write: true };
+    assert_eq!(gaps(2, vec![variation(0, Occasion::Stall(first_step))]), "");
+    let name = "a script at step 1 of `buy` (POST /)";
+    let long =
+        Variation { name: name.to_owned(), ..variation(0, Occasion::EachStatement(first_step)) };
+    let text = gaps(2, vec![long.clone(), long]);
+    let gap = format!("{name} gets faults at only some of its places");
+    assert_eq!(text.matches(&gap).count(), 1, "{text}");
 }
 
 /// The names of the steps that are stalled just before a second client sends the note of a variation.
