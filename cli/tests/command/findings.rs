@@ -314,6 +314,20 @@ fn a_mended_application_may_send_the_statement_of_a_finding_less_often() {
 
 #[test]
 #[ignore = "slow"]
+fn confirm_waits_for_an_application_that_is_still_starting() {
+    let shop = Shop::new("order", "connection reset", "");
+    let log = only_finding(&shop.campaign("--json --fail-fast -j1", 1))["log"].take();
+    let log = log.as_str().unwrap();
+    shop.confirm(log, "order starts-slowly", 0);
+    let errors = shop.confirm(log, "order never-starts", 2).errors;
+    assert!(
+        errors.contains("gets 503") && errors.contains("still starting, raise --wait"),
+        "{errors}"
+    );
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_mild_finding_only_warns_if_the_manifest_says_so() {
     assert_eq!(
         only_finding(&Shop::new("race", "delay", "").campaign("--json --fail-fast", 1))["level"],

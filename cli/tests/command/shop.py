@@ -10,6 +10,7 @@ from pathlib import Path
 
 FLAWS = Path("flaws").read_text().split()
 BROKEN = threading.Event()
+READY = time.monotonic() + 2 * ("starts-slowly" in FLAWS) + 999 * ("never-starts" in FLAWS)
 
 
 def ask(link: socket.socket, *words: str) -> bytes:
@@ -20,7 +21,7 @@ def ask(link: socket.socket, *words: str) -> bytes:
 
 
 def order(link: socket.socket, name: str) -> int:
-    if "stuck" in FLAWS and BROKEN.is_set():
+    if time.monotonic() < READY or "stuck" in FLAWS and BROKEN.is_set():
         return 503
     if ask(link, "HEXISTS", f"order:{name}", "note") == b":1\r\n":
         return 409

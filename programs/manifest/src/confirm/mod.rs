@@ -129,6 +129,7 @@ impl Manifest {
             proxy,
             wait: system.wait,
             is_first_use: system.has_control_last,
+            has_started: false.into(),
         };
         if bench.patience() > system.wait {
             say(&format!(

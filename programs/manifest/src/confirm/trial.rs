@@ -1,6 +1,7 @@
 //! The control and the run with the fault.
 
 use std::hash::{BuildHasher as _, RandomState};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::thread;
 use std::time::{Duration, Instant, UNIX_EPOCH};
@@ -43,7 +44,11 @@ pub(super) struct Bench<'b> {
     pub(super) wait: Duration,
     /// The fault meets the first use of the flow.
     pub(super) is_first_use: bool,
+    /// The application has answered a request, so its start is over.
+    pub(super) has_started: AtomicBool,
 }
+/// The statuses of a server that is still starting, and of the gateway before it.
+const STARTING: [u16; 2] = [502, 503];
 
 /// The requests of one user.
 #[derive(Default)]
@@ -71,6 +76,23 @@ impl Bench<'_> {
         if hangs { self.wait.max(self.manifest.wait()) } else { self.wait }
     }
 
+    /// Sends a request. The first one is repeated while the application is starting, unless it has met the fault.
+    fn send(&self, request: &HttpRequest) -> Result<Response, Failure> {
+        let start = Instant::now();
+        loop {
+            let answer = send(request, self.patience());
+            if !answer.as_ref().is_ok_and(|it| STARTING.contains(&it.status)) {
+                self.has_started.store(true, Ordering::Relaxed);
+            }
+            let is_starting =
+                !self.has_started.load(Ordering::Relaxed) && !self.proxy.state().is_sprung;
+            if !is_starting || start.elapsed() >= self.wait {
+                return answer;
+            }
+            thread::sleep(POLL);
+        }
+    }
+
     /// Goes through a flow as a new user. `before` sees each request before it is sent.
     fn visit(&self, flow: usize, before: &dyn Fn(StepId, &HttpRequest)) -> Visit {
         let (mut client, mut answers, mut waited) =
@@ -87,7 +109,7 @@ impl Bench<'_> {
                 let answer = if waited > self.wait + self.manifest.phases.patience {
                     Err(Failure::NotSent("it has polled for too long".to_owned()))
                 } else {
-                    send(&request, self.patience())
+                    self.send(&request)
                 };
                 answers.push((step, answer.clone()));
                 answer
@@ -206,11 +228,11 @@ impl Bench<'_> {
         let (base, visit) = (self.data()?, self.visit(self.step.flow, &|_, _| {}));
         say(&format!("  control      {}", visit.statuses()));
         if let Some(last) = visit.answers.last().filter(|_| !visit.is_complete) {
-            return Err(format!(
-                "the control fails: {}; give the application the data that the manifest seeds",
-                self.describe(last)
-            )
-            .into());
+            let remedy = match self.has_started.load(Ordering::Relaxed) {
+                true => "give the application the data that the manifest seeds",
+                false => "if the application is still starting, raise --wait",
+            };
+            return Err(format!("the control fails: {}; {remedy}", self.describe(last)).into());
         }
         self.check_proxy()?;
         match self.evidence(self.footprints(base)?.as_ref(), &visit)?.0 {
