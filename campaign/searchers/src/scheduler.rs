@@ -8,6 +8,8 @@
 //! as if there were no other parts. Its [follow-up runs](Proposal::is_follow_up) include those that the whole search needs, since a searcher
 //! follows up the first of equal results. The merge gives all results to a new scheduler, which ignores the rest.
 
+mod crashes;
+
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
@@ -16,6 +18,7 @@ use stormglass_simulator::internal::execution::End;
 #[cfg(doc)]
 use stormglass_simulator::internal::execution::Observed;
 
+use self::crashes::Crashes;
 use crate::{Cell, Coverage, Made, NewSearcher, Pass, Proposal, Results, Searcher, System};
 
 /// Within a time limit, a head start is so many times shorter, so that seeds run in a short campaign, too.
@@ -90,6 +93,9 @@ pub struct Progress {
     /// For each [`Pass`], the number of its runs that have a result, and of those that are left.
     #[serde(default)]
     pub passes: [[u64; 2]; Pass::ALL.len()],
+    /// Number of the runs of the first pass that wait for the other passes, since they will probably repeat a crash.
+    #[serde(default)]
+    pub postponed: u64,
 }
 
 impl Progress {
@@ -99,9 +105,9 @@ impl Progress {
         left
     }
 
-    /// True if the first pass has runs left.
+    /// True if the first pass has runs left that are not [postponed](Progress::postponed).
     pub fn is_in_first_pass(&self) -> bool {
-        self.left_in_first_pass() > 0
+        self.left_in_first_pass() > self.postponed
     }
 }
 
@@ -151,6 +157,7 @@ struct Account {
     cost: u64,
     idle: u64,
     is_done: bool,
+    crashes: Crashes,
 }
 
 /// The state of the searchers of one campaign.
@@ -164,7 +171,8 @@ pub struct Scheduler {
 impl Account {
     fn new(searcher: Box<dyn Searcher>) -> Account {
         let (runs, wave, observed, shared, earlier, cost, idle, is_done) = Default::default();
-        Account { searcher, runs, wave, observed, shared, earlier, cost, idle, is_done }
+        let crashes = Crashes::default();
+        Account { searcher, runs, wave, observed, shared, earlier, cost, idle, is_done, crashes }
     }
 
     /// Notes that a run has a result.
@@ -176,6 +184,7 @@ impl Account {
             Some(_) if rules.is_new_failure(made) => State::Failed,
             Some(_) => State::Known,
         };
+        self.crashes.add(proposal, made);
         self.cost = self.cost.saturating_add(observed.cost);
         self.idle += u64::from(lacks_fault && observed.outcome.failure.is_none());
     }
@@ -234,6 +243,8 @@ impl Account {
             }
             if let Some(pass) = proposal.pass() {
                 all.passes[pass as usize][usize::from(is_left)] += 1;
+                let may_wait = pass == Pass::Effects && *state == State::Waiting;
+                all.postponed += u64::from(may_wait && self.crashes.postpone(proposal));
             }
             if let Some(request) = proposal.request {
                 let [left, failed] = all.unsettled.entry(request).or_default();
@@ -248,17 +259,21 @@ impl Account {
         all.idle += self.idle;
     }
 
-    /// The first run in a state, among those that are allowed.
+    /// The first run in a state, among those that are allowed. The [postponed](Crashes::postpone) runs come last.
     fn first(&self, state: State, rules: &Rules) -> Option<usize> {
         let most = self.searcher.most_runs(rules.most).saturating_add(self.earlier);
         let end = self.runs.len().min(most.try_into().unwrap_or(usize::MAX));
-        (self.observed..end).find(|it| self.runs[*it].1 == state)
+        let mut all = (self.observed..end).filter(|it| self.runs[*it].1 == state);
+        all.clone().find(|it| !self.crashes.postpone(&self.runs[*it].0)).or_else(|| all.next())
     }
 
     /// The cost that the seeds may have for its cost beyond its head start. A time limit shortens that only after the races.
     fn debt(&self, rules: &Rules) -> i128 {
         let whole = self.searcher.head_start();
-        let pass = self.runs.get(self.observed).and_then(|(proposal, _)| proposal.pass());
+        let mut open = self.runs[self.observed..]
+            .iter()
+            .filter(|it| matches!(it.1, State::Waiting | State::Taken));
+        let pass = open.find(|it| !self.crashes.postpone(&it.0)).and_then(|it| it.0.pass());
         let is_hurried = rules.is_timed && pass.is_none_or(|it| it == Pass::Rest);
         let head_start = if is_hurried { LONGEST_HEAD_START.min(whole / HASTE) } else { whole };
         (i128::from(self.cost) - i128::from(head_start)) * 100 / i128::from(self.searcher.share())

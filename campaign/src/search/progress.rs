@@ -139,9 +139,13 @@ impl<'o> Done<'o> {
         let steps = counted(now.steps.saturating_sub(before.steps), "step");
         let time = rounded(time.as_secs_f64() * now.weights[1] as f64 / (*weight).max(1) as f64);
         if before.is_in_first_pass() && !now.is_in_first_pass() {
-            self.say(&format!(
-                "{name}: the first pass is complete: each commit and outside call has had an error"
-            ));
+            self.say(&match now.postponed {
+                0 => format!("{name}: the first pass is complete: each commit and outside call has had an error"),
+                left => format!(
+                    "{name}: the first pass leaves {} for later, since similar runs repeat one crash",
+                    counted(left, "run")
+                ),
+            });
         }
         match before.steps {
             _ if now.steps <= before.steps => {}

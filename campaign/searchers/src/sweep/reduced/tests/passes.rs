@@ -6,6 +6,7 @@ use std::time::Duration;
 use stormglass_machine::NodeId;
 use stormglass_simulator::internal::execution::{Ask, Job, Occasion};
 use stormglass_simulator::internal::steps::{Change, Meaning, Protocol, Step, Way};
+use stormglass_simulator::{Failure, NO_PANIC, Violation};
 
 use super::{
     Trace, broken, execute, reduced, scheduler, search, search_with, shop, variation,
@@ -157,4 +158,36 @@ fn the_commits_that_an_idle_worker_makes_too_come_last() {
         |it: &&Run| it.proposal.target.as_ref().is_some_and(|it| it.name.contains("POLL"));
     let passes = BTreeSet::from_iter(runs.iter().filter(is_poll).map(|it| it.proposal.pass()));
     assert_eq!(passes, [Some(Pass::Rest)].into());
+}
+
+#[test]
+fn the_runs_that_would_repeat_a_crash_wait_for_the_other_runs_of_their_wave() {
+    // Each error at the database fails. Returns a letter for each run, with `x` for a failure, and the progress.
+    let sweep = |property: &str, threads: usize| {
+        let mut scheduler = scheduler(Depth::Reduced, unlimited(), Results::default());
+        let mut order = String::new();
+        while !scheduler.is_done() {
+            let take =
+                |_| if let Work::Run(run) = scheduler.next(false) { Some(run) } else { None };
+            for run in Vec::from_iter((0..threads).map_while(take)) {
+                let (spec, mut made) = (&run.proposal.spec, execute(&run.proposal.spec, &[]));
+                let fails = spec
+                    .faults
+                    .first()
+                    .is_some_and(|it| it.way == Way::Error && it.step.node == DB);
+                let violation = Violation::new("limit of memory".to_owned());
+                made.observed.outcome.failure =
+                    fails.then(|| Failure { property: property.to_owned(), violation, event: 1 });
+                order.push(if fails { 'x' } else { '.' });
+                scheduler.add(&run, made);
+            }
+        }
+        (order, scheduler.progress())
+    };
+    let ((plain, usual), (crashing, progress)) = (sweep("atomic", 1), sweep(NO_PANIC, 1));
+    // Number of the passing runs before the fourth failure.
+    let passed = |order: &str| order.match_indices('x').nth(3).expect("there are more").0 - 3;
+    assert!(passed(&crashing) > passed(&plain) + 5, "{plain} {crashing}");
+    assert_eq!(progress, usual);
+    assert_eq!(sweep(NO_PANIC, 4).1, usual);
 }
