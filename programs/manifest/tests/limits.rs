@@ -21,6 +21,7 @@ fn a_failure_names_the_node_and_the_line_that_raises_its_limit() {
         let [low, raised] = [low, raised].map(|value| format!("limits.{key} = {value}"));
         let detail = project(script, &low).failure(1).expect(key).detail.unwrap();
         assert!(detail.contains("db-0 ") && detail.contains(&raised), "{detail}");
+        assert!(detail.contains("passes without its faults, do not raise the limit"), "{detail}");
         project(script, &raised).assert_passes(1);
     }
 }

@@ -7,6 +7,10 @@ use crate::tasks::order::TaskOrder;
 use stormglass_machine::{Env, Machine, Sites};
 use stormglass_symbols::internal::Tasks;
 
+/// Follows the advice to raise a limit.
+const ADVICE_ON_RUNAWAY: &str = "But if the run passes without its faults, do not raise the limit: look for an endless \
+                                 recursion, a loop or a leak in the node's handling of errors";
+
 impl<Q: 'static, A: 'static> Program<Q, A> {
     /// Runs the threads, and decides their faults, until all wait.
     #[inline(always)]
@@ -99,7 +103,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             self.ends.borrow_mut().count_missing(feature);
         }
         if let Some(excess) = running.kernel().excess() {
-            self.ends.borrow_mut().fail(excess.place(), excess.to_string());
+            self.ends.borrow_mut().fail(excess.place(), format!("{excess}. {ADVICE_ON_RUNAWAY}"));
             return false;
         }
         if !printed.is_empty() && !self.ends.borrow_mut().tolerate_output(running.kernel()) {
