@@ -134,7 +134,9 @@ pub mod internal {
     pub use crate::needs::{strip_need, with_need_of};
     pub use crate::progress::phase;
     pub use crate::report::{OPEN_SEEDS, junit};
-    pub use crate::search::{Diagnoser, Diagnosis, Extras, Searchers, SweepSize, damage_of};
+    pub use crate::search::{
+        Diagnoser, Diagnosis, Extras, Handover, Searchers, Split, SweepSize, damage_of,
+    };
     pub use crate::walk::Walker;
     pub use crate::words::{LogCommands, cut, path_argument};
     pub use crate::worker::debug_log;

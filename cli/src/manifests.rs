@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
+use std::time::Duration;
 
 use serde::Serialize;
 use stormglass_campaign::Registry;
@@ -25,8 +26,12 @@ mod supported;
 
 pub(crate) use supported::{
     CachedText, Explainer, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain,
-    explain_all, findings, flow, images, show_preparations, test, try_out,
+    explain_all, findings, flow, images, show_preparations, test, try_out, with_scripts,
 };
+
+/// The time of a study after which a campaign begins without its scripts. They take about as long again, and a deferral
+/// repeats that much of the study.
+const LONG_STUDY: Duration = Duration::from_secs(60);
 
 /// The first manifest of a repository.
 pub(crate) struct Draft {
@@ -42,6 +47,8 @@ pub(crate) struct Manifests {
     pub(crate) registry: Registry,
     /// Each with the argument that has named it.
     pub(crate) all: Vec<(String, Manifest)>,
+    /// The names of the scenarios whose studies have deferred their scripts.
+    pub(crate) without_scripts: BTreeSet<String>,
     /// The options by which the command has chosen the manifest of its log, if it has one.
     chosen_by: Option<String>,
 }
@@ -112,7 +119,11 @@ impl Manifests {
         let all = match command {
             Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
-            Command::Campaign(it) if !it.watch => named(&it.scenarios),
+            Command::Campaign(it) if !it.watch => named(&it.scenarios).map(|mut all| {
+                let after = it.may_defer_scripts().then_some(LONG_STUDY);
+                all.iter_mut().for_each(|(_, it)| *it = it.deferring_scripts(after));
+                all
+            }),
             Command::Test(it) if stormglass_campaign::is_worker() => supported::of_test(it),
             Command::Merge(it) => open(&it.manifest),
             Command::Worker(it) => open(&it.manifest),
@@ -132,7 +143,10 @@ impl Manifests {
         };
         all.and_then(|all| match all.is_empty() {
             true => Ok(None),
-            false => Ok(Some(Manifests { registry: supported::registry(&all)?, all, chosen_by })),
+            false => {
+                let (registry, without_scripts) = supported::registry(&all)?;
+                Ok(Some(Manifests { registry, all, without_scripts, chosen_by }))
+            }
         })
     }
 

@@ -9,6 +9,7 @@ use stormglass_simulator::internal::cancel;
 use super::deadline::Deadline;
 use super::diagnosis::{Diagnoser, Diagnosis};
 use super::journal::Journal;
+use super::split::Split;
 use crate::limit::Limit;
 use crate::options::Options;
 use crate::progress::note;
@@ -37,6 +38,8 @@ pub struct Extras<'e> {
     pub table: Option<&'e OnceLock<Vec<Tried>>>,
     /// Explains each failure that the scenario explains, as soon as its log allows that.
     pub diagnoser: Option<&'e dyn Diagnoser>,
+    /// The part of the campaign that its scenario makes.
+    pub split: Split<'e>,
 }
 
 /// A running campaign: all that its search and the shrinking of its failures share.
@@ -90,6 +93,22 @@ impl<'c> Campaign<'c> {
         let journal = Journal::open(scenario, options).unwrap_or_else(|error| panic!("{error}"));
         journal.keep_earlier();
         Campaign::new(scenario, options, journal)
+    }
+
+    /// [`open`](Campaign::open) with the options of the command. A second half continues its first one.
+    pub(super) fn with_extras(
+        scenario: Tested<'c>,
+        options: &'c Options,
+        extras: Extras<'c>,
+    ) -> Self {
+        let Split::Second(handover) = extras.split else {
+            return Campaign { extras, ..Campaign::open(scenario, options) };
+        };
+        let journal = Journal::of_logs(scenario, options).after(handover.take_journal());
+        let limit = handover
+            .limit()
+            .expect("only a first half that waits for the scripts has a second one");
+        Campaign { limit, extras, ..Campaign::new(scenario, options, journal) }
     }
 
     /// Continues with other known failures. Its files and its time limit stay.

@@ -8,8 +8,9 @@ use stormglass_machine::internal::hash_of;
 use stormglass_searchers::Results;
 use stormglass_simulator::internal::KeptRuns;
 
+use super::bases::{Bases, Basis};
 use super::context::Campaign;
-use super::searchers::{Bases, Basis, Searchers};
+use super::searchers::Searchers;
 use crate::results::SweptPart;
 
 /// The results of runs, and the scope of their verdicts.
@@ -59,7 +60,7 @@ impl<'c> Cache<'c> {
     }
 
     /// Replaces the entries that have new results.
-    pub(super) fn write(&self, Searchers { scheduler, part, bases }: &Searchers) {
+    pub(super) fn write(&self, Searchers { scheduler, part, bases, .. }: &Searchers) {
         for (request, entry) in self.0.iter().filter(|it| !part.skipped.contains(&it.0)) {
             let Some(Basis { sources, scope }) = bases.get(request) else { continue };
             if let Ok(json) = serde_json::to_string(&(scheduler.results_of(*request), scope)) {

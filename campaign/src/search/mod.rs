@@ -9,6 +9,7 @@
 
 mod anew;
 mod baseline;
+mod bases;
 mod changes;
 mod checkpoint;
 mod context;
@@ -23,6 +24,7 @@ mod reducer;
 mod resweep;
 mod searchers;
 mod seeds;
+mod split;
 mod stages;
 mod stalls;
 mod triage;
@@ -41,6 +43,7 @@ pub(crate) use reducer::{Confirmed, OUT_OF_TIME, Reducer};
 pub(crate) use resweep::sweep_again;
 pub(crate) use searchers::make_runs;
 pub use searchers::{Searchers, SweepSize};
+pub use split::{Handover, Split};
 pub(crate) use stages::search;
 pub(crate) use stalls::{POLL_EVERY, Stalls};
 pub(crate) use triage::triage;

@@ -130,11 +130,10 @@ impl<'o> Done<'o> {
     }
 
     /// Notes the progress of the sweep, and prints its size once that is known. The run `took` this share of the real time.
-    pub(crate) fn note_sweep(&self, now: Swept, took: Duration) {
+    pub(crate) fn note_sweep(&self, now: Swept, weight_of_run: u64, took: Duration) {
         let before = std::mem::replace(&mut *lock(&self.sweep), now.clone());
         let (weight, time) = &mut *lock(&self.swept);
-        (*weight, *time) =
-            (*weight + now.weights[0].saturating_sub(before.weights[0]), *time + took);
+        (*weight, *time) = (*weight + weight_of_run, *time + took);
         let (name, runs) = (self.scenario, counted(now.left, "run"));
         let steps = counted(now.steps.saturating_sub(before.steps), "step");
         let time = rounded(time.as_secs_f64() * now.weights[1] as f64 / (*weight).max(1) as f64);

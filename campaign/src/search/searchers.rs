@@ -5,28 +5,22 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use stormglass_machine::Time;
-use stormglass_searchers::{Depth, Made, Progress, Rules, Run, SEARCHERS, Scheduler, System, Work};
+use stormglass_searchers::{
+    Depth, Made, Pass, Progress, Rules, Run, SEARCHERS, Scheduler, System, Work,
+};
 use stormglass_simulator::internal::cancel;
-use stormglass_simulator::{KnownFailure, Outcome, Signature};
+use stormglass_simulator::{GapKind, KnownFailure, Outcome, Signature};
 
+use super::bases::Bases;
 use super::changes::changed_work;
 use super::context::{Campaign, Extras};
+use super::split::Split;
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::options::{MANY_SEEDS, Options};
 use crate::results::{Hit, Part, SweptPart};
 use crate::tested::Tested;
 use crate::worker::{Ended, Runner};
-
-/// The files that some runs have read, and the scope of their verdicts.
-#[derive(Default)]
-pub(super) struct Basis {
-    pub(super) sources: BTreeSet<String>,
-    pub(super) scope: BTreeSet<String>,
-}
-
-/// The basis of the runs of each type of request.
-pub(super) type Bases = BTreeMap<Option<u32>, Basis>;
 
 /// A campaign of fewer seeds repeats some of them, or tries a manifest out. It has no sweep by default.
 const FEWEST_SEEDS: u64 = 10;
@@ -64,6 +58,11 @@ pub struct Searchers {
     /// Its results are in the scheduler.
     pub(super) part: SweptPart,
     pub(super) bases: Bases,
+    pub(super) changed_files: BTreeSet<String>,
+    /// Their scenario has [deferred](Split::First) its scripts.
+    lacks_scripts: bool,
+    /// No run is left that comes before the scripts.
+    pub(super) awaits_scripts: bool,
 }
 
 /// The failure of a searcher's run, if it has one.
@@ -103,7 +102,31 @@ impl Searchers {
         };
         let results = std::mem::take(&mut part.results);
         let scheduler = Scheduler::new(SEARCHERS, &system, rules, results);
-        Some(Searchers { scheduler, part, bases: Bases::default() })
+        Some(Searchers {
+            scheduler,
+            part,
+            bases: Bases::default(),
+            changed_files: changed_files.clone(),
+            lacks_scripts: matches!(extras.split, Split::First(_)),
+            awaits_scripts: false,
+        })
+    }
+
+    /// The next work for a thread. The last pass and the seeds wait for deferred scripts.
+    pub(super) fn next_work(&mut self, has_seeds: bool) -> Work {
+        if !self.lacks_scripts {
+            return self.scheduler.next(has_seeds);
+        }
+        let is_late = |run: &Run| {
+            run.proposal.target.as_ref().is_some_and(|it| it.pass.is_none_or(|it| it == Pass::Rest))
+        };
+        match self.scheduler.next(false) {
+            Work::Run(run) if is_late(&run) => self.scheduler.put_back(&run),
+            Work::Done => {}
+            work => return work,
+        }
+        self.awaits_scripts = true;
+        Work::Done
     }
 
     /// The searchers of a coordinator.
@@ -175,10 +198,18 @@ impl Searchers {
         for (signature, hit) in &self.part.hits {
             hits.entry(signature.clone()).or_insert_with(|| Hit { count: 1, ..hit.clone() });
         }
-        let results = self.scheduler.results().clone();
+        let (results, mut progress) = (self.scheduler.results().clone(), self.progress());
+        if self.lacks_scripts {
+            // The number of their runs is unknown, but the second pass is not complete without them.
+            progress.left += 1;
+            progress.passes[Pass::Races as usize][1] += 1;
+            let gap =
+                GapKind::Unfaulted.of("no script has had a run", "give the campaign more time");
+            progress.coverage.gaps.insert(gap.to_string());
+        }
         SweptPart {
             results,
-            progress: self.progress(),
+            progress,
             table: self.scheduler.table(),
             hits,
             missed,

@@ -186,10 +186,15 @@ impl Stage<'_> {
         self.searchers().is_some_and(|it| !it.scheduler.is_done())
     }
 
+    /// True if the [first half](super::Split::First) of a campaign has made all its runs.
+    pub(super) fn awaits_scripts(&self) -> bool {
+        self.searchers().is_some_and(|it| it.awaits_scripts)
+    }
+
     fn next_work(&self) -> Work {
         let has_seeds = self.next.load(Ordering::Relaxed) < self.campaign.options.seeds.end;
         match self.searchers() {
-            Some(mut searchers) => searchers.scheduler.next(has_seeds),
+            Some(mut searchers) => searchers.next_work(has_seeds),
             None if has_seeds => Work::Seeds,
             None => Work::Done,
         }
@@ -215,7 +220,7 @@ impl Stage<'_> {
         let recorded = ended.plan.is_some().then(|| ended.clone());
         let share = took / options.jobs.get() as u32;
         let failure = searchers.add(run, ended.made(), share);
-        done.note_sweep(searchers.progress(), share);
+        done.note_sweep(searchers.progress(), run.proposal.weight(), share);
         if self.campaign.extras.diagnoser.is_some() {
             done.leave_time_to_explain(took);
         }

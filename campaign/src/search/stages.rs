@@ -1,5 +1,6 @@
 //! The search of a campaign: lets the threads work from one checkpoint to the next, and decides the end.
 
+use std::mem::take;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
@@ -13,6 +14,7 @@ use super::nights::KeptSweep;
 use super::progress::{Done, Progress};
 use super::searchers::Searchers;
 use super::seeds::Stage;
+use super::split::Split;
 use crate::clock::Stopwatch;
 use crate::results::{End, Searched};
 
@@ -32,6 +34,7 @@ pub(crate) fn search(
         return searched;
     }
     let (watch, earlier) = (Stopwatch::start(), searched.part.elapsed);
+    let earlier_hits = searched.part.hits();
     // Only this thread can abandon the command.
     cancel::catch(|| scenario.hooks().profile());
     let (searchers, kept) = cancel::catch(|| searchers_of(campaign, &searched)).flatten().unzip();
@@ -40,6 +43,7 @@ pub(crate) fn search(
     searched.part.swept = results().or(searched.part.swept);
     let next = AtomicU64::new(searched.next);
     let done = Done::new(scenario.name(), options, &searched);
+    done.settled.store(journal.count_settled(), Ordering::Relaxed);
     let mut progress = Progress::new(&done, earlier, scenario.begin_phase("searches"));
     // Once a thread has left a block unfinished, all have to end.
     let ended = Arc::new(OnceLock::new());
@@ -75,8 +79,10 @@ pub(crate) fn search(
         searched.part.swept = results().or(searched.part.swept.take());
         searched.part.elapsed = earlier + watch.elapsed();
     };
-    let has_work =
-        || !over() && (next.load(Ordering::Relaxed) < options.seeds.end || stage.is_searching());
+    let has_work = || {
+        let has_runs = || next.load(Ordering::Relaxed) < options.seeds.end || stage.is_searching();
+        !over() && !stage.awaits_scripts() && has_runs()
+    };
     while has_work() {
         // A checkpoint covers a whole number of seeds. The runs of searchers need no pause.
         let share = stage.run((&mut progress, stalled), &mut || {
@@ -95,6 +101,14 @@ pub(crate) fn search(
         }
     }
     progress.finish();
+    // A whole campaign has the same logs with and without a split, although a script may come before an earlier run.
+    if matches!(campaign.extras.split, Split::Second(_)) && !stage.is_searching() {
+        for (signature, hit) in searched.part.hits() {
+            if earlier_hits.get(&signature).is_some_and(|it| it.chain != hit.chain) {
+                journal.reopen(&signature);
+            }
+        }
+    }
     finish(&stage, kept.flatten(), searched)
 }
 
@@ -109,6 +123,16 @@ fn finish(stage: &Stage<'_>, keeper: Option<Keeper<'_>>, mut searched: Searched)
         _ => {}
     }
     let end = end_of(stage, searched.part.share.seeds);
+    if let Split::First(handover) = stage.campaign.extras.split
+        && !(stage.over)()
+        && let Some(mut searchers) = stage.searchers().filter(|it| it.awaits_scripts)
+    {
+        let (bases, changed_files) =
+            (take(&mut searchers.bases), take(&mut searchers.changed_files));
+        handover.leave_sweep(stage.campaign.limit, bases, changed_files);
+        journal.advance(searched.clone());
+        return Searched { end: Some(end), ..searched };
+    }
     searched.end = Some(end);
     if end != End::Interrupted && searched.part.elapsed >= SHORT {
         journal.advance(searched.clone());
@@ -145,6 +169,13 @@ fn searchers_of<'c>(
     let is_wanted = extras.swept_runs > 0 || searched.part.swept.is_some();
     scenario.hooks().strategy().filter(|it| is_wanted && it.workload.is_some())?;
     let resumed = searched.part.swept.clone().filter(|it| it.results.count() > 0);
+    if let Split::Second(handover) = extras.split {
+        let (bases, changed) = handover.take_sweep();
+        let mut searchers =
+            Searchers::new(scenario, options, extras, resumed.unwrap_or_default(), &changed)?;
+        searchers.bases = bases;
+        return Some((searchers.into(), Cache::of(campaign).map(Keeper::Cache)));
+    }
     let (keeper, earlier, bases) = match (KeptSweep::of(campaign), resumed) {
         (Some(ledger), resumed) => {
             let earlier = resumed.or_else(|| ledger.read(options.progress));
@@ -163,7 +194,7 @@ fn searchers_of<'c>(
         Some(Keeper::Cache(cache)) => cache.changed_files(),
         _ => Default::default(),
     };
-    let searchers =
-        Searchers { bases, ..Searchers::new(scenario, options, extras, earlier, &changed)? };
+    let mut searchers = Searchers::new(scenario, options, extras, earlier, &changed)?;
+    searchers.bases = bases;
     Some((searchers.into(), keeper))
 }

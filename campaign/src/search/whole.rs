@@ -10,6 +10,7 @@ use stormglass_simulator::{Scenario, Signature};
 use super::baseline::{Bypass, FailingBaseline, with_notes_of_baseline};
 use super::context::{Campaign, Extras};
 use super::searchers::SweepSize;
+use super::split::Split;
 use super::stages::search;
 use super::triage::triage;
 use crate::options::Options;
@@ -59,7 +60,7 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
     if let Err(error) = scenario.prepare() {
         panic!("{}: {error}", scenario.name());
     }
-    let campaign = Campaign { extras, ..Campaign::open(scenario, options) };
+    let campaign = Campaign::with_extras(scenario, options, extras);
     let report = campaign.limit.scope().run(|| {
         let start = KeptStart::of_sweep(scenario.scenario(), &options.known);
         let Some(failing) = FailingBaseline::of(&campaign) else {
@@ -98,6 +99,9 @@ fn searched_report(
         let mut hits = searched.part.hits();
         hits.extend(without_faults.clone());
         let (failures, known) = triage(campaign, &hits);
+        if let Split::First(handover) = extras.split {
+            handover.leave_journal(campaign.journal.take_state());
+        }
         Report::new(scenario, options, searched, failures, known)
             .with_failures_of_baseline(without_faults.keys())
     })

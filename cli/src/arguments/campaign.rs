@@ -170,11 +170,19 @@ impl Campaign {
         SweepSize { runs: self.sweep, is_unreduced: self.unreduced }
     }
 
+    /// True if this process makes the whole sweep, as far as its time allows. The order of the runs then decides no result.
+    pub(crate) fn may_defer_scripts(&self) -> bool {
+        let is_whole = self.sweep.map_or(self.seeds.is_none(), |it| it == u64::MAX);
+        self.is_here() && is_whole && !self.beyond && !self.unreduced && !self.resume
+    }
+
+    fn is_here(&self) -> bool {
+        self.part.is_none() && self.exchange.is_none() && self.reporting.ledger.is_none()
+    }
+
     /// True if no flag limits the sweep, or says how many seeds to run and where.
     pub(crate) fn has_usual_size(&self) -> bool {
-        let is_here =
-            self.part.is_none() && self.exchange.is_none() && self.reporting.ledger.is_none();
         let is_whole = self.sweep.is_none_or(|it| it == u64::MAX) && !self.beyond;
-        is_here && is_whole && self.seeds.is_none() && self.time_limit.is_none()
+        self.is_here() && is_whole && self.seeds.is_none() && self.time_limit.is_none()
     }
 }

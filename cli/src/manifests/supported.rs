@@ -8,11 +8,12 @@ mod flow;
 mod images;
 mod test;
 
+use std::collections::BTreeSet;
 use std::hash::Hash;
 use std::path::Path;
 
-use stormglass_campaign::Registry;
 use stormglass_campaign::internal::phase;
+use stormglass_campaign::{Registry, Runnable};
 pub(crate) use stormglass_manifest::Manifest;
 use stormglass_manifest::internal::{CacheEntry, Key, Pinned, Sources, computer};
 use stormglass_manifest::{Error, Source};
@@ -85,26 +86,37 @@ pub(super) fn of_log(log: &RawLog, choice: &LogManifest) -> Result<Option<Manife
     Ok(manifest)
 }
 
-/// Prepares the scenarios, and counts their manifests to the build.
-pub(super) fn registry(all: &[(String, Manifest)]) -> Result<Registry, Problem> {
+/// Prepares the scenarios, and counts their manifests to the build. Also returns the names of those that lack their scripts.
+pub(super) fn registry(
+    all: &[(String, Manifest)],
+) -> Result<(Registry, BTreeSet<String>), Problem> {
     // Otherwise each run would fail at its start, as if the tested system had a bug.
     if !stormglass_campaign::is_worker() {
         computer::probe()
             .map_err(|error| Problem::with_details(error.to_string(), UNDER_EMULATION))?;
     }
     let (mut registry, mut fingerprints) = (Registry::new(), Vec::new());
+    let mut without_scripts = BTreeSet::new();
     for (file, manifest) in all {
         let name = manifest.name();
         if registry.entries().iter().any(|entry| entry.name == name) {
             let problem = format!("{file}: another manifest is called {name:?}, too; rename one");
             return Err(Problem::new(problem));
         }
-        registry = registry.with_list(vec![manifest.listed()?]);
+        let (listed, is_deferred) = manifest.listed_with_deferral()?;
+        registry = registry.with_list(vec![listed]);
+        without_scripts.extend(is_deferred.then(|| name.to_owned()));
         fingerprints.push(manifest.fingerprint());
     }
     fingerprints.sort();
     stormglass_campaign::internal::extend_build(fingerprints.concat().as_bytes());
-    Ok(registry)
+    Ok((registry, without_scripts))
+}
+
+/// Prepares the scenario of a manifest with its whole study.
+pub(crate) fn with_scripts(manifest: &Manifest) -> Result<Box<dyn Runnable>, Problem> {
+    let registry = Registry::new().with_list(vec![manifest.deferring_scripts(None).listed()?]);
+    Ok(registry.entries()[0].build(None).expect("only a planted bug can be unknown"))
 }
 
 pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {

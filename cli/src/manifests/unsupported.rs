@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use stormglass_campaign::internal::{Diagnoser, Diagnosis, Job, Spec};
 use stormglass_campaign::{Registry, Runnable, Tested, quoted};
@@ -27,6 +28,10 @@ impl Manifest {
     }
 
     pub(crate) fn has_flows(&self) -> bool {
+        match *self {}
+    }
+
+    pub(crate) fn deferring_scripts(&self, _: Option<Duration>) -> Manifest {
         match *self {}
     }
 
@@ -94,8 +99,12 @@ pub(super) fn of_log(log: &RawLog, _: &LogManifest) -> Result<Option<Manifest>, 
     }
 }
 
-pub(super) fn registry(_: &[(String, Manifest)]) -> Result<Registry, Problem> {
-    Ok(Registry::new())
+pub(super) fn registry(_: &[(String, Manifest)]) -> Result<(Registry, BTreeSet<String>), Problem> {
+    Ok((Registry::new(), BTreeSet::new()))
+}
+
+pub(crate) fn with_scripts(manifest: &Manifest) -> Result<Box<dyn Runnable>, Problem> {
+    match *manifest {}
 }
 
 pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {
@@ -157,6 +166,10 @@ pub(crate) struct Explainer<'e> {
 impl<'e> Explainer<'e> {
     pub(crate) fn new(manifest: &'e Manifest, _: Tested<'e>) -> Self {
         Explainer { manifest }
+    }
+
+    pub(crate) fn with_scenario(&self, _: Tested<'e>) -> Self {
+        match *self.manifest {}
     }
 }
 

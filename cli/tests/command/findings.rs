@@ -210,6 +210,44 @@ fn further_findings_are_explained_after_the_first_pass() {
 
 #[test]
 #[ignore = "slow"]
+fn deferred_scripts_follow_the_first_pass_and_change_no_result() {
+    const RACES: &str = "lack only the scripts";
+    let results = |ran: Ran| {
+        let report = ran.object();
+        let parts = |it: &Value| ["signatures", "line", "text"].map(|key| it[key].clone());
+        let findings = Vec::from_iter(report["findings"].as_array().unwrap().iter().map(parts));
+        (findings, report["scope"].clone())
+    };
+    let new = || Shop::new("order pay", "connection reset', 'delay", "");
+    let (eager, lazy) = (new(), new());
+    let whole = eager.campaign("--json -j1", 1);
+    assert!(!whole.errors.contains(RACES), "{}", whole.errors);
+
+    // This command leaves a study without scripts in the cache, as a long study does.
+    lazy.run("flow stormglass.toml", 0);
+    let early = lazy.campaign("--json -j1 --fail-fast --anew", 1);
+    assert!(
+        early.object()["scope"].to_string().contains("no script has had a run"),
+        "{}",
+        early.out
+    );
+    let log = only_finding(&early)["log"].take();
+    assert!(lazy.run(&format!("replay {}", log.as_str().unwrap()), 0).out.starts_with("exact"));
+    fs::remove_dir_all(lazy.0.path().join("stormglass-logs")).unwrap();
+
+    let split = lazy.campaign("--json -j2 --anew", 1);
+    let (first, second) = split.errors.split_once(RACES).expect(&split.errors);
+    assert!(
+        first.contains("the first pass is complete") && !second.contains("half done"),
+        "{}",
+        split.errors
+    );
+    assert_eq!(results(split), results(whole));
+    assert!(!lazy.campaign("-j1", 1).errors.contains(RACES));
+}
+
+#[test]
+#[ignore = "slow"]
 fn the_writes_to_a_cache_are_not_in_the_first_pass() {
     const WITH_CACHE: &str = r#"import socket
 listener, store = socket.create_server(("", 80)), socket.create_connection(("db", 6379))

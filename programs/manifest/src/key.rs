@@ -48,7 +48,8 @@ impl Hash for Manifest {
             varied,
             known,
             is_draft,
-            is_only_viewed,
+            // The result of the study tells if it has scripts, and the keys of runs have that result.
+            defers_scripts_after: _,
             set_up,
             phases,
             faults,
@@ -58,7 +59,7 @@ impl Hash for Manifest {
         } = self;
         (named_files, folder, text, compose, name, groups, replicas).hash(into);
         (clients, http, flows, work, outside, checks, operators, varied, known).hash(into);
-        (is_draft, is_only_viewed, set_up, phases, faults, switches, settings).hash(into);
+        (is_draft, set_up, phases, faults, switches, settings).hash(into);
     }
 }
 

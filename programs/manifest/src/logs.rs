@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read as _;
 use std::path::{Path, PathBuf};
+use std::time::Duration;
 
 use stormglass_machine::Time;
 use stormglass_process::internal::Key;
@@ -15,6 +16,7 @@ use stormglass_simulator::internal::execution::Branch;
 use stormglass_simulator::{Cluster, Deviation, Outcome, Watch, World};
 
 use crate::error::excerpt;
+use crate::flows::notes::may_have_script;
 use crate::images::{Images, Pinned};
 use crate::manifest::Content;
 use crate::requests::Node;
@@ -81,7 +83,8 @@ impl Manifest {
             let (file, other) = (manifest.file.display(), &manifest.name);
             return Err(refusal(log, &format!("it is of {scenario:?}, and {file} is {other:?}")));
         }
-        Ok(Some(Manifest { file_name: name, ..manifest }))
+        let defers_scripts_after = (!may_have_script(log)).then_some(Duration::ZERO);
+        Ok(Some(Manifest { file_name: name, defers_scripts_after, ..manifest }))
     }
 
     pub(crate) fn log_inputs(&self) -> Vec<(String, String)> {

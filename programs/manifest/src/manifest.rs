@@ -67,8 +67,8 @@ pub struct Manifest {
     pub(crate) known: Vec<Defect>,
     /// A [gap](crate::gaps) fails its campaigns.
     pub(crate) is_draft: bool,
-    /// Its flows are only listed, so their study needs no scripts.
-    pub(crate) is_only_viewed: bool,
+    /// See [`Manifest::deferring_scripts`].
+    pub(crate) defers_scripts_after: Option<Duration>,
     pub(crate) set_up: Option<SetUp>,
     pub(crate) phases: Phases,
     pub(crate) faults: Faults,

@@ -64,11 +64,21 @@ impl Entry {
         &self,
         compute: impl FnOnce() -> Result<(T, Sources), E>,
     ) -> Result<(T, Sources), E> {
-        if let Some(found) = self.read() {
+        self.read_or_replace(|_| true, compute)
+    }
+
+    /// Like [`read_or_compute`](Self::read_or_compute), but also replaces a result unless it `is_enough`.
+    pub(crate) fn read_or_replace<T: Serialize + DeserializeOwned, E>(
+        &self,
+        is_enough: impl Fn(&T) -> bool,
+        compute: impl FnOnce() -> Result<(T, Sources), E>,
+    ) -> Result<(T, Sources), E> {
+        let read = || self.read().filter(|(result, _)| is_enough(result));
+        if let Some(found) = read() {
             return Ok(found);
         }
         let _lock = self.lock();
-        match self.read() {
+        match read() {
             Some(found) => Ok(found),
             None => compute().inspect(|(result, sources)| self.write(result, sources)),
         }

@@ -134,8 +134,11 @@ impl Prepared {
         }
         let key = self.inputs.key_of_rehearsal(self, stage);
         let entry = self.inputs.entry("rehearsed", key);
+        let is_enough = |Rehearsed { studied, .. }: &Rehearsed| {
+            stage.study.zip(studied.as_deref()).is_none_or(|(study, it)| study.is_enough(it))
+        };
         let (Rehearsed { warm_up, calls, scans, studied }, mut read) =
-            match entry.read_or_compute(|| self.rehearse(all, stage, is_awaited)) {
+            match entry.read_or_replace(is_enough, || self.rehearse(all, stage, is_awaited)) {
                 Ok(result) => result,
                 Err(Unrehearsed::LeftToSeeds) => return Ok(()),
                 Err(Unrehearsed::Failed(mut error)) => {

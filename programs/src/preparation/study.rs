@@ -33,6 +33,9 @@ pub trait Study {
     /// A key that differs if its result may, apart from the nodes and their files.
     fn key(&self) -> Key;
 
+    /// False if a cached result lacks experiments that an earlier command has not needed.
+    fn is_enough(&self, studied: &str) -> bool;
+
     /// The part of a result of the experiments that the sweep needs.
     fn for_sweep(&self, studied: &str) -> SweepFacts;
 

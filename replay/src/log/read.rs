@@ -146,6 +146,12 @@ impl RawLog {
         input(PROCESSOR).or_else(of_older_log).filter(|it| it != std::env::consts::ARCH)
     }
 
+    /// True if its file contains a text. All formats store the texts of requests as they are, but JSON escapes them.
+    #[doc(hidden)]
+    pub fn contains(&self, text: &str) -> bool {
+        self.bytes.windows(text.len()).any(|it| it == text.as_bytes())
+    }
+
     /// True if its nodes are programs with host names.
     #[doc(hidden)]
     pub fn has_hosts(&self) -> bool {

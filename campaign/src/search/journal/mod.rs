@@ -45,7 +45,7 @@ pub(crate) struct Journal<'o> {
 
 /// The progress of a campaign, as checkpoints keep it.
 #[derive(Default, Serialize, Deserialize)]
-struct State {
+pub(super) struct State {
     search: Searched,
     /// The logs that this campaign has written, and may therefore replace.
     #[serde(with = "as_list")]
@@ -143,6 +143,16 @@ impl<'o> Journal<'o> {
         let left = AtomicUsize::new(MOST_SHRUNK.saturating_sub(state.logs.len()));
         let state = Mutex::new(state);
         Journal { scenario, options, state, is_resumed, checkpoint, left }
+    }
+
+    /// Continues the [first half](super::Split::First) of its campaign.
+    pub(super) fn after(self, earlier: State) -> Self {
+        Journal::new(self.scenario, self.options, self.checkpoint, Some(earlier))
+    }
+
+    /// Takes its state for the second half of its campaign.
+    pub(super) fn take_state(&self) -> State {
+        std::mem::take(&mut self.state())
     }
 
     /// Records its further logs with other options. The checkpoint stays that of the first ones.
@@ -398,6 +408,16 @@ impl<'o> Journal<'o> {
     /// Notes that the first log of a failure is explained, and needs no shrinking.
     pub(crate) fn settle(&self, signature: &Signature) {
         self.state().settled.insert(signature.clone());
+    }
+
+    /// Number of the [settled](Journal::settle) failures.
+    pub(super) fn count_settled(&self) -> usize {
+        self.state().settled.len()
+    }
+
+    /// Lets a failure be shrunk again, since an earlier run of the sweep shows it.
+    pub(super) fn reopen(&self, signature: &Signature) {
+        self.state().shrunk.remove(signature);
     }
 
     /// True if a failure is [settled](Journal::settle).

@@ -6,14 +6,13 @@ use serde_json::{Value, json};
 use stormglass_campaign::internal::{
     Excuse, LogCommands, Tried, damage_of, path_argument, strip_need,
 };
-use stormglass_campaign::{Found, Report, say};
+use stormglass_campaign::{Found, Options, Report, Runnable, say};
 use stormglass_findings::output::{self, Located};
 use stormglass_findings::{Finding, Harm, by_cause};
 use stormglass_replay::Form;
 use stormglass_replay::internal::WholeFiles;
 use stormglass_replay::internal::shown_line;
 
-use super::search::Prepared;
 use crate::manifests::{Explainer, explain_all};
 use crate::session::{Session, folder, out_option};
 
@@ -51,7 +50,7 @@ impl Findings {
     /// Explains the failures and the warnings of flows, and writes their pages. Other failures keep their summaries.
     pub(super) fn of(
         session: &Session,
-        Prepared { scenario, options, .. }: &Prepared,
+        (scenario, options): (&dyn Runnable, &Options),
         report: &Report,
         (table, explainer): (&[Tried], Option<&Explainer<'_>>),
     ) -> Findings {
@@ -84,7 +83,7 @@ impl Findings {
         if let Some(explainer @ &Explainer { manifest, .. }) = explainer {
             let is_complete =
                 !report.interrupted && report.scope().sweep.is_some_and(|it| it.complete);
-            explain_all(explainer, &**scenario, &mut all, (&options.out, is_complete));
+            explain_all(explainer, scenario, &mut all, (&options.out, is_complete));
             all.iter().for_each(|it| findings.write_files(it));
             all = by_cause(all);
             let page = options.out.join(format!("{}.html", report.scenario));
@@ -99,7 +98,7 @@ impl Findings {
         let project = findings.manifest.as_deref().map_or(Path::new("."), folder);
         for finding in all.iter_mut().filter(|it| !is_explained(it)) {
             if let Some(found) = failure_of(finding, report) {
-                super::threads::explain(finding, found, &**scenario, project);
+                super::threads::explain(finding, found, scenario, project);
             }
         }
         Findings { all, ..findings }

@@ -3,16 +3,18 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use stormglass_campaign::internal::{Diagnoser, Extras, SweepSize, Tried, cancel};
-use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable};
+use stormglass_campaign::internal::{
+    Diagnoser, Extras, Handover, Limit, Split, SweepSize, Tried, cancel,
+};
+use stormglass_campaign::{Job, JobResult, Options, Part, Report, Reporter, Runnable, say};
 use stormglass_exchange::{Collected, Coordinator};
 use stormglass_nightly::Canary;
-use stormglass_replay::internal::KeptStart;
+use stormglass_replay::internal::{KeptStart, shown_line};
 
 use super::findings::Findings;
 use super::output::Output;
 use crate::arguments::Campaign;
-use crate::manifests::Explainer;
+use crate::manifests::{Explainer, Manifest, with_scripts};
 use crate::problem::Problem;
 use crate::session::Session;
 
@@ -84,31 +86,52 @@ impl Results {
         self.reports.iter().any(|report| !report.failures.is_empty())
     }
 
-    /// Adds the report that `make` returns, unless that is cancelled.
+    /// Adds the report that `make` returns for a scenario, unless that is cancelled.
     fn add(
         &mut self,
         session: &mut Session,
         output: &Output,
         prepared: &Prepared,
-        make: impl FnOnce(Extras<'_>) -> Option<Report>,
+        mut make: impl FnMut(&dyn Runnable, Extras<'_>) -> Option<Report>,
     ) -> Option<()> {
-        let (table, has_pages) = (&OnceLock::<Vec<Tried>>::new(), output.has_pages());
-        let manifest = session.manifests.and_then(|it| it.called(&prepared.job.scenario));
-        let (manifest, tested) = (manifest.filter(|it| it.has_flows()), prepared.scenario.tested());
-        // The findings of flows need the start of the sweep after its campaign.
-        let keep = || KeptStart::of_sweep(tested.scenario(), &prepared.options.known);
-        let _start = manifest.map(|_| cancel::catch(keep));
-        let explainer = manifest.filter(|_| has_pages).map(|it| Explainer::new(it, tested));
-        let diagnoser = explainer.as_ref().map(|it| it as &dyn Diagnoser);
-        let mut report =
-            make(Extras { has_pages, table: Some(table), diagnoser, ..Extras::default() })?;
-        report.scenario.clone_from(&prepared.job.scenario);
-        let table = table.get().map_or(&[][..], Vec::as_slice);
-        self.findings.push(if has_pages {
-            Findings::of(session, prepared, &report, (table, explainer.as_ref()))
-        } else {
-            Findings::default()
-        });
+        let Prepared { job: Job { scenario: name, .. }, scenario, options } = prepared;
+        let (manifests, has_pages) = (session.manifests, output.has_pages());
+        let manifest = manifests.and_then(|it| it.called(name)).filter(|it| it.has_flows());
+        let mut search = |scenario: &dyn Runnable,
+                          explainer: Option<&Explainer<'_>>,
+                          split: Split<'_>| {
+            // The findings of flows need the start of the sweep after its campaign.
+            let keep = || KeptStart::of_sweep(scenario.tested().scenario(), &options.known);
+            let (_start, table) =
+                (manifest.map(|_| cancel::catch(keep)), OnceLock::<Vec<Tried>>::new());
+            let diagnoser = explainer.map(|it| it as &dyn Diagnoser);
+            let extras =
+                Extras { has_pages, table: Some(&table), diagnoser, split, ..Extras::default() };
+            let mut report = make(scenario, extras)?;
+            report.scenario.clone_from(name);
+            let table = table.get().map_or(&[][..], Vec::as_slice);
+            let findings = has_pages
+                .then(|| Findings::of(session, (scenario, options), &report, (table, explainer)));
+            Some((report, findings.unwrap_or_default()))
+        };
+        let explainer =
+            manifest.filter(|_| has_pages).map(|it| Explainer::new(it, scenario.tested()));
+        let (handover, is_split) =
+            (Handover::default(), manifests.is_some_and(|it| it.without_scripts.contains(name)));
+        let split = if is_split { Split::First(&handover) } else { Split::Whole };
+        let (mut report, mut findings) = search(&**scenario, explainer.as_ref(), split)?;
+        if let Some((manifest, limit)) = manifest.zip(handover.limit()) {
+            let second_half = || {
+                let whole = prepare_scripts(manifest, limit, options)?;
+                let explainer = explainer.as_ref().map(|it| it.with_scenario(whole.tested()));
+                search(&*whole, explainer.as_ref(), Split::Second(&handover))
+            };
+            match cancel::catch(second_half).flatten() {
+                Some(whole) => (report, findings) = whole,
+                None => report.interrupted |= session.interrupt.is_raised(),
+            }
+        }
+        self.findings.push(findings);
         output.show_figures(session, &report);
         self.reports.push(report);
         Some(())
@@ -127,8 +150,10 @@ impl Results {
         match prepared.job.canary {
             true => self.add_canary(session, &prepared.job, &merged.part),
             false => {
-                _ = self.add(session, output, prepared, |it| {
-                    Some(reporter.report_within(merged, limit, it))
+                let mut once = Some((reporter, merged));
+                _ = self.add(session, output, prepared, |_, extras| {
+                    once.take()
+                        .map(|(reporter, merged)| reporter.report_within(merged, limit, extras))
                 })
             }
         }
@@ -140,6 +165,27 @@ impl Results {
             part.failures(true).any(|(signature, ..)| Some(&*signature.property) == property);
         self.canary = Some(Canary { subject: job.into(), found });
     }
+}
+
+/// The scenario for the second half of a campaign, if its whole study ends within the limit.
+fn prepare_scripts(
+    manifest: &Manifest,
+    limit: Limit,
+    options: &Options,
+) -> Option<Box<dyn Runnable>> {
+    if limit.is_reached() {
+        return None;
+    }
+    let name = manifest.name();
+    if options.progress {
+        say(&shown_line(&format!(
+            "{name}: the first two passes lack only the scripts, whose reference runs follow"
+        )));
+    }
+    let whole = limit.scope().run(|| with_scripts(manifest))?;
+    whole
+        .inspect_err(|problem| say(&shown_line(&format!("{name}: the sweep ends: {problem}"))))
+        .ok()
 }
 
 /// True for a campaign of flows that makes its whole sweep, and then only a few seeds.
@@ -172,11 +218,10 @@ pub(super) fn here(
                 ledger: arguments.reporting.ledger.as_deref(),
                 ..SweepSize { runs, ..arguments.sweep_size() }.extras(options)
             };
-            let make = |Extras { has_pages, table, diagnoser, .. }: Extras<'_>| {
-                cancel::catch(|| {
-                    scenario
-                        .campaign_with(options, Extras { has_pages, table, diagnoser, ..extras })
-                })
+            let make = |scenario: &dyn Runnable, own: Extras<'_>| {
+                let Extras { has_pages, table, diagnoser, split, .. } = own;
+                let extras = Extras { has_pages, table, diagnoser, split, ..extras };
+                cancel::catch(|| scenario.campaign_with(options, extras))
             };
             match results.add(session, output, prepared, make) {
                 Some(()) => {}

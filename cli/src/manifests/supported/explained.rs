@@ -177,7 +177,7 @@ fn finding_of(
         return Ok(Some(found));
     }
     phase::begin("replays the log");
-    let registry = super::registry(&[(String::new(), manifest.clone())])?;
+    let (registry, _) = super::registry(&[(String::new(), manifest.clone())])?;
     let log = Opened::among(session, &registry, log, false)?;
     Ok(explained(manifest, &*log.scenario, &log.raw))
 }

@@ -26,6 +26,11 @@ impl<'e> Explainer<'e> {
         Explainer { manifest, scenario, made: Mutex::default() }
     }
 
+    /// Continues with another scenario of its manifest.
+    pub(crate) fn with_scenario(&self, scenario: Tested<'e>) -> Self {
+        Explainer { manifest: self.manifest, scenario, made: self.made().clone().into() }
+    }
+
     fn made(&self) -> MutexGuard<'_, Vec<Made>> {
         self.made.lock().unwrap_or_else(PoisonError::into_inner)
     }

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use stormglass_oracle::script::Script;
+use stormglass_replay::RawLog;
 use stormglass_simulator::internal::execution::{Occasion, Variation};
 
 use crate::protocol::body;
@@ -44,6 +45,12 @@ impl Note {
     pub(super) fn of(fields: &Value) -> Option<Note> {
         Note::deserialize(fields).ok()
     }
+}
+
+/// False if no request of a log has a note or a [detour](super::detours), so that its replay needs no scripts.
+pub(crate) fn may_have_script(log: &RawLog) -> bool {
+    let has_key = |key| ["\"", "\\\""].iter().any(|quote| log.contains(&format!("{key}{quote}")));
+    ["script", "detour"].into_iter().any(has_key)
 }
 
 /// A request with the further fields of a note in JSON.

@@ -1,6 +1,7 @@
 //! The flows of a manifest as their study has understood them, for `stormglass flow`.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use serde::Serialize;
 use stormglass_decoders::secrets::masked;
@@ -101,7 +102,7 @@ impl Manifest {
     #[doc(hidden)]
     pub fn view_flows(&self) -> (Vec<FlowView>, Option<Error>) {
         let Some(flows) = &self.flows else { return Default::default() };
-        let programs = Manifest { is_only_viewed: true, ..self.clone() }.programs();
+        let programs = self.deferring_scripts(Some(Duration::ZERO)).programs();
         let studied = programs.studied().map(Studied::read).unwrap_or_default();
         let all = studied.read_flows(flows).0.into_iter().enumerate();
         (

@@ -203,7 +203,7 @@ fn of_tables(
         varied,
         known,
         is_draft: top.read("draft", Value::boolean)?.unwrap_or(false),
-        is_only_viewed: false,
+        defers_scripts_after: None,
         set_up: None,
         phases: phases(&top, clients, checks, faults)?,
         faults: allowed,

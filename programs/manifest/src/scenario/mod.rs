@@ -6,6 +6,7 @@ mod executables;
 mod properties;
 
 use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use stormglass_kernel::faults::RANDOM_CHOICE;
 use stormglass_machine::NodeId;
@@ -16,11 +17,12 @@ use stormglass_replay::{Build, Listed};
 use stormglass_simulator::{Scenario, Settings};
 
 use crate::checkers::Checkers;
+use crate::flows::study::Studied;
 use crate::manifest::{Clients, Group};
 use crate::options::ClusterOption;
 use crate::requests::{Answer, Request};
 use crate::workload::numbered;
-use crate::{Error, Manifest, flows, work};
+use crate::{Error, Manifest, work};
 
 /// Follows the problem of a command that may be meant as a word of another.
 const LIST_HINT: &str = "\nNote that each item of this list is a command; write the words of a single one as [[\"…\", \"…\"]]";
@@ -58,21 +60,39 @@ impl Manifest {
     ///
     /// The same.
     pub fn listed(&self) -> Result<Listed, Error> {
+        Ok(self.listed_with_deferral()?.0)
+    }
+
+    /// A copy whose study leaves out the scripts if it has taken so long without them. `None` requires the scripts.
+    ///
+    /// The reference runs of scripts take about half of a study, and no run without a script needs them.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn deferring_scripts(&self, after: Option<Duration>) -> Manifest {
+        Manifest { defers_scripts_after: after, ..self.clone() }
+    }
+
+    /// Like [`listed`](Manifest::listed), with true if the study has [deferred](Manifest::deferring_scripts) the scripts.
+    #[doc(hidden)]
+    pub fn listed_with_deferral(&self) -> Result<(Listed, bool), Error> {
+        let first = self.prepared(self.programs())?;
+        let is_deferred = self.defers_scripts_after.is_some()
+            && first.studied().is_some_and(|it| Studied::read(it).lacks_scripts);
+        let manifest = self.deferring_scripts(is_deferred.then_some(Duration::ZERO));
         // Most commands build it only once, and so need no second preparation.
-        let (first, manifest) = (Mutex::new(Some(self.prepared(self.programs())?)), self.clone());
+        let first = Mutex::new(Some(first));
         let build: Build = Box::new(move |_| {
             let first = first.lock().ok().and_then(|mut first| first.take());
             Box::new(first.unwrap_or_else(|| manifest.programs()))
         });
         let about = "the executables of a manifest";
-        Ok(Listed { name: leaked(&self.name), about, bugs: Vec::new(), build })
+        Ok((Listed { name: leaked(&self.name), about, bugs: Vec::new(), build }, is_deferred))
     }
 
     pub(crate) fn prepared(&self, programs: Simulated) -> Result<Simulated, Error> {
         match programs.unprepared() {
             Some(error) => Err(self.located(error)),
-            None => match programs.studied().and_then(|it| flows::study::Studied::read(it).failure)
-            {
+            None => match programs.studied().and_then(|it| Studied::read(it).failure) {
                 Some(failure) => {
                     let command = self.flow_command();
                     Err(Error::new(

@@ -35,7 +35,7 @@ impl Comparison {
 }
 
 /// The compared columns of each table.
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Clone, Default, Serialize, Deserialize)]
 pub struct Columns {
     tables: BTreeMap<String, BTreeMap<String, Comparison>>,
     /// The older rows whose keys the compared columns have, each with its table and its plain numbers.

@@ -15,6 +15,9 @@ pub struct References {
     /// One for each flow, if data are compared.
     pub flows: Vec<OfFlow>,
     pub columns: Columns,
+    /// The columns for the runs with a script, whose reference runs may show further noise. No other run depends on those
+    /// reference runs, so a study may leave them out.
+    pub columns_of_scripts: Option<Columns>,
     /// Users do not disturb each other, so their rows add up.
     pub are_users_independent: bool,
     /// The days since 1970 at the time of the study.

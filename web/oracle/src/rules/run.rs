@@ -11,6 +11,7 @@ use crate::footprints::model::Footprints;
 use crate::knowledge::Knowledge;
 use crate::ledger::{Ledger, Scripted};
 use crate::references::OfFlow;
+use crate::references::columns::Columns;
 use crate::steps::Steps;
 use crate::totals::outcomes::Totals;
 
@@ -68,6 +69,13 @@ impl<'r> Run<'r> {
     /// The changes since the first request.
     pub(super) fn change(&self) -> &Change {
         self.change.get_or_init(|| self.end.snapshot.since(self.context.base, self.context.base))
+    }
+
+    /// The columns whose values are compared.
+    pub(super) fn columns(&self) -> &'r Columns {
+        let references = &self.context.knowledge.references;
+        let of_scripts = references.columns_of_scripts.as_ref();
+        of_scripts.filter(|_| self.ledger.scripted.is_some()).unwrap_or(&references.columns)
     }
 
     /// The course of its script, and the reference runs of that flow.

@@ -164,7 +164,7 @@ impl Step {
         }
         let limit = Limit::new(stop, search.time_limit);
         let campaign = || {
-            let registry = super::super::registry(&manifests)?;
+            let (registry, _) = super::super::registry(&manifests)?;
             let scenario = registry.find(manifest.name())?.build(None)?;
             let options = Options {
                 time_limit: limit.left(),

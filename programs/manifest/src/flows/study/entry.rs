@@ -19,6 +19,10 @@ impl Study for Manifest {
         self.key_without_accepted()
     }
 
+    fn is_enough(&self, studied: &str) -> bool {
+        self.defers_scripts_after.is_some() || !Studied::read(studied).lacks_scripts
+    }
+
     fn for_sweep(&self, studied: &str) -> SweepFacts {
         let Studied { knowledge, extent, .. } = Studied::read(studied);
         let of = |flows: &Flows| crate::flows::variations::of(&knowledge.references, flows);

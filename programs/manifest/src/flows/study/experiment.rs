@@ -1,9 +1,9 @@
 //! Makes the trials of a study in their order.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::mem::take;
+use std::mem::{replace, take};
 use std::sync::Arc;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use stormglass_decoders::secrets::masked;
 use stormglass_flows::{Flow, Form, Marks, Progress, Replay};
@@ -86,6 +86,11 @@ impl<'s, 'l> Experiment<'s, 'l> {
     }
 
     pub(super) fn run(mut self, compares: bool, patience: Duration) -> Result<Studied, String> {
+        #[expect(
+            clippy::disallowed_methods,
+            reason = "no run depends on a deferral of the scripts"
+        )]
+        let began = Instant::now();
         self.bench.show(REPLAYS);
         let idle = self.bench.idle()?;
         self.bench.behaviour.restless.extend(idle.quantities());
@@ -101,9 +106,10 @@ impl<'s, 'l> Experiment<'s, 'l> {
         self.bench.show("makes the reference runs");
         self.learn_footprints(late);
         self.make_references(&rows);
-        if !self.bench.manifest.is_only_viewed {
-            self.bench.show("makes the reference runs of races");
-            (0..self.read.len()).for_each(|flow| self.write_scripts(flow));
+        if self.bench.manifest.defers_scripts_after.is_some_and(|it| began.elapsed() >= it) {
+            self.studied.lacks_scripts = true;
+        } else {
+            self.add_scripts();
         }
         self.reduce_references(true);
         let columns = self.studied.knowledge.references.columns.all().map(|(column, _)| column);
@@ -224,6 +230,15 @@ impl<'s, 'l> Experiment<'s, 'l> {
         }
         self.learn_noise(Texts::of(&self.bench.seen.begun).new_rows(rows), &updated);
         self.reduce_references(false);
+    }
+
+    /// Writes the scripts of all flows, and makes their reference runs. That changes nothing for the runs without a script.
+    fn add_scripts(&mut self) {
+        self.bench.show("makes the reference runs of races");
+        let usual = self.studied.knowledge.references.columns.clone();
+        (0..self.read.len()).for_each(|flow| self.write_scripts(flow));
+        let references = &mut self.studied.knowledge.references;
+        references.columns_of_scripts = Some(replace(&mut references.columns, usual));
     }
 
     fn write_scripts(&mut self, flow: usize) {

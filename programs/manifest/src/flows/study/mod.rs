@@ -101,6 +101,8 @@ pub(crate) struct Studied {
     pub(crate) limits: Vec<Limit>,
     pub(crate) extent: Extent,
     pub(crate) knowledge: Knowledge,
+    /// The study has [deferred](crate::Manifest::deferring_scripts) the scripts.
+    pub(crate) lacks_scripts: bool,
 }
 
 impl Studied {

@@ -100,13 +100,13 @@ impl Run<'_> {
             return Nearest { lost, omission: Some(omission), ..Nearest::default() };
         }
         let found = texts.new_rows(&self.change().written);
-        let has_anchors = references.columns.have_anchors_in(&self.end.snapshot);
+        let has_anchors = self.columns().have_anchors_in(&self.end.snapshot);
         let scope = Scope {
             has_shared: parties.len() == 1,
             has_amounts: has_anchors && self.end.day == references.day,
         };
         let compared =
-            all.into_iter().map(|rows| (references.columns.compare(&found, &rows, scope), rows));
+            all.into_iter().map(|rows| (self.columns().compare(&found, &rows, scope), rows));
         let (differences, expected) =
             compared.min_by_key(|(differences, _)| differences.distance()).unwrap_or_default();
         let omission = match differences.uneven.is_empty() {
@@ -140,7 +140,7 @@ impl Run<'_> {
     /// Adds the rows in which the tables of a finding differ from the nearest reference run.
     pub(in crate::rules) fn with_rows(&self, mut finding: Finding, nearest: &Nearest) -> Finding {
         let Some(residue) = &mut finding.residue else { return finding };
-        let (columns, mut lines) = (&self.context.knowledge.references.columns, Vec::new());
+        let (columns, mut lines) = (self.columns(), Vec::new());
         for table in &residue.tables {
             let [extra, missing] = columns.unmatched(table, [&nearest.found, &nearest.expected]);
             for (sign, rows, others) in [('-', &missing, &extra), ('+', &extra, &missing)] {
@@ -183,8 +183,7 @@ impl Run<'_> {
 
     fn complaint(&self, mismatch: &Mismatch) -> Option<Complaint> {
         let step = self.writer_of(mismatch.table(), mismatch.column())?;
-        let comparison =
-            mismatch.column().and_then(|it| self.context.knowledge.references.columns.get(it));
+        let comparison = mismatch.column().and_then(|it| self.columns().get(it));
         let new = |flaw, harm: String, fact| Complaint::new(flaw, step, harm, fact);
         let complaint = match mismatch {
             Mismatch::Sharing(column, _) if comparison == Some(Comparison::Balance) => {
