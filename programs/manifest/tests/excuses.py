@@ -104,6 +104,30 @@ def login(*_):
     return token
 
 
+def enter(_, given):
+    """A login that ignores the errors of its session, and of the reset of its attempts. Its flaw is a lost row."""
+    sql("insert into errors values ('address'), ('account')")
+    if "password" not in given:
+        raise BlockingIOError
+    token = os.urandom(16).hex()
+    with contextlib.suppress(OSError):
+        ask()
+        sql("insert into log values (?)", token)
+    with contextlib.suppress(OSError):
+        ask()
+        sql("delete from errors where rowid = (select max(rowid) from errors)")
+    if not is_flawed():
+        sql("insert into items values ('item')")
+    return token
+
+
+def leave(*_):
+    """A logout that ignores its error."""
+    with contextlib.suppress(OSError):
+        ask()
+        sql("delete from log where entry = ?", head.split(" s=")[1][:32])
+
+
 def announce(*_):
     with smtplib.SMTP("smtp.test", local_hostname="web") as server:
         server.sendmail("shop@web", "all@web", "Subject: News\r\n\r\n")
@@ -212,5 +236,5 @@ while True:
             if DESIGN == "errors":
                 sql("insert into errors values (?)", path)
             status, result = 423 if isinstance(error, BlockingIOError) else 500, None
-        text, cookie = json.dumps({"id": result}), f"Set-Cookie: s={result}\r\n" * (route == "login")
+        text, cookie = json.dumps({"id": result}), f"Set-Cookie: s={result}\r\n" * (route in ("login", "enter"))
         client.sendall(f"HTTP/1.0 {status} X\r\n{cookie}Content-Length: {len(text)}\r\n\r\n{text}".encode())

@@ -127,6 +127,20 @@ fn a_session_excuses_only_its_row() {
 
 #[test]
 #[ignore = "slow"]
+fn a_login_may_lose_its_session_or_keep_its_attempt_but_a_logout_must_end_the_session() {
+    const ENTER: &str = "{ request = 'POST /enter/0', json.password = 'sesame' }";
+    let project = service("plain", &[ENTER]);
+    for (nth, table) in [(0, "log"), (1, "errors")] {
+        let gaps =
+            assert_narrow(&project, (&[BUY, error(nth)], [table, NOISE]), (flaw(0), LOST_ITEM));
+        assert_eq!(gaps, [format!("wrong data may hide behind the rows of {table}")]);
+    }
+    let with_logout = service("plain", &[ENTER, "'POST /leave/0'"]);
+    with_logout.assert_run_fails(&[BUY, error(2)], "[rows: log, namely too many", "");
+}
+
+#[test]
+#[ignore = "slow"]
 fn a_repeated_mail_excuses_no_row() {
     let project = service("plain", &["'POST /announce/0'"]);
     assert_narrow(&project, (&GIVES_UP[..3], ["mail", NOISE]), (flaw(0), LOST_ITEM));

@@ -26,6 +26,8 @@ pub struct Footprints {
     pub doubled: Vec<(StepId, Quantity)>,
     /// The steps that are events of a provider.
     pub events: BTreeSet<StepId>,
+    /// The steps that store a new token and no text of their user, and that succeed again if they are repeated.
+    pub logins: BTreeSet<StepId>,
     /// The steps that make a harmful call without an idempotency key. After an error, only a person can tell its outcome.
     pub(crate) irrevocable: BTreeSet<StepId>,
     /// The patterns of the calls that have the same content for different users.

@@ -3,7 +3,7 @@
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::data::census::{Census, Quantity};
+use crate::data::census::{Census, ONE, Quantity};
 use crate::data::snapshot::Snapshot;
 use crate::excuses::{Doubt, Excuse, Reason};
 use crate::footprints::model::{Effect, Footprints, Measure, Rule, Work};
@@ -137,7 +137,7 @@ impl<'r> Equation<'r> {
         all
     }
 
-    /// The outcomes that a recorded failure allows, apart from those of work that was [given up](Self::given_up).
+    /// The outcomes that a recorded failure or a login allows, apart from those of work that was [given up](Self::given_up).
     pub(crate) fn excused_choices(&self) -> Vec<Excused> {
         let mut all = Vec::new();
         for (step, work) in self.works() {
@@ -145,9 +145,27 @@ impl<'r> Equation<'r> {
                 all.push(self.halfway(step, table, signs));
                 all.extend(self.logged_attempts((step, work), table, signs));
             }
+            if self.footprints.logins.contains(&step) {
+                all.extend(work.tables.iter().filter_map(|it| self.careless_login(step, it)));
+            }
         }
         all.retain(|it| it.choice.times > 0);
         all
+    }
+
+    /// After a fault, a login may succeed without its session or its count of attempts, or without a reset of that count.
+    /// A further login repairs both. A surplus could be a session that has survived its logout, if a step removes such rows.
+    fn careless_login(&self, step: StepId, table: &str) -> Option<Excused> {
+        let is_own = |it: &Measure| it.quantity.owner() == table && !it.is_atomic();
+        self.footprints.measures.iter().find(|it| is_own(it) && it.rule == Rule::Bookkeeping)?;
+        let excuse = Reason::Noise.of([table.to_owned()]).with_doubt(Doubt::Rows);
+        let span = |it: &Measure, effect: Effect| match is_own(it) {
+            false => Span::default(),
+            true if it.effects.iter().any(|it| it.first < 0) => Span::up_to(-effect.first),
+            true => Span::up_to(-effect.first).with(if it.quantity.is_sum() { ONE } else { 1 }),
+        };
+        let choice = self.choice(step, self.ledger.of(step).answered, span);
+        Some(Excused { excuse: excuse.after_failure(false), choice })
     }
 
     /// Each row in a passing state allows any part of one request.

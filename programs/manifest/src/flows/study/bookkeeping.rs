@@ -6,6 +6,7 @@ use sha2::{Digest as _, Sha256};
 use stormglass_http::{Headers, header, url};
 use stormglass_oracle::data::census::Quantity;
 use stormglass_oracle::data::snapshot::Row;
+use stormglass_oracle::steps::StepId;
 use stormglass_oracle::thresholds::{QUIET, SHORTEST_TOKEN};
 use stormglass_process::internal::HttpRequest;
 use stormglass_stores::Cell;
@@ -65,6 +66,16 @@ impl Experiment<'_, '_> {
             }
         }
         tables
+    }
+
+    /// See [`Footprints::logins`](stormglass_oracle::footprints::model::Footprints::logins).
+    pub(super) fn logins(&self) -> BTreeSet<StepId> {
+        let is_login = |Visit { step, rows, typed, .. }: &&Visit| {
+            rows.iter().any(|it| self.bench.behaviour.tokens.contains(&it.table))
+                && !rows.iter().any(|it| it.has_any(typed))
+                && matches!(self.studied.knowledge.status_of_repetition(*step), Some(..400))
+        };
+        self.visits.iter().filter(is_login).map(|it| it.step).collect()
     }
 
     /// The tables that get a row with the path of each request, even of a read. Servers commonly buffer such rows.

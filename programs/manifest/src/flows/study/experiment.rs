@@ -163,7 +163,7 @@ impl<'s, 'l> Experiment<'s, 'l> {
         let mut footprints =
             trials.footprints(&self.bench.behaviour, &survey.base, &survey.stores.counted);
         footprints.measures.retain(|it| !noise.contains(it.quantity.owner()));
-        footprints.events = self.events();
+        (footprints.events, footprints.logins) = (self.events(), self.logins());
         let mut extent = Extent::of(&self.bench, trials, &footprints);
         extent.leave_out_new_numbers(trials, &footprints);
         extent.leave_out_access_logs(noise.clone());
