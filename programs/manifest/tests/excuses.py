@@ -236,5 +236,5 @@ while True:
             if DESIGN == "errors":
                 sql("insert into errors values (?)", path)
             status, result = 423 if isinstance(error, BlockingIOError) else 500, None
-        text, cookie = json.dumps({"id": result}), f"Set-Cookie: s={result}\r\n" * (route in ("login", "enter"))
+        text, cookie = json.dumps({"id": result}), f"Set-Cookie: s={result}; Path=/\r\n" * (route in ("login", "enter"))
         client.sendall(f"HTTP/1.0 {status} X\r\n{cookie}Content-Length: {len(text)}\r\n\r\n{text}".encode())
