@@ -11,6 +11,7 @@ mod busy;
 mod checkers;
 mod compose;
 mod databases;
+mod deferral;
 mod deploys;
 mod designs;
 mod detours;
