@@ -185,9 +185,9 @@ fn the_runs_that_would_repeat_a_crash_wait_for_the_other_runs_of_their_wave() {
         (order, scheduler.progress())
     };
     let ((plain, usual), (crashing, progress)) = (sweep("atomic", 1), sweep(NO_PANIC, 1));
-    // Number of the passing runs before the fourth failure.
-    let passed = |order: &str| order.match_indices('x').nth(3).expect("there are more").0 - 3;
-    assert!(passed(&crashing) > passed(&plain) + 5, "{plain} {crashing}");
+    // After the third crash, the other failing runs move to the end of their wave.
+    assert_eq!(plain, "...xx........xxxx..x..xx...");
+    assert_eq!(crashing, "...xx........x....xxx.xxx..");
     assert_eq!(progress, usual);
     assert_eq!(sweep(NO_PANIC, 4).1, usual);
 }
