@@ -2,7 +2,6 @@
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::time::Duration;
 
 use serde::Serialize;
 use stormglass_campaign::Registry;
@@ -28,10 +27,6 @@ pub(crate) use supported::{
     CachedText, Explainer, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain,
     explain_all, findings, flow, images, show_preparations, test, try_out, with_scripts,
 };
-
-/// The time of a study after which a campaign begins without its scripts. They take about as long again, and a deferral
-/// repeats that much of the study.
-const LONG_STUDY: Duration = Duration::from_secs(60);
 
 /// The first manifest of a repository.
 pub(crate) struct Draft {
@@ -119,11 +114,10 @@ impl Manifests {
         let all = match command {
             Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
-            Command::Campaign(it) if !it.watch => named(&it.scenarios).map(|mut all| {
-                let after = it.may_defer_scripts().then_some(LONG_STUDY);
-                all.iter_mut().for_each(|(_, it)| *it = it.deferring_scripts(after));
-                all
-            }),
+            Command::Campaign(it) if !it.watch && it.may_defer_scripts() => {
+                named(&it.scenarios).map(supported::deferring_scripts)
+            }
+            Command::Campaign(it) if !it.watch => named(&it.scenarios),
             Command::Test(it) if stormglass_campaign::is_worker() => supported::of_test(it),
             Command::Merge(it) => open(&it.manifest),
             Command::Worker(it) => open(&it.manifest),

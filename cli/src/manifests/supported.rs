@@ -11,6 +11,7 @@ mod test;
 use std::collections::BTreeSet;
 use std::hash::Hash;
 use std::path::Path;
+use std::time::Duration;
 
 use stormglass_campaign::internal::phase;
 use stormglass_campaign::{Registry, Runnable};
@@ -30,6 +31,10 @@ use crate::arguments::LogManifest;
 use crate::manifests::Draft;
 use crate::platform::UNDER_EMULATION;
 use crate::problem::Problem;
+
+/// The time of a study after which a campaign begins without its scripts. They take about as long again, and a deferral
+/// repeats that much of the study.
+const LONG_STUDY: Duration = Duration::from_secs(60);
 
 /// Keeps the lines of a node's output apart.
 impl From<Error> for Problem {
@@ -111,6 +116,11 @@ pub(super) fn registry(
     fingerprints.sort();
     stormglass_campaign::internal::extend_build(fingerprints.concat().as_bytes());
     Ok((registry, without_scripts))
+}
+
+/// Lets the long studies of these manifests leave out their scripts.
+pub(super) fn deferring_scripts(all: Vec<(String, Manifest)>) -> Vec<(String, Manifest)> {
+    all.into_iter().map(|(file, it)| (file, it.deferring_scripts(Some(LONG_STUDY)))).collect()
 }
 
 /// Prepares the scenario of a manifest with its whole study.

@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::Hash;
 use std::path::{Path, PathBuf};
-use std::time::Duration;
 
 use stormglass_campaign::internal::{Diagnoser, Diagnosis, Job, Spec};
 use stormglass_campaign::{Registry, Runnable, Tested, quoted};
@@ -28,10 +27,6 @@ impl Manifest {
     }
 
     pub(crate) fn has_flows(&self) -> bool {
-        match *self {}
-    }
-
-    pub(crate) fn deferring_scripts(&self, _: Option<Duration>) -> Manifest {
         match *self {}
     }
 
@@ -101,6 +96,10 @@ pub(super) fn of_log(log: &RawLog, _: &LogManifest) -> Result<Option<Manifest>, 
 
 pub(super) fn registry(_: &[(String, Manifest)]) -> Result<(Registry, BTreeSet<String>), Problem> {
     Ok((Registry::new(), BTreeSet::new()))
+}
+
+pub(super) fn deferring_scripts(all: Vec<(String, Manifest)>) -> Vec<(String, Manifest)> {
+    all
 }
 
 pub(crate) fn with_scripts(manifest: &Manifest) -> Result<Box<dyn Runnable>, Problem> {
