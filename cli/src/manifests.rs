@@ -25,7 +25,7 @@ mod supported;
 
 pub(crate) use supported::{
     CachedText, Explainer, Manifest, accept, allow_pulls, confirm, draft, example, exec, explain,
-    explain_all, findings, flow, images, show_preparations, test, try_out,
+    explain_all, findings, flow, images, show_preparations, test, try_out, with_scripts,
 };
 
 /// The first manifest of a repository.
@@ -42,6 +42,8 @@ pub(crate) struct Manifests {
     pub(crate) registry: Registry,
     /// Each with the argument that has named it.
     pub(crate) all: Vec<(String, Manifest)>,
+    /// The names of the scenarios whose studies have deferred their scripts.
+    pub(crate) without_scripts: BTreeSet<String>,
     /// The options by which the command has chosen the manifest of its log, if it has one.
     chosen_by: Option<String>,
 }
@@ -112,6 +114,9 @@ impl Manifests {
         let all = match command {
             Command::Run(it) => named(std::slice::from_ref(&it.scenario)),
             Command::Exhaust(it) => named(std::slice::from_ref(&it.scenario)),
+            Command::Campaign(it) if !it.watch && it.may_defer_scripts() => {
+                named(&it.scenarios).map(supported::deferring_scripts)
+            }
             Command::Campaign(it) if !it.watch => named(&it.scenarios),
             Command::Test(it) if stormglass_campaign::is_worker() => supported::of_test(it),
             Command::Merge(it) => open(&it.manifest),
@@ -132,7 +137,10 @@ impl Manifests {
         };
         all.and_then(|all| match all.is_empty() {
             true => Ok(None),
-            false => Ok(Some(Manifests { registry: supported::registry(&all)?, all, chosen_by })),
+            false => {
+                let (registry, without_scripts) = supported::registry(&all)?;
+                Ok(Some(Manifests { registry, all, without_scripts, chosen_by }))
+            }
         })
     }
 

@@ -94,8 +94,16 @@ pub(super) fn of_log(log: &RawLog, _: &LogManifest) -> Result<Option<Manifest>, 
     }
 }
 
-pub(super) fn registry(_: &[(String, Manifest)]) -> Result<Registry, Problem> {
-    Ok(Registry::new())
+pub(super) fn registry(_: &[(String, Manifest)]) -> Result<(Registry, BTreeSet<String>), Problem> {
+    Ok((Registry::new(), BTreeSet::new()))
+}
+
+pub(super) fn deferring_scripts(all: Vec<(String, Manifest)>) -> Vec<(String, Manifest)> {
+    all
+}
+
+pub(crate) fn with_scripts(manifest: &Manifest) -> Result<Box<dyn Runnable>, Problem> {
+    match *manifest {}
 }
 
 pub(crate) fn example(name: &str) -> Result<Vec<(&'static str, String)>, Problem> {
@@ -157,6 +165,10 @@ pub(crate) struct Explainer<'e> {
 impl<'e> Explainer<'e> {
     pub(crate) fn new(manifest: &'e Manifest, _: Tested<'e>) -> Self {
         Explainer { manifest }
+    }
+
+    pub(crate) fn with_scenario(&self, _: Tested<'e>) -> Self {
+        match *self.manifest {}
     }
 }
 

@@ -39,7 +39,7 @@ use self::rehearsal::Rehearsal;
 pub(crate) use self::rehearsal::{Steps, elsewhere};
 use self::state::Base;
 pub(crate) use self::state::{Inputs, Prepared, Stage};
-pub use self::study::{Commits, Laboratory, Study};
+pub use self::study::{Commits, Laboratory, Study, SweepFacts};
 use crate::boot::{Boot, Common};
 use crate::cache::{Moment, Sources};
 use crate::executable::Code as Source;
@@ -134,8 +134,11 @@ impl Prepared {
         }
         let key = self.inputs.key_of_rehearsal(self, stage);
         let entry = self.inputs.entry("rehearsed", key);
+        let is_enough = |Rehearsed { studied, .. }: &Rehearsed| {
+            stage.study.zip(studied.as_deref()).is_none_or(|(study, it)| study.is_enough(it))
+        };
         let (Rehearsed { warm_up, calls, scans, studied }, mut read) =
-            match entry.read_or_compute(|| self.rehearse(all, stage, is_awaited)) {
+            match entry.read_or_replace(is_enough, || self.rehearse(all, stage, is_awaited)) {
                 Ok(result) => result,
                 Err(Unrehearsed::LeftToSeeds) => return Ok(()),
                 Err(Unrehearsed::Failed(mut error)) => {
