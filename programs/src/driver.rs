@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use stormglass_machine::{Kind, NodeId, Rng, Time};
 use stormglass_simulator::internal::Pacing;
-use stormglass_simulator::internal::strategy::{Damage, Ignored, Operator};
+use stormglass_simulator::internal::strategy::{Damage, NamedData, Operator};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, LoggedRequest, Tuned};
 
 use crate::Program;
@@ -75,8 +75,8 @@ where
     }
 
     /// The data whose steps get no faults in a sweep.
-    fn ignored(&self) -> Ignored {
-        Ignored::default()
+    fn ignored(&self) -> NamedData {
+        NamedData::default()
     }
 
     /// The rules by which requests wait and faults pause.

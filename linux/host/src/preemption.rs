@@ -2,13 +2,16 @@
 //!
 //! A search has other breakpoints than its replay. So one at which nothing happens leaves no trace in the run.
 
-use libc::{SIGILL, SIGSYS};
+use libc::{PROT_EXEC, SIGILL, SIGSYS};
+use stormglass_kernel::calls::Memory;
 use stormglass_kernel::internal::preemption::PreemptionPoint;
+use stormglass_machine::internal::mix;
 
 use crate::End;
 use crate::interpreters::tracing::is_request;
-use crate::memory::Space;
+use crate::memory::{PAGE, Space};
 use crate::processes::{Next, Processes, Stop};
+use crate::processor::registers::FRAME_POINTER;
 use crate::processor::steps::{Stepper, enter_clock};
 use crate::protocol::{PC, SP, Trap};
 use crate::thread::{Thread, Watch};
@@ -17,6 +20,8 @@ use crate::thread::{Thread, Watch};
 const STACK_ALIGNMENT: u64 = 2048;
 /// Number of the readings of clocks between two system calls that count as different callers.
 const READINGS: u64 = 3;
+/// Number of the frames that tell the callers of a clock apart. The first two belong to the library that reads it.
+const FRAMES: usize = 3;
 
 fn depth_of(thread: &Thread) -> u64 {
     thread.registers.general[SP] % STACK_ALIGNMENT
@@ -24,8 +29,26 @@ fn depth_of(thread: &Thread) -> u64 {
 
 /// Tells the callers of an instruction apart. An interpreter reads clocks at one depth, so its readings in a row differ by their numbers.
 fn caller_of(thread: &Thread, place: PreemptionPoint) -> u64 {
-    let readings = if place == PreemptionPoint::CLOCK { thread.streak.min(READINGS) } else { 0 };
-    readings * STACK_ALIGNMENT + depth_of(thread)
+    if place != PreemptionPoint::CLOCK {
+        return depth_of(thread);
+    }
+    caller_on_other_stack(thread)
+        .unwrap_or_else(|| thread.streak.min(READINGS) * STACK_ALIGNMENT + depth_of(thread))
+}
+
+/// A digest of the latest return addresses, if the frame pointer leads to another stack. Go reads its clocks on the stack of
+/// its scheduler, where all callers have one depth.
+fn caller_on_other_stack(thread: &Thread) -> Option<u64> {
+    let (space, registers) = (&mut *thread.space.borrow_mut(), &thread.registers.general);
+    let (mut frame, mut digest) = (registers[FRAME_POINTER], 0);
+    (frame.wrapping_sub(registers[SP]) > PAGE).then_some(())?;
+    for _ in 0..FRAMES {
+        space.regions.at(frame)?;
+        let [outer, back]: [u64; 2] = <dyn Memory>::get(space, frame).ok()?;
+        space.regions.at(back).filter(|it| it.protection & PROT_EXEC != 0)?;
+        (frame, digest) = (outer, mix(digest ^ back));
+    }
+    Some(digest)
 }
 
 impl Processes {

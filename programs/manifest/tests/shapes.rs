@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use stormglass_campaign::internal::{Extras, SweepSize};
-use stormglass_campaign::{Options, Report, Runnable as _};
+use stormglass_campaign::{Found, Options, Report, Runnable as _};
 use stormglass_replay::RawLog;
 
 use crate::Project;
@@ -197,6 +197,91 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
     assert!(size.after.deviations <= 12, "{report}");
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
+}
+
+/// The members of `members.go`, with a flaw. Their fault phase has room for a series of trials.
+fn members(flaw: &str, fault: &str) -> Project {
+    let project = Project::new(&format!(
+        "name = 'members'
+        warm_up = '1s'
+        nodes.member = {{ count = 2, run = './members {flaw} {{index}}' }}
+        faults = {{ only = ['hold in code', '{fault}'], recovery = '1s' }}"
+    ));
+    let mut compiler = Command::new("go");
+    compiler.args(["build", "-o"]).arg(project.0.path().join("members")).arg("tests/members.go");
+    compiler.envs([("GO111MODULE", "off"), ("CGO_ENABLED", "0")]);
+    assert!(compiler.status().expect("Go is installed").success());
+    project
+}
+
+/// Several readings of the clock precede the one that matters, and Go makes them all at one depth.
+#[test]
+#[ignore = "slow"]
+fn a_member_is_isolated_and_returns_while_its_thread_is_held() {
+    let flawed = members("stale", "partition");
+    assert_logged(&flawed, &sampled(&flawed), &["before it reads a clock", "\"cut\"", "its holds"]);
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_member_is_killed_while_its_thread_is_held() {
+    let [flawed, correct] = ["unlocked", "none"].map(|flaw| members(flaw, "kill"));
+    assert_logged(&flawed, &sampled(&flawed), &["is held for 1000 ms", "\"crash\""]);
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
+}
+
+/// A counter with operators, in a fault phase that a run may lengthen.
+fn operated_counter(operators: &str) -> Project {
+    Project::new(&format!(
+        "name = 'shapes'
+        warm_up = '1s'
+        nodes.db.run = '/usr/bin/python3 -S shapes.py counter none'
+        faults = {{ only = ['slow sync', 'pause'], latency = '1ms', recovery = '1s' }}
+        clients.run = '/usr/bin/python3 -S shapes.py client none'
+        {ADDS}
+        {operators}"
+    ))
+    .with("shapes.py", include_str!("shapes.py"))
+}
+
+#[test]
+#[ignore = "slow"]
+fn a_dense_test_repeats_an_operator_unless_the_manifest_limits_it() {
+    let [unlimited, limited] = ["", ", times = 3"].map(|limit| {
+        let run = "sh -c 'echo >>/starts; [ $(wc -l </starts) -lt 14 ] || : >/count'";
+        operated_counter(&format!("operators.wear = {{ in = 'db', run = \"{run}\"{limit} }}"))
+    });
+    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800000"]);
+    let report = sampled(&limited);
+    assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_bug_of_one_operator_hides_none_of_another() {
+    let failures = |second: &str| {
+        let project = operated_counter(&format!(
+            "operators.wipe = {{ in = 'db', run = 'truncate -s0 /count' }}
+            operators.tidy = {{ in = 'db', run = '{second}' }}"
+        ));
+        let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+        let options = Options { out: project.0.path().join("logs"), ..Options::new(0..12) };
+        let report = scenario.campaign_with(&options, Extras::default());
+        let operators = |found: &Found| {
+            let log = std::fs::read_to_string(found.log.as_ref().unwrap()).unwrap();
+            let starts =
+                ["wipe", "tidy"].map(|it| log.contains(&format!("\"Operator\": \"{it}\"")));
+            (found.signature.ends_with("needs other operators]"), starts)
+        };
+        let mut all = Vec::from_iter(report.failures.iter().map(operators));
+        all.sort_unstable();
+        all
+    };
+    assert_eq!(failures("true"), [(false, [true, false])]);
+    let both = failures("truncate -s1 /count");
+    let [(false, first), (true, second)] = both[..] else { panic!("{both:?}") };
+    assert!(first[0] != first[1] && second == [first[1], first[0]], "{both:?}");
 }
 
 #[test]

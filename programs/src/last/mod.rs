@@ -16,7 +16,7 @@ use stormglass_kernel::internal::Family;
 use stormglass_machine::{Kind, NodeId, Time};
 use stormglass_simulator::internal::builder::Receivers;
 use stormglass_simulator::internal::execution::Example;
-use stormglass_simulator::internal::strategy::{Ignored, Workload};
+use stormglass_simulator::internal::strategy::{NamedData, Workload};
 use stormglass_simulator::internal::{Demand, FollowUp, LastRequests};
 use stormglass_simulator::{Asked, Checker, Cluster, Counters, LoggedRequest, Scenario};
 
@@ -127,7 +127,7 @@ where
             // The scripts come last, so that a study without them gives all other runs the same descriptions.
             variations: unstudied.chain(facts.variations).collect(),
             ignored: self.driver.as_ref().map(|it| it.ignored()).unwrap_or_default(),
-            expiring: Ignored { tables: facts.expiring_keys, nodes: Vec::new() },
+            expiring: NamedData { tables: facts.expiring_keys, nodes: Vec::new() },
             is_drawn: false,
             jobs: Vec::new(),
             cancels_calls: false,

@@ -265,11 +265,6 @@ impl Preemptor {
                 let calls = only_files.then(|| calls_on_files().collect());
                 Some(Rule::AtRareCallers { odds: odds(one_in), calls })
             }
-            Holds::AtNewCallers { from, one_in, milliseconds } => Some(Rule::AtNewCallers {
-                odds: odds(one_in),
-                from,
-                milliseconds: milliseconds.into(),
-            }),
             Holds::AtStarts { one_in } => Some(Rule::AtStarts(odds(one_in))),
             Holds::AtSyncs { at, lasts } => may_stall.then(|| Rule::AtSyncs(at..at + lasts)),
             Holds::AtCaller(_) | Holds::Surveyed | Holds::AtPlace(_) | Holds::ByPriorities => None,

@@ -63,15 +63,6 @@ pub enum Holds {
         /// Only the calls that can open, change or sync files have holds.
         only_files: bool,
     },
-    /// Slow motion of new work: a caller is held at its first pass, unless it has had one before a time.
-    AtNewCallers {
-        /// That time.
-        from: Duration,
-        /// One in so many callers has a hold.
-        one_in: u32,
-        /// The length of each hold.
-        milliseconds: u32,
-    },
     /// One thread is held, on the first of the nodes with this hold that passes its caller.
     AtCaller(PlannedHold),
     /// New threads and processes begin late.

@@ -23,8 +23,8 @@ mod few;
 pub(crate) mod guide;
 mod holds;
 mod idle;
-mod ignored;
 mod limits;
+mod named_data;
 pub mod places;
 mod profile;
 mod seed_plan;
@@ -39,8 +39,8 @@ use stormglass_machine::{FaultSwitch, NodeId, Rng};
 
 pub use self::added::Occasion;
 pub use self::baseline::{Baseline, Learner};
-pub use self::ignored::{Ignored, matches_pattern};
 pub use self::limits::{Bound, Limits, NodeFaults, Outage};
+pub use self::named_data::{NamedData, matches_pattern};
 pub use self::profile::{Observations, Profile};
 pub use self::seed_plan::{Class, PlacePlan, SeedKind, SeedPlan};
 pub use self::times::{MILLISECOND, leaves_room, time_in, whole_millis};
@@ -165,10 +165,10 @@ pub struct Workload {
     pub operators: Vec<Operator>,
     /// The ways in which requests of several steps can leave their usual course.
     pub variations: Vec<crate::execution::Variation>,
-    /// The data whose steps get no faults.
-    pub ignored: Ignored,
+    /// The data whose steps get no faults, and that no check compares.
+    pub ignored: NamedData,
     /// The keys that expire, as those of a cache do. The errors of their writes come last.
-    pub expiring: Ignored,
+    pub expiring: NamedData,
 }
 
 impl Workload {

@@ -65,12 +65,6 @@ impl Roles {
         }
     }
 
-    /// The writers of the groups that the clients talk to.
-    pub(super) fn asked_writers(&self) -> impl Iterator<Item = NodeId> {
-        let is_asked = |node: &&NodeId| !self.groups[node].is_disjoint(&self.asked);
-        self.writers.iter().filter(is_asked).copied()
-    }
-
     /// The links between a member and all others. Without them, the clients still reach it, so it may give stale answers.
     pub(super) fn links_of(&self, member: NodeId) -> Shape {
         let peers = self.members.iter().filter(|it| **it != member);

@@ -11,7 +11,7 @@ use stormglass_kernel::internal::Dialed;
 use stormglass_kernel::{Errno, Kernel};
 use stormglass_machine::NodeId;
 use stormglass_process::internal::Peers;
-use stormglass_simulator::internal::strategy::Ignored;
+use stormglass_simulator::internal::strategy::NamedData;
 use stormglass_stores::{
     Address, Contents, Counted, Error, Identity, Kind, Read, Reader, is_sqlite, read_sqlite,
 };
@@ -83,11 +83,11 @@ impl Manifest {
     }
 
     /// The key `checks.ignore`. A name stands for a table unless a group of servers has it.
-    pub(crate) fn ignored_data(&self) -> Ignored {
+    pub(crate) fn ignored_data(&self) -> NamedData {
         let (mut tables, mut nodes) = (self.checks.ignored.clone(), self.nodes_of(Role::Server));
         nodes.retain(|node| tables.contains(&self.group_of(*node).name));
         tables.retain(|name| nodes.iter().all(|node| self.group_of(*node).name != *name));
-        Ignored { tables, nodes }
+        NamedData { tables, nodes }
     }
 
     /// The logins to try. Those of `checks.stores` come first, and then those at the addresses that variables name.
@@ -143,8 +143,8 @@ impl Stores {
         );
     }
 
-    pub(crate) fn ignored(&self) -> Ignored {
-        Ignored { tables: self.ignored.clone(), nodes: Vec::new() }
+    pub(crate) fn ignored(&self) -> NamedData {
+        NamedData { tables: self.ignored.clone(), nodes: Vec::new() }
     }
 
     fn without_ignored(&self, mut contents: Contents) -> Contents {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use stormglass_machine::{NodeId, Rng, Time};
 use stormglass_oracle::finding;
 use stormglass_process::internal::{Agent, Driver, Duty, Key, Study};
-use stormglass_simulator::internal::strategy::{Damage, Ignored, Operator};
+use stormglass_simulator::internal::strategy::{Damage, NamedData, Operator};
 use stormglass_simulator::internal::{Pacing, Witness};
 use stormglass_simulator::{Asked, Cluster, Counters, Event, Failure, Tuned};
 
@@ -220,7 +220,7 @@ impl Driver<Request, Answer, Checkers> for Manifest {
         checkers.is_conclusive
     }
 
-    fn ignored(&self) -> Ignored {
+    fn ignored(&self) -> NamedData {
         self.ignored_data()
     }
 

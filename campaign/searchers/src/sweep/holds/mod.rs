@@ -179,7 +179,8 @@ impl Searcher for Holds {
     }
 
     fn most_runs(&self, of_sweep: u64) -> u64 {
-        let is_long = self.system.latest() > self.system.settings.storm;
+        let System { workload, settings, .. } = &self.system;
+        let is_long = self.system.latest() > settings.storm && !workload.is_drawn;
         of_sweep / SWEPT_RUNS / if is_long { COST_OF_SERIES } else { 1 }
     }
 }

@@ -42,8 +42,10 @@ pub(super) enum Cause {
     Request(u32),
     /// The operator with this position.
     Operator(u32),
-    /// The system has no clients.
+    /// The work of a system without clients, which recurs.
     Idle,
+    /// Work that a series cannot bring about, at this time. Only the first trial of a run can meet it.
+    Once(Duration),
 }
 
 /// The nodes and the times at which a place is passed.
@@ -162,15 +164,19 @@ pub(super) fn of_list(
     let place = |passes: &Vec<&Step>| {
         let (first, last) = (passes.first()?, passes.last()?);
         let request = typed.iter().zip(0..).take_while(|(it, _)| it.start <= first.at).last();
-        let (cause, start) = match (operator, request) {
-            (Some(operator), _) => (Cause::Operator(operator), earliest),
-            (None, Some((times, kind))) => (Cause::Request(kind), times.start),
-            (None, None) => (Cause::Idle, system.warm_up),
-        };
         let reach = match passes.iter().any(|it| it.id.node != first.id.node) {
             _ if last.at > end.saturating_add(AFTERMATH) => Reach::Background,
             true => Reach::Replicas,
             false => Reach::OneNode,
+        };
+        let is_unasked = reach == Reach::Background || typed.is_empty();
+        let (cause, start) = match (operator, request) {
+            (Some(operator), _) => (Cause::Operator(operator), earliest),
+            _ if system.workload.is_drawn || is_unasked && last.id.nth == 0 => {
+                (Cause::Once(first.at), first.at)
+            }
+            (None, Some((times, kind))) => (Cause::Request(kind), times.start),
+            (None, None) => (Cause::Idle, system.warm_up),
         };
         let took = request.map_or(Duration::ZERO, |(it, _)| it.end - it.start);
         let group = roles.groups.get(&first.id.node).into_iter().flatten();

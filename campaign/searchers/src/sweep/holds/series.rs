@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use stormglass_machine::Rng;
+use stormglass_machine::{NodeId, Rng};
 use stormglass_simulator::internal::execution::{
     Ask, Example, FaultAfterHold, Holds, PlannedHold, Schedule,
 };
@@ -36,7 +36,8 @@ pub(super) struct Series<'s> {
     now: Duration,
     /// The earliest end of the fault phase that leaves the trials their room.
     end: Duration,
-    schedule: Schedule,
+    asks: Vec<Ask>,
+    holds: Vec<(NodeId, Holds)>,
 }
 
 impl<'s> Series<'s> {
@@ -53,13 +54,18 @@ impl<'s> Series<'s> {
             trials: 0,
             now,
             end: now,
-            schedule: Schedule { asks: Some(Vec::new()), ..Schedule::default() },
+            asks: Vec::new(),
+            holds: Vec::new(),
         }
     }
 
     /// True if a trial of this place fits into the run. The first one always does.
     pub(super) fn has_room_for(&self, place: &Place) -> bool {
-        let may_start = !matches!(place.cause, Cause::Operator(it) if !self.may_start(it));
+        let may_start = match place.cause {
+            Cause::Request(_) | Cause::Idle => true,
+            Cause::Operator(operator) => self.may_start(operator),
+            Cause::Once(_) => false,
+        };
         let end = self.now + place.delay + LONGEST_HOLD + RECOVERY;
         self.trials == 0 || may_start && end <= self.system.latest()
     }
@@ -79,7 +85,7 @@ impl<'s> Series<'s> {
         if place.is_replicated() {
             nodes = vec![*self.rng.pick(&nodes)];
         }
-        self.schedule.holds.extend(nodes.into_iter().map(|it| (it, Holds::AtCaller(planned))));
+        self.holds.extend(nodes.into_iter().map(|it| (it, Holds::AtCaller(planned))));
         (self.trials, self.now) = (self.trials + 1, until + hold);
         if let Some(FaultAfterHold { harm, delay, lasts }) = fault {
             if harm == Harm::Isolation {
@@ -94,13 +100,16 @@ impl<'s> Series<'s> {
 
     /// Adds the work that passes a place. Returns the time at which its hold is armed, and the probable time of the pass.
     fn add_cause(&mut self, place: &Place, pace: Duration) -> (Duration, Duration) {
-        let kind = if let Cause::Request(kind) = place.cause { kind } else { 0 };
+        let kind = match place.cause {
+            Cause::Request(kind) => kind,
+            Cause::Operator(_) | Cause::Idle => 0,
+            Cause::Once(at) => return (self.system.warm_up, whole_millis(at)),
+        };
         let (start, from) = (self.now, self.now + pace * REQUESTS);
-        (0..REQUESTS).for_each(|nth| self.ask(kind, start + pace * nth));
-        match place.cause {
-            Cause::Request(_) => (0..REQUESTS).for_each(|nth| self.ask(kind, from + pace * nth)),
-            Cause::Operator(operator) => self.start(operator, from),
-            Cause::Idle => {}
+        let requests = REQUESTS * if place.cause == Cause::Request(kind) { 2 } else { 1 };
+        (0..requests).for_each(|nth| self.ask(kind, start + pace * nth));
+        if let Cause::Operator(operator) = place.cause {
+            self.start(operator, from);
         }
         (from, from + whole_millis(place.delay))
     }
@@ -144,11 +153,10 @@ impl<'s> Series<'s> {
 
     /// The senders take turns.
     fn ask(&mut self, kind: u32, at: Duration) {
-        let (system, asks) = (self.system, self.schedule.asks.get_or_insert_default());
-        let round = asks.len() as u32;
+        let (system, round) = (self.system, self.asks.len() as u32);
         if kind < system.types() && at < system.latest() {
             let client = round % system.workload.senders.max(1);
-            asks.push(Ask::Fresh(Example { kind, round, client, at }));
+            self.asks.push(Ask::Fresh(Example { kind, round, client, at }));
         }
     }
 
@@ -159,18 +167,20 @@ impl<'s> Series<'s> {
     fn start(&mut self, operator: u32, at: Duration) {
         if self.may_start(operator) && at < self.system.latest() {
             self.starts[operator as usize] += 1;
-            self.schedule.asks.get_or_insert_default().push(self.system.start_of(operator, at));
+            self.asks.push(self.system.start_of(operator, at));
         }
     }
 
     pub(super) fn finish(mut self) -> Schedule {
-        self.schedule.asks.iter_mut().for_each(|asks| asks.sort_by_key(Ask::at));
+        self.asks.sort_by_key(Ask::at);
         let late_write_backs = self.system.workload.late_write_backs.iter().copied();
         Schedule {
             extension: self.system.extension_until(self.end + MILLISECOND),
+            asks: Some(self.asks).filter(|_| !self.system.workload.is_drawn),
+            holds: self.holds,
             extends_holds: true,
             constant_families: late_write_backs.filter(|_| self.fault.loses_power()).collect(),
-            ..self.schedule
+            ..Schedule::default()
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Draws the schedule of a *dense* stress test, which lasts for minutes, keeps its senders busy, and repeats its operators.
+//! Draws the schedule of a *dense* stress test, which lasts for several fault phases, keeps its senders busy, and repeats its operators.
 //!
 //! The start, the recovery and the checks of a run cost as much as hundreds of requests. A dense test pays for them once, and
 //! reaches states that need many requests in flight, or several faults and operators at a time. Its holds and stalls outlast
@@ -15,59 +15,41 @@ use stormglass_simulator::{Clog, Cut, Pause};
 use super::scenes::{Crashes, Draft};
 use super::store::Store;
 use crate::System;
-use crate::sweep::faults::LONGEST_HOLD;
 use crate::sweep::trial::{LEAD, RECOVERY};
 
 /// Most requests of a test.
 const REQUESTS: u32 = 2_048;
-/// Most outages of a test with overlapping ones.
+/// Most scenes of a test with outages.
 const SCENES: u64 = 4;
 /// The lengths of the first outage of a scene. They exceed the usual timeouts after which a cluster replaces a member.
 const OUTAGES: Range<Duration> = Duration::from_secs(3)..Duration::from_secs(6);
 /// The times between two starts of an operator.
 const INTERVALS: Range<Duration> = Duration::from_millis(300)..Duration::from_millis(1_500);
-/// One in so many dense tests has operators in slow motion.
-const SLOW: u64 = 6;
-/// The longest time in slow motion.
-const SLOW_MOTION: Duration = Duration::from_secs(120);
-/// Each sender has sent so many requests when slow motion begins, so that their callers are not new.
-const FIRST_ROUNDS: u32 = 8;
+/// One in so many dense tests has a steady load in place of outages.
+const STEADY: u64 = 4;
+/// A steady load lasts so many usual fault phases, if the manifest allows that.
+const PHASES: u32 = 2;
 
 /// The schedule of the dense test with a number and a seed.
 pub(super) fn draw(system: &System, store: &Store, (nth, seed): (u64, u64)) -> Schedule {
     let mut draft = Draft::new(system, store, Rng::new(seed, "dense", 0));
     let start = system.warm_up + whole_millis(system.phase() / LEAD);
-    let has_slow_motion = system.plain_operators().next().is_some();
-    let (holds, end) = match nth.is_multiple_of(SLOW) && has_slow_motion {
-        true => draft.slow_operators(nth / SLOW, start),
+    let (holds, end) = match nth % STEADY == STEADY - 1 {
+        true => draft.steady_load(start),
         false => draft.overlapping_outages(start),
     };
     Schedule { extends_holds: true, ..draft.complete(holds, Vec::new(), end) }
 }
 
 impl Draft<'_> {
-    /// Steady requests of one type go on while operators work in slow motion. Each key then changes within each step of an operator.
-    ///
-    /// The types take turns in these tests. The first turn has all operators and all their callers, and later ones have samples.
-    fn slow_operators(&mut self, nth: u64, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
-        let (system, types) = (self.system, u64::from(self.system.types()));
-        self.kinds = vec![(nth % types) as u32];
-        let (operators, one_in) = match nth < types {
-            true => (system.plain_operators().collect(), 1),
-            false => (self.some_operators(), 2),
-        };
-        let round = self.usual_time();
-        let (hold, from) =
-            ((round * 2).min(LONGEST_HOLD), start + whole_millis(round * FIRST_ROUNDS));
-        let length = (round * REQUESTS / system.workload.senders).min(SLOW_MOTION) / one_in;
-        let end = (from + whole_millis(length)).min(system.latest());
-        let rounds = (end.saturating_sub(start).div_duration_f64(round) as u32).max(1);
+    /// All senders stay busy, while operators repeat in slow motion.
+    fn steady_load(&mut self, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
+        let system = self.system;
+        let end = (start + system.phase() * PHASES).min(system.latest());
+        let rounds = (end - start).div_duration_f64(self.usual_time()) as u32;
         self.keep_busy(start..end, rounds.saturating_mul(system.workload.senders).min(REQUESTS));
-        self.asks
-            .extend(operators.iter().filter(|_| from < end).map(|it| system.start_of(*it, from)));
-        let milliseconds = hold.as_millis().max(1) as u32;
-        let holds = Holds::AtNewCallers { from, one_in, milliseconds };
-        (self.store.roles.asked_writers().map(|it| (it, holds)).collect(), end)
+        self.repeat_operators(start..end);
+        (self.slow_motion(), end)
     }
 
     /// Scenes in which members are away or stalled at the same time, while operators repeat.
@@ -108,23 +90,19 @@ impl Draft<'_> {
             self.add_crash_of_scene(at);
             return at + RECOVERY;
         };
-        let others = Vec::from_iter(self.store.roles.members.iter().filter(|it| **it != member));
-        let other = self.pick(others.iter().copied().copied());
-        match self.rng.below(2) {
-            0 => self.add_outage(member, at, lasts, holds),
+        let others = self.store.roles.members.iter().copied().filter(move |it| *it != member);
+        let second = if self.rng.below(2) == 0 {
+            self.add_outage(member, at, lasts, holds);
+            self.pick(others)
+        } else {
             // The member can still exchange heartbeats with the others, but they store nothing.
-            _ => {
-                holds.extend(others.iter().filter_map(|it| Some((**it, self.stall_at(at, lasts)?))))
-            }
-        }
-        let second = self.time_in(&(at + lasts / 2..at + lasts));
-        let is_stalled = |(node, holds): &(NodeId, Holds)| {
-            *node != member && matches!(holds, Holds::AtSyncs { at: begins, .. } if *begins == at)
+            holds.extend(others.filter_map(|it| Some((it, self.stall_at(at, lasts)?))));
+            Some(member)
         };
-        let victim = if holds.iter().any(is_stalled) { Some(member) } else { other };
-        if let Some(victim) = victim.filter(|_| self.rng.below(3) > 0) {
+        if let Some(second) = second.filter(|_| self.rng.below(4) > 0) {
+            let at = self.time_in(&(at + lasts / 2..at + lasts));
             let lasts = self.time_in(&(RECOVERY / 2..RECOVERY));
-            self.add_outage(victim, second, lasts, holds);
+            self.add_outage(second, at, lasts, holds);
         }
         let quiet = self.time_in(&(at + lasts / 2..at + lasts));
         let few = self.rng.below(u64::from(system.workload.senders)) as u32;

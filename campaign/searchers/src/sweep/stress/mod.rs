@@ -22,12 +22,12 @@ use crate::{Coverage, Proposal, Searcher, System};
 const FIRST_SEED: u64 = 480_000_000;
 /// The results of a search stay in its ledger, so it must end.
 const MOST_TESTS: u64 = 10_000;
-/// Campaigns whose first seeds differ by less than this have different tests.
+/// Campaigns whose first seeds differ by less than this have different tests. It keeps the seeds of the tests from overflowing.
 const CAMPAIGNS: u64 = 1 << 32;
 /// The distance of the first tests of two campaigns. It exceeds their number, and divides by the usual numbers of seeds per start.
 const DISTANCE: u64 = 10_080;
-/// One in so many tests is dense. Those take about half of the time.
-const DENSE: u64 = 4;
+/// One in so many tests is dense. A dense test costs as much as two or three others.
+const DENSE: u64 = 3;
 /// Number of the tests of a wave.
 const WAVE: u64 = 64;
 /// A campaign makes one test for so many runs of the sweep.

@@ -257,7 +257,7 @@ impl<'d> Draft<'d> {
     }
 
     /// Holds the threads of the focus, or of all writers, at their rare calls.
-    fn slow_motion(&mut self) -> Vec<(NodeId, Holds)> {
+    pub(super) fn slow_motion(&mut self) -> Vec<(NodeId, Holds)> {
         let (writers, only_files) = (&self.store.roles.writers, self.rng.below(2) == 0);
         // The holds of an operator or of a start must leave time for the rest of its work.
         let holds = self.system.phase().as_secs().clamp(1, 20) as u32 * HOLDS_PER_SECOND;

@@ -115,6 +115,29 @@ fn a_test_keeps_the_starts_of_operators_and_gives_each_request_its_own_round() {
 }
 
 #[test]
+fn a_dense_test_has_thousands_of_requests_and_repeats_the_operators_without_a_limit() {
+    let mut system = store(Faults::ALL);
+    (system.workload.operators[1].may_repeat, system.workload.senders) = (true, 8);
+    let all = tests(&system);
+    let most = |is_meant: fn(&Ask) -> bool| {
+        let count = |it: &Schedule| it.asks.iter().flatten().filter(|it| is_meant(it)).count();
+        all.iter().map(count).max().unwrap()
+    };
+    assert_eq!(most(|it| matches!(it, Ask::Fresh(_))), 2_048);
+    assert_eq!(most(|it| matches!(it, Ask::Procedure(0, _))), 1);
+    assert!((30..=100).contains(&most(|it| matches!(it, Ask::Procedure(1, _)))));
+}
+
+#[test]
+fn campaigns_with_other_first_seeds_have_other_tests() {
+    let seeds = [0, 1, u64::MAX].into_iter().flat_map(|first_seed| {
+        let system = System { first_seed, ..store(Faults::ALL) };
+        search(&[searcher], (&system, true), Results::default()).0.split_off(1)
+    });
+    assert_eq!(BTreeSet::from_iter(seeds.map(|it| it.seed)).len() as u64, 3 * (TESTS - 1));
+}
+
+#[test]
 fn the_tests_have_each_allowed_fault_and_no_other() {
     let kinds = |faults| {
         let kind = |episode: &Episode| match episode {
@@ -145,18 +168,22 @@ fn a_fault_phase_of_a_fixed_length_has_all_scenes() {
 }
 
 #[test]
-fn a_stall_needs_the_consent_of_the_scenario_and_ends_within_the_usual_fault_phase() {
+fn a_stall_needs_the_consent_of_the_scenario_and_ends_within_the_time_of_holds() {
     let stalls = |longest_stall| {
         let mut system = store(Faults::ALL);
         system.workload.longest_stall = longest_stall;
-        let stall = |(_, holds)| match holds {
-            Holds::AtSyncs { at, lasts } => {
-                assert!(at >= system.warm_up && at + lasts <= system.settings.storm, "{holds:?}");
-                Some(lasts)
-            }
-            _ => None,
+        let longest = |test: Schedule| {
+            let end = system.settings.storm + test.extension * test.extends_holds.into();
+            let stall = |(_, holds)| match holds {
+                Holds::AtSyncs { at, lasts } => {
+                    assert!(at >= system.warm_up && at + lasts <= end, "{holds:?}");
+                    Some(lasts)
+                }
+                _ => None,
+            };
+            test.holds.into_iter().filter_map(stall).max()
         };
-        tests(&system).into_iter().flat_map(|it| it.holds).filter_map(stall).max()
+        tests(&system).into_iter().filter_map(longest).max()
     };
     let [short, long] = [1, 1_000].map(|it| Some(Duration::from_secs(it)));
     assert_eq!([stalls(None), stalls(short)], [None, short]);

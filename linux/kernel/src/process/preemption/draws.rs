@@ -15,8 +15,6 @@ use crate::{Kernel, ThreadId};
 
 /// The sum of the holds that a seed draws between two starts of a node.
 const MOST_HELD: Duration = Duration::from_secs(4);
-/// A thread from before the [slow motion](Rule::AtNewCallers) is held so many times more seldom, since it also serves the requests.
-const OLDER_THREADS: u32 = 16;
 
 /// A thread passes a place.
 #[derive(Clone, Copy)]
@@ -82,10 +80,6 @@ impl Kernel {
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, passes), passes)?;
                 Some(length_of_hold(magnitude, part))
             }
-            Rule::AtNewCallers { odds, from, milliseconds } => {
-                matches!(call, Some((_, false))).then_some(())?;
-                self.draw_at_new_caller(*odds, *from, (pass.thread, caller)).map(|_| *milliseconds)
-            }
             Rule::AtStarts(odds) => {
                 is_new.then_some(())?;
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, pass.nth), 1)?;
@@ -98,23 +92,6 @@ impl Kernel {
                 is_stalled.then(|| ((times.end - now).as_millis() as u64).max(1))
             }
         })
-    }
-
-    /// Random bytes for the first pass of a caller, if that follows a true time and wins against the odds.
-    fn draw_at_new_caller(
-        &mut self,
-        odds: Odds,
-        from: Duration,
-        (thread, caller): (ThreadId, u64),
-    ) -> Option<[u8; 8]> {
-        let has_begun = self.write_back.time.now >= from;
-        if !has_begun {
-            self.preemptions.older_threads = self.threads.created();
-        }
-        let is_new = !self.runs_command_without_data() && self.count_caller(caller) == 1;
-        let is_older = (thread.0 as usize) < self.preemptions.older_threads;
-        let times = if is_older { OLDER_THREADS } else { 1 };
-        (has_begun && is_new).then(|| self.draw_useful(odds, (caller, 1), times))?
     }
 
     /// False after the time in which threads can be held.

@@ -103,15 +103,6 @@ pub enum Rule {
         /// The numbers of the only calls with holds.
         calls: Option<Vec<u64>>,
     },
-    /// A caller is held before its first call, unless it has made that before a time. The odds hold for newer threads.
-    AtNewCallers {
-        /// The odds of a caller.
-        odds: Odds,
-        /// That true time.
-        from: Duration,
-        /// The length of each hold.
-        milliseconds: u64,
-    },
     /// One in so many threads is held at its first call.
     AtStarts(Odds),
     /// Each sync that begins in this interval of the true time is held until the interval ends.

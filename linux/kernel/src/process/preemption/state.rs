@@ -68,8 +68,6 @@ pub(crate) struct Preemptions {
     pub(super) callers: Callers,
     /// The number of the latest [armed](Plan::armed) hold that has occurred.
     pub(super) fired: Option<usize>,
-    /// Number of the threads that were created before the [slow motion](super::Rule::AtNewCallers).
-    pub(super) older_threads: usize,
     /// Number of the preemptions by each of the [switches](Plan::switches).
     pub(super) switched: BTreeMap<PreemptionPoint, u32>,
     pub(super) survey: Survey,

@@ -1,19 +1,19 @@
-//! The data of an application that its test leaves out, such as caches.
+//! A part of an application's data, such as its caches, and the steps that concern it.
 
 use stormglass_machine::NodeId;
 
 use crate::steps::Step;
 
-/// Tables and stores that get no faults in a sweep, and that no check compares.
+/// Some tables, keys and whole stores.
 #[derive(Clone, Debug, Default, Hash)]
-pub struct Ignored {
+pub struct NamedData {
     /// The names of tables, or the patterns of keys. `*` stands for any text.
     pub tables: Vec<String>,
     /// The nodes of the stores.
     pub nodes: Vec<NodeId>,
 }
 
-impl Ignored {
+impl NamedData {
     /// The name in its list that stands for a table. That name may lack the schema of a table, or the type of some keys.
     pub fn name_of(&self, table: &str) -> Option<&str> {
         let fits = |name: &&str| {
@@ -86,7 +86,7 @@ mod tests {
             ("memo (*) (string, expiring)", "memo (#)", false, true),
             ("user:* (hash)", "user:* (list)", false, true),
         ] {
-            let ignored = Ignored { tables: vec![name.to_owned()], nodes: Vec::new() };
+            let ignored = NamedData { tables: vec![name.to_owned()], nodes: Vec::new() };
             let found = (ignored.name_of(table).is_some(), ignored.has_table(table));
             assert_eq!(found, (of_checks, of_sweep), "{name} and {table}");
         }
