@@ -176,7 +176,7 @@ impl<'s> Series<'s> {
         let late_write_backs = self.system.workload.late_write_backs.iter().copied();
         Schedule {
             extension: self.system.extension_until(self.end + MILLISECOND),
-            asks: Some(self.asks).filter(|_| !self.system.workload.is_drawn),
+            asks: (!self.system.workload.is_drawn).then_some(self.asks),
             holds: self.holds,
             extends_holds: true,
             constant_families: late_write_backs.filter(|_| self.fault.loses_power()).collect(),
