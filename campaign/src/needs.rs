@@ -6,8 +6,8 @@
 //! the need only if the shrunk log [proves](proves_need) it. Runs and logs keep the signature of the violation.
 //!
 //! Likewise, many applications lose work in a crash, and one check sees that and all their other bugs. So a seed that
-//! fails without a crash gets a longer signature, if the first one needs a crash. The same holds for reset connections,
-//! and for a run that needs other operators.
+//! fails without a crash gets a longer signature, if the first one needs a crash. Reset connections and operators
+//! get the same treatment as crashes.
 
 use stormglass_replay::{AnyWorld, Log, most_events};
 use stormglass_simulator::internal::strategy::SiteKind;
@@ -19,7 +19,7 @@ pub(crate) enum Need {
     Forgotten,
     /// The failure occurs without these faults.
     NoneOf(Harsh),
-    /// Its shrunk log has other operators than that of the plain signature.
+    /// It occurs without an operator that the log of the plain signature needs.
     OtherOperators,
 }
 

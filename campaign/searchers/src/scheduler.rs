@@ -243,7 +243,8 @@ impl Account {
             }
             if let Some(pass) = proposal.pass() {
                 all.passes[pass as usize][usize::from(is_left)] += 1;
-                let may_wait = pass == Pass::Effects && *state == State::Waiting;
+                let may_wait =
+                    pass == Pass::Effects && matches!(state, State::Waiting | State::Taken);
                 all.postponed += u64::from(may_wait && self.crashes.postpone(proposal));
             }
             if let Some(request) = proposal.request {

@@ -101,12 +101,15 @@ impl Hit {
         }
     }
 
-    /// The flags of a short campaign that finds it again.
-    pub(crate) fn flags(&self) -> String {
+    /// The flags of a short campaign that finds it again, if its sweep had this first seed.
+    pub(crate) fn flags(&self, first_seed: u64) -> String {
         match &self.swept {
             // Only a campaign of many seeds has the other searchers.
             Some(run) if run.searcher > 0 => {
-                format!("--seeds {} --fail-fast", seeds_to_discover(run.position.saturating_add(1)))
+                let end =
+                    first_seed.saturating_add(seeds_to_discover(run.position.saturating_add(1)));
+                let start = if first_seed > 0 { format!("{first_seed}..") } else { String::new() };
+                format!("--seeds {start}{end} --fail-fast")
             }
             Some(run) => format!("--seeds 1 --sweep {}", run.position.saturating_add(1)),
             None => format!("--seeds {}..{}", self.seed, self.seed.saturating_add(1)),

@@ -41,9 +41,12 @@ pub(crate) struct SweptPart {
 impl SweptPart {
     /// Adds the results of another part. Only a scheduler can then count the runs, since parts share some.
     pub(crate) fn merge(&mut self, other: SweptPart) {
+        // Parts of several campaigns count the random runs of the first campaign, whatever the order of their files.
+        if self.results.count() == 0 || other.first_seed < self.first_seed {
+            self.first_seed = other.first_seed;
+        }
         self.results.merge(other.results);
-        (self.depth, self.first_seed) = (other.depth, other.first_seed);
-        self.wrong_tables = other.wrong_tables;
+        (self.depth, self.wrong_tables) = (other.depth, other.wrong_tables);
         other.hits.into_iter().for_each(|(it, hit)| _ = self.hits.entry(it).or_insert(hit));
         self.elapsed = self.elapsed.saturating_add(other.elapsed);
         self.scope.extend(other.scope);

@@ -12,7 +12,7 @@ use stormglass_simulator::{
 use super::context::Campaign;
 use super::deadline::Deadline;
 use super::journal::MOST_SHRUNK;
-use super::other_cause::failure_of_other_operators;
+use super::other_cause::run_with_other_operators;
 use super::ranking::rank;
 use super::reducer::{Confirmed, Reducer};
 use crate::clock::Stopwatch;
@@ -57,7 +57,7 @@ pub(crate) fn triage(
             found.log = journal.log(signature);
             found.trouble = Some(format!(
                 "more than {MOST_SHRUNK} distinct failures: {} shrinks this one",
-                hit.flags()
+                flags_for(campaign, hit)
             ));
             add_suspect(campaign, signature, found, &mut failures);
         } else if journal.restore(signature, &mut found) {
@@ -124,8 +124,7 @@ pub(super) fn complete(
     }
 }
 
-/// The further seeds of a failure that need ever milder faults, which no longer count for the first one. If there is none, a
-/// run that needs other operators.
+/// The further runs of a failure that need ever milder faults, or else other operators. They no longer count for the first one.
 fn hidden_failures(
     campaign: &Campaign<'_>,
     (signature, hit, first): (&Signature, &Hit, &mut Found),
@@ -143,7 +142,6 @@ fn hidden_failures(
             limit,
         ));
     }
-    first.count -= hidden.len() as u64;
     if hidden.is_empty() {
         hidden.extend(failure_of_other_operators(
             campaign,
@@ -152,6 +150,7 @@ fn hidden_failures(
             limit,
         ));
     }
+    first.count -= hidden.len() as u64;
     hidden
 }
 
@@ -174,8 +173,7 @@ fn hidden_failure(
         journal.withdraw(&hidden);
         return None;
     }
-    let is_shrunk = mildest.trouble.is_none()
-        && mildest.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts);
+    let is_shrunk = is_shrunk(mildest, options);
     let seeds =
         hit.without(faults).into_iter().chain(hit.others.iter().copied().filter(|_| is_shrunk));
     let seeds = seeds.filter(|seed| ![hit.seed, mildest.seed].contains(seed));
@@ -196,18 +194,57 @@ fn hidden_failure(
         let run = Confirmed::new(FailingRun { seed, plan }, events, watch.elapsed());
         Some((run, Found::new(&hidden, detail, seed, 1)))
     };
-    let (run, mut found) = match logged {
+    let (run, found) = match logged {
         Some(logged) if Some(logged.1.seed) == hit.without(faults) => logged,
         later => limit.scope().run(|| seeds.into_iter().find_map(attempt)).flatten().or(later)?,
     };
-    if journal.restore(&hidden, &mut found) {
-        return Some(found);
+    Some(reduce_hidden((campaign, world), (&hidden, run, found), reducer, limit))
+}
+
+/// If the shrunk log of an expensive failure needs an operator, shrinks a further run that fails without that operator.
+fn failure_of_other_operators(
+    campaign: &Campaign<'_>,
+    (signature, hit, first): (&Signature, &Hit, &Found),
+    reducer: &mut Reducer<'_>,
+    limit: Limit,
+) -> Option<Found> {
+    let Campaign { scenario, options, .. } = *campaign;
+    let other = Need::of(signature).is_none().then(|| Need::OtherOperators.added_to(signature))?;
+    let is_wanted = !options.fail_fast && !options.known.contains(&other);
+    (is_wanted && scenario.hooks().is_expensive() && is_shrunk(first, options)).then_some(())?;
+    let world = &*options.world(scenario);
+    let log = world.read(&RawLog::open(first.log.as_ref()?).ok()?).ok()?;
+    let search = || run_with_other_operators(world, (signature, hit), &log);
+    let (run, detail) = limit.scope().run(search).flatten()?;
+    let found = Found::new(&other, detail, run.run.seed, 1);
+    Some(reduce_hidden((campaign, world), (&other, run, found), reducer, limit))
+}
+
+/// True if no limit has ended the shrinking of a failure.
+fn is_shrunk(found: &Found, options: &Options) -> bool {
+    found.trouble.is_none() && found.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts)
+}
+
+/// Shrinks the run of a failure with a longer signature, unless the campaign has done that before it was resumed.
+fn reduce_hidden(
+    (campaign, world): (&Campaign<'_>, &dyn AnyWorld),
+    (signature, run, mut found): (&Signature, Confirmed, Found),
+    reducer: &mut Reducer<'_>,
+    limit: Limit,
+) -> Found {
+    if !campaign.journal.restore(signature, &mut found) {
+        let own = Hit::new(found.seed, 0, String::new());
+        complete(campaign, (signature, &own), limit, &mut found, |found| {
+            reducer.reduce(world, signature, (run, &[]), limit, found)
+        });
     }
-    let own = Hit::new(found.seed, 0, String::new());
-    complete(campaign, (&hidden, &own), limit, &mut found, |found| {
-        reducer.reduce(world, &hidden, (run, &[]), limit, found)
-    });
-    Some(found)
+    found
+}
+
+/// The flags of a short campaign that finds a failure again.
+fn flags_for(campaign: &Campaign<'_>, hit: &Hit) -> String {
+    let swept = campaign.journal.searched().part.swept;
+    hit.flags(swept.map_or(campaign.options.seeds.start, |it| it.first_seed))
 }
 
 /// Completes a failure whose runs were cancelled.
@@ -224,7 +261,7 @@ fn leave_unshrunk(
     found.trouble = Some(match found.log {
         Some(_) => format!("not shrunk: {cause} came first"),
         None => {
-            format!("there is no log: {cause} came first; {} writes it", hit.flags())
+            format!("there is no log: {cause} came first; {} writes it", flags_for(campaign, hit))
         }
     });
 }
@@ -331,7 +368,7 @@ pub(super) fn record_and_reduce(
     if !same(&recorded.outcome) || !replayed.is_same_run(&recorded.outcome) {
         // A replay skips the code that chooses faults, so it lacks a panic in that code.
         if signature.property == NO_INTERNAL_PANIC {
-            let flags = hit.flags();
+            let flags = flags_for(campaign, hit);
             return found.trouble =
                 Some(format!("there is no log, since only the search panics; {flags} repeats it"));
         }

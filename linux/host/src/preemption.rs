@@ -11,7 +11,7 @@ use crate::End;
 use crate::interpreters::tracing::is_request;
 use crate::memory::{PAGE, Space};
 use crate::processes::{Next, Processes, Stop};
-use crate::processor::registers::FRAME_POINTER;
+use crate::processor::registers::{DWARF, FRAME_POINTER};
 use crate::processor::steps::{Stepper, enter_clock};
 use crate::protocol::{PC, SP, Trap};
 use crate::thread::{Thread, Watch};
@@ -40,7 +40,7 @@ fn caller_of(thread: &Thread, place: PreemptionPoint) -> u64 {
 /// its scheduler, where all callers have one depth.
 fn caller_on_other_stack(thread: &Thread) -> Option<u64> {
     let (space, registers) = (&mut *thread.space.borrow_mut(), &thread.registers.general);
-    let (mut frame, mut digest) = (registers[FRAME_POINTER], 0);
+    let (mut frame, mut digest) = (registers[DWARF[FRAME_POINTER]], 0);
     (frame.wrapping_sub(registers[SP]) > PAGE).then_some(())?;
     for _ in 0..FRAMES {
         space.regions.at(frame)?;

@@ -33,12 +33,12 @@ fn names_on_files() -> impl Iterator<Item = &'static str> {
     ON_NAMES.into_iter().chain(of_contents).chain(["fsync", "fdatasync"])
 }
 
-/// The numbers of those calls.
+/// The numbers of the calls on files.
 pub(crate) fn calls_on_files() -> impl Iterator<Item = u64> {
     names_on_files().filter_map(|name| Some(name.parse::<Sysno>().ok()?.id() as u64))
 }
 
-/// True for the number of such a call.
+/// True for the number of a call on files.
 pub(super) fn is_on_files(call: u64) -> bool {
     Sysno::new(call as usize).is_some_and(|call| names_on_files().any(|it| it == call.name()))
 }

@@ -88,7 +88,7 @@ impl Names {
     }
 
     /// True if a client runs the operators of a node, its checks of health and equality, or its deploys.
-    pub(crate) fn is_operator(&self, client: u32) -> bool {
+    pub fn is_operator(&self, client: u32) -> bool {
         matches!(self.shell_of(client), Some((0 | PLATFORM, _)))
     }
 

@@ -34,7 +34,7 @@ pub(super) struct Roles {
     pub(super) writers: BTreeSet<NodeId>,
     /// The servers that talk with other servers.
     pub(super) members: BTreeSet<NodeId>,
-    /// Each server, with the servers that have one of its steps, too. Those run the same program.
+    /// Each server with the servers of its group, which have steps in common.
     pub(super) groups: BTreeMap<NodeId, BTreeSet<NodeId>>,
 }
 

@@ -155,12 +155,12 @@ row::families! {
     /// Between two instructions, a thread waits until all others of its node do.
     Timing GIVE_WAY_IN_CODE: FaultFamily = FaultFamily::new("a thread gives way in its code", []);
 
-    /// Before or after a system call, a thread stands still for up to 1 s, and in the sweep for up to 30 s. With `slow sync`,
-    /// the sweep also stalls all syncs of a store.
+    /// Before or after a system call, a thread stands still for up to 1 s, and in the sweep for up to 7 s. With `slow sync`,
+    /// the sweep also stalls the syncs of a store for up to 30 s.
     Timing HOLD_AT_CALL: FaultFamily<1> = FaultFamily::new("a thread is held for {} ms at a call", [1..=30_000]),
         with_switch_or(Pause), label(Pauses);
 
-    /// Between two instructions, a thread stands still for up to 1 s, and in the sweep for up to 30 s. Functions need the
+    /// Between two instructions, a thread stands still for up to 1 s, and in the sweep for up to 7 s. Functions need the
     /// switch, since the thread may have a lock that it shares with the test.
     Timing HOLD_IN_CODE: FaultFamily<1> = FaultFamily::new("a thread is held for {} ms in its code", [1..=30_000]),
         with_switch_or(Pause), label(Pauses);

@@ -34,10 +34,13 @@ pub(super) struct Series<'s> {
     trials: usize,
     /// The beginning of the next trial.
     now: Duration,
-    /// The earliest end of the fault phase that leaves the trials their room.
-    end: Duration,
     asks: Vec<Ask>,
     holds: Vec<(NodeId, Holds)>,
+}
+
+/// The time between two requests of a trial.
+fn pace_of(place: &Place) -> Duration {
+    whole_millis(place.request_time) + MILLISECOND
 }
 
 impl<'s> Series<'s> {
@@ -53,7 +56,6 @@ impl<'s> Series<'s> {
             starts: vec![0; system.workload.operators.len()],
             trials: 0,
             now,
-            end: now,
             asks: Vec::new(),
             holds: Vec::new(),
         }
@@ -66,12 +68,14 @@ impl<'s> Series<'s> {
             Cause::Operator(operator) => self.may_start(operator),
             Cause::Once(_) => false,
         };
-        let end = self.now + place.delay + LONGEST_HOLD + RECOVERY;
+        let isolation = ISOLATIONS.end * (self.fault == Fault::Isolation).into();
+        let due = self.now + pace_of(place) * REQUESTS * 2 + place.delay;
+        let end = due + self.system.strategy.span_of_outage(isolation) + LONGEST_HOLD + RECOVERY;
         self.trials == 0 || may_start && end <= self.system.latest()
     }
 
     pub(super) fn add(&mut self, place: &Place) {
-        let pace = whole_millis(place.request_time) + MILLISECOND;
+        let pace = pace_of(place);
         let (from, due) = self.add_cause(place, pace);
         // Other requests and operators can delay the work, and timers have another phase than in the list.
         let until = due + pace * REQUESTS + place.delay.min(LONGEST_HOLD) + DOWN;
@@ -88,13 +92,16 @@ impl<'s> Series<'s> {
         self.holds.extend(nodes.into_iter().map(|it| (it, Holds::AtCaller(planned))));
         (self.trials, self.now) = (self.trials + 1, until + hold);
         if let Some(FaultAfterHold { harm, delay, lasts }) = fault {
-            if harm == Harm::Isolation {
-                self.add_each_type(until + lasts * 3 / 4);
-            }
-            self.end = until + delay + self.system.strategy.span_of_outage(lasts);
-            self.now = self.now.max(until + delay + lasts + RECOVERY);
+            let (System { strategy, warm_up, .. }, begins) = (self.system, until + delay);
+            // A back-off may last as long again as the isolation. An earlier outage would continue it.
+            let rest = if harm == Harm::Isolation {
+                self.add_each_type(begins + lasts * 3 / 4);
+                lasts
+            } else {
+                strategy.time_to_start(*warm_up)
+            };
+            self.now = self.now.max(begins + lasts + rest.max(RECOVERY));
         }
-        self.end = self.end.max(self.now);
         self.add_reads();
     }
 
@@ -175,7 +182,7 @@ impl<'s> Series<'s> {
         self.asks.sort_by_key(Ask::at);
         let late_write_backs = self.system.workload.late_write_backs.iter().copied();
         Schedule {
-            extension: self.system.extension_until(self.end + MILLISECOND),
+            extension: self.system.extension_until(self.now + MILLISECOND),
             asks: (!self.system.workload.is_drawn).then_some(self.asks),
             holds: self.holds,
             extends_holds: true,

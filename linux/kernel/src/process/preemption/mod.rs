@@ -156,9 +156,12 @@ impl Kernel {
         }
         if let Some(armed) = plan.armed.filter(|it| (it.place, it.caller) == (place, caller))
             && self.may_hold()
-            && self.preemptions.fired.replace(armed.number) != Some(armed.number)
+            && self.preemptions.fired != Some(armed.number)
         {
-            return Some(Preemption { thread, place, nth, hold: Some(armed.milliseconds) });
+            let hold = Some(armed.milliseconds);
+            let allowed = self.within_budget(Preemption { thread, place, nth, hold })?;
+            self.preemptions.fired = Some(armed.number);
+            return Some(allowed);
         }
         if plan.surveys {
             if !place.is_alone() {

@@ -70,13 +70,13 @@ impl Plan {
 /// A hold that occurs once, at the next pass of a caller.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct ArmedHold {
-    /// Tells it from the other holds of its run.
+    /// The position of the hold in its schedule.
     pub number: usize,
-    /// Its place.
+    /// The instruction or the call before which the thread waits.
     pub place: PreemptionPoint,
-    /// The use of that place, as the kernel has [noted](crate::Kernel::take_callers) it.
+    /// The caller of the place, as the kernel has [noted](crate::Kernel::take_callers) it.
     pub caller: u64,
-    /// Its length.
+    /// The length of the hold.
     pub milliseconds: u64,
 }
 
