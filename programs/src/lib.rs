@@ -83,6 +83,9 @@ mod topology;
 mod volumes;
 mod wiretap;
 
+// This crate only switches on its feature `sweep`.
+use stormglass_searchers as _;
+
 pub use checkers::{
     BankAnswer, BankRequest, CounterAnswer, CounterRequest, Members, NewIdentifier, SetAnswer,
     SetRequest, StoreAnswer, StoreRequest, StreamAnswer, StreamRequest, Transaction,

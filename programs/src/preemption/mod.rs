@@ -27,7 +27,6 @@ use stormglass_simulator::internal::steps::Way;
 use stormglass_simulator::internal::strategy::places::Aiming;
 use stormglass_simulator::internal::strategy::{LONGEST_EXTENSION, PlacePlan};
 
-use self::planned::NextHold;
 use self::priorities::{Account, PRIORITY};
 pub(crate) use self::tables::Tables;
 use crate::places::{calls_on_files, tracker};
@@ -76,6 +75,15 @@ impl Limits {
 
 /// A place with the number of its earlier passes, and the milliseconds of a hold there.
 type Hold = ((PreemptionPoint, u32), Option<u64>);
+
+/// A planned hold that can still occur.
+#[derive(Clone, Copy, PartialEq)]
+struct NextHold {
+    /// Its position among the holds of the schedule.
+    position: usize,
+    /// Its time has begun.
+    is_armed: bool,
+}
 
 /// Preempts the threads of a node from one of its starts on.
 pub(crate) struct Preemptor {

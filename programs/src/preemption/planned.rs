@@ -8,16 +8,7 @@ use stormglass_machine::Sites;
 use stormglass_simulator::internal::execution::{FaultAfterHold, Holds, PlannedHold};
 use stormglass_simulator::internal::strategy::places::{Aiming, Aims, Moment, Strike};
 
-use super::Preemptor;
-
-/// A planned hold that can still occur.
-#[derive(Clone, Copy, PartialEq)]
-pub(super) struct NextHold {
-    /// Its position among the holds of the schedule.
-    position: usize,
-    /// Its time has begun.
-    is_armed: bool,
-}
+use super::{NextHold, Preemptor};
 
 impl Preemptor {
     /// The planned holds of the node that can still occur, each with its position.
