@@ -226,7 +226,7 @@ fn a_member_is_isolated_and_returns_while_its_thread_is_held() {
 #[ignore = "slow"]
 fn a_member_is_killed_while_its_thread_is_held() {
     let [flawed, correct] = ["unlocked", "none"].map(|flaw| members(flaw, "kill"));
-    assert_logged(&flawed, &sampled(&flawed), &["is held for 1000 ms", "\"crash\""]);
+    assert_logged(&flawed, &sampled(&flawed), &["is held for {1000} ms", "\"crash\""]);
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
 }
@@ -252,17 +252,19 @@ fn a_dense_test_repeats_an_operator_unless_the_manifest_limits_it() {
         let run = "sh -c 'echo >>/starts; [ $(wc -l </starts) -lt 14 ] || : >/count'";
         operated_counter(&format!("operators.wear = {{ in = 'db', run = \"{run}\"{limit} }}"))
     });
-    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800000"]);
+    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800067"]);
     let report = sampled(&limited);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
 
+/// The bugs need a setting, since a failure of the fault-free run would end the campaign.
 #[test]
 #[ignore = "slow"]
 fn the_bug_of_one_operator_hides_none_of_another() {
     let failures = |second: &str| {
         let project = operated_counter(&format!(
-            "operators.wipe = {{ in = 'db', run = 'truncate -s0 /count' }}
+            "settings.size = ['+0', '0']
+            operators.wipe = {{ in = 'db', run = 'truncate -cs {{settings.size}} /count' }}
             operators.tidy = {{ in = 'db', run = '{second}' }}"
         ));
         let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
@@ -279,7 +281,7 @@ fn the_bug_of_one_operator_hides_none_of_another() {
         all
     };
     assert_eq!(failures("true"), [(false, [true, false])]);
-    let both = failures("truncate -s1 /count");
+    let both = failures("truncate -cs {settings.size} /count");
     let [(false, first), (true, second)] = both[..] else { panic!("{both:?}") };
     assert!(first[0] != first[1] && second == [first[1], first[0]], "{both:?}");
 }

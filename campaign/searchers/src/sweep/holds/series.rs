@@ -78,7 +78,8 @@ impl<'s> Series<'s> {
         let pace = pace_of(place);
         let (from, due) = self.add_cause(place, pace);
         // Other requests and operators can delay the work, and timers have another phase than in the list.
-        let until = due + pace * REQUESTS + place.delay.min(LONGEST_HOLD) + DOWN;
+        let slack = if place.cause == Cause::Idle { LONGEST_HOLD } else { place.delay };
+        let until = due + pace * REQUESTS + slack.min(LONGEST_HOLD) + DOWN;
         let (hold, fault) = self.draw_lengths(due, pace);
         self.add_overlap(due + pace, place.cause);
         let milliseconds = hold.as_millis() as u32;

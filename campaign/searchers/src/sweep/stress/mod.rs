@@ -28,9 +28,11 @@ const CAMPAIGNS: u64 = 1 << 32;
 const DISTANCE: u64 = 10_080;
 /// One in so many tests is dense. A dense test costs as much as two or three others.
 const DENSE: u64 = 3;
+/// The seeds of the dense tests follow those of all other tests of a campaign.
+const FIRST_DENSE: u64 = DISTANCE / DENSE * (DENSE - 1);
 /// Number of the tests of a wave.
 const WAVE: u64 = 64;
-/// A campaign makes one test for so many runs of the sweep.
+/// A campaign makes one test of scenes for so many runs of the sweep. The dense tests come in addition.
 const SWEPT_RUNS: u64 = 20;
 
 struct Stress {
@@ -58,9 +60,11 @@ impl Searcher for Stress {
         self.proposed = end;
         let target = Targets::default().add("requests, operators and faults meet at random");
         let test = |nth: u64| {
-            let seed = FIRST_SEED + self.system.first_seed % CAMPAIGNS * DISTANCE + nth;
-            let schedule = match nth % DENSE == DENSE - 1 {
-                true => dense::draw(&self.system, store, (nth / DENSE, seed)),
+            let (earlier_dense, is_dense) = (nth / DENSE, nth % DENSE == DENSE - 1);
+            let number = if is_dense { FIRST_DENSE + earlier_dense } else { nth - earlier_dense };
+            let seed = FIRST_SEED + self.system.first_seed % CAMPAIGNS * DISTANCE + number;
+            let schedule = match is_dense {
+                true => dense::draw(&self.system, store, (earlier_dense, seed)),
                 false => scenes::draw(&self.system, store, seed),
             };
             RunSpec::new(seed, Plan::Scheduled(schedule))
@@ -84,6 +88,6 @@ impl Searcher for Stress {
     }
 
     fn most_runs(&self, of_sweep: u64) -> u64 {
-        of_sweep / SWEPT_RUNS
+        of_sweep / SWEPT_RUNS * DENSE / (DENSE - 1)
     }
 }

@@ -13,7 +13,7 @@ use crate::toy_system::{DB, WEB, step, system};
 use crate::{Depth, Made, NewSearcher, Results, Rules, Scheduler, Work};
 
 const CLIENT: NodeId = NodeId(2);
-const TESTS: u64 = 200;
+const TESTS: u64 = 201;
 
 fn store(faults: Faults) -> System {
     let mut system = System { depth: Depth::Open, ..system() };
@@ -49,7 +49,8 @@ fn search(
     (system, syncs): (&System, bool),
     results: Results,
 ) -> (Vec<RunSpec>, Scheduler) {
-    let rules = Rules { most: TESTS * SWEPT_RUNS, earlier: results.count(), ..Rules::default() };
+    let most = TESTS / 3 * 2 * SWEPT_RUNS;
+    let rules = Rules { most, earlier: results.count(), ..Rules::default() };
     let (mut scheduler, mut runs) = (Scheduler::new(searchers, system, rules, results), Vec::new());
     while let Work::Run(run) = scheduler.next(false) {
         scheduler.add(&run, execute(syncs));
