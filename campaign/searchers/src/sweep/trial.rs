@@ -1,5 +1,6 @@
 //! One run of the sweep: its requests, its faults and its length.
 
+use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_simulator::internal::execution::{Ask, Episode, Example, Plan, RunSpec, Schedule};
@@ -21,10 +22,17 @@ pub(super) const LEAD: u32 = 10;
 const SHARE: u32 = 4;
 /// The usual time in which a node recovers after its start, or after an outage. The steps of a recovery are listed for so long.
 pub(super) const RECOVERY: Duration = Duration::from_secs(2);
+/// The lengths of outages that exceed the usual timeouts after which a cluster replaces a member.
+pub(super) const LONG_OUTAGES: Range<Duration> = Duration::from_secs(3)..Duration::from_secs(5);
 /// The time after the fault phase in which the steps of flows are still listed. It covers a job that runs once a minute.
 const LATE_WORK: Duration = Duration::from_secs(65);
 /// Of equal steps, so many of the first ones are listed, and the last one.
 pub(super) const FIRST_PASSES: u32 = 256;
+
+/// The time of the first request of a run.
+pub(super) fn first_request(system: &System) -> Duration {
+    system.warm_up + whole_millis(system.phase() / LEAD)
+}
 
 /// A run of the sweep.
 #[derive(Clone, Debug, Default)]
@@ -120,7 +128,7 @@ impl Trial {
 
     fn asks(&self, system: &System) -> Option<Vec<Ask>> {
         let own = self.request?;
-        let first = system.warm_up + whole_millis(system.phase() / LEAD);
+        let first = first_request(system);
         let interval = whole_millis(system.phase() / SHARE / system.types()).min(INTERVAL);
         let example = |round, kind, at| Example { kind, round, client: 0, at };
         let kinds = (own - self.earlier_types(system)..=own).zip(0..);

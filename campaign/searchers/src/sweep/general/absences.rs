@@ -10,7 +10,7 @@ use stormglass_simulator::internal::strategy::whole_millis;
 
 use crate::sweep::faults::DOWN;
 use crate::sweep::roles::Roles;
-use crate::sweep::trial::LEAD;
+use crate::sweep::trial::first_request;
 use crate::sweep::waves::{Planned, Targets};
 use crate::{System, Target};
 
@@ -26,7 +26,7 @@ const SEEDS_APART: u64 = 1_200;
 pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> [Vec<Planned>; 2] {
     let extension = system.extension_until(system.warm_up + system.phase() * PHASES);
     let (phase, members) = (system.phase() + extension, &roles.members);
-    let leaves = system.warm_up + whole_millis(phase / LEAD);
+    let leaves = first_request(system);
     let lasts = whole_millis(system.strategy.room(leaves, system.warm_up + phase) * 4 / 5);
 
     let requests = (0..ROUNDS).flat_map(|round| {

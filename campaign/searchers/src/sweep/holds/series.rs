@@ -14,13 +14,11 @@ use crate::System;
 use crate::sweep::faults::{DOWN, LONGEST_HOLD};
 use crate::sweep::roles::Roles;
 use crate::sweep::script::crash_within;
-use crate::sweep::trial::{LEAD, RECOVERY};
+use crate::sweep::trial::{LONG_OUTAGES, RECOVERY, first_request};
 
 /// So many requests come before a hold is armed, and as many after that. The first ones leave unsynced changes, and replace the
 /// connections that the last trial has broken.
 const REQUESTS: u32 = 3;
-/// The lengths of isolations. They exceed the usual timeouts after which a cluster replaces a member.
-const ISOLATIONS: std::ops::Range<Duration> = Duration::from_secs(3)..Duration::from_secs(5);
 
 pub(super) struct Series<'s> {
     system: &'s System,
@@ -45,7 +43,7 @@ fn pace_of(place: &Place) -> Duration {
 
 impl<'s> Series<'s> {
     pub(super) fn new(system: &'s System, roles: &'s Roles, fault: Fault, mut rng: Rng) -> Self {
-        let now = system.warm_up + whole_millis(system.phase() / LEAD);
+        let now = first_request(system);
         Series {
             system,
             roles,
@@ -68,7 +66,7 @@ impl<'s> Series<'s> {
             Cause::Operator(operator) => self.may_start(operator),
             Cause::Once(_) => false,
         };
-        let isolation = ISOLATIONS.end * (self.fault == Fault::Isolation).into();
+        let isolation = LONG_OUTAGES.end * (self.fault == Fault::Isolation).into();
         let due = self.now + pace_of(place) * REQUESTS * 2 + place.delay;
         let end = due + self.system.strategy.span_of_outage(isolation) + LONGEST_HOLD + RECOVERY;
         self.trials == 0 || may_start && end <= self.system.latest()
@@ -134,7 +132,7 @@ impl<'s> Series<'s> {
             Fault::LossAfter => crash(Harm::POWER_FAILURE, LONGEST_HOLD + work + DOWN),
             Fault::Isolation => {
                 let room = whole_millis(system.strategy.room(at, system.latest()));
-                let lasts = time_in(&mut self.rng, &ISOLATIONS).min(room);
+                let lasts = time_in(&mut self.rng, &LONG_OUTAGES).min(room);
                 let fault = FaultAfterHold { harm: Harm::Isolation, delay: Duration::ZERO, lasts };
                 (lasts + RECOVERY, Some(fault))
             }

@@ -15,14 +15,12 @@ use stormglass_simulator::{Clog, Cut, Pause};
 use super::scenes::{Crashes, Draft};
 use super::store::Store;
 use crate::System;
-use crate::sweep::trial::{LEAD, RECOVERY};
+use crate::sweep::trial::{LONG_OUTAGES, RECOVERY, first_request};
 
 /// Most requests of a test.
 const REQUESTS: u32 = 2_048;
 /// Most scenes of a test with outages.
 const SCENES: u64 = 4;
-/// The lengths of the first outage of a scene. They exceed the usual timeouts after which a cluster replaces a member.
-const OUTAGES: Range<Duration> = Duration::from_secs(3)..Duration::from_secs(6);
 /// The times between two starts of an operator.
 const INTERVALS: Range<Duration> = Duration::from_millis(300)..Duration::from_millis(1_500);
 /// One in so many dense tests has a steady load in place of outages.
@@ -33,7 +31,7 @@ const PHASES: u32 = 2;
 /// The schedule of the dense test with a number and a seed.
 pub(super) fn draw(system: &System, store: &Store, (nth, seed): (u64, u64)) -> Schedule {
     let mut draft = Draft::new(system, store, Rng::new(seed, "dense", 0));
-    let start = system.warm_up + whole_millis(system.phase() / LEAD);
+    let start = first_request(system);
     let (holds, end) = match nth % STEADY == STEADY - 1 {
         true => draft.steady_load(start),
         false => draft.overlapping_outages(start),
@@ -85,7 +83,7 @@ impl Draft<'_> {
         // An outage in the last round leaves no backlog, which would soon change the state that the outage has left.
         let last_round = burst.end.saturating_sub(round).max(start)..burst.end;
         let onset = if self.rng.below(2) == 0 { last_round } else { burst };
-        let (at, lasts) = (self.time_in(&onset), self.time_in(&OUTAGES));
+        let (at, lasts) = (self.time_in(&onset), self.time_in(&LONG_OUTAGES));
         let Some(member) = self.pick(self.store.roles.members.iter().copied()) else {
             self.add_crash_of_scene(at);
             return at + RECOVERY;

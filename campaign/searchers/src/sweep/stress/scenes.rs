@@ -17,7 +17,7 @@ use super::store::Store;
 use crate::System;
 use crate::sweep::faults::DOWN;
 use crate::sweep::roles::Roles;
-use crate::sweep::trial::LEAD;
+use crate::sweep::trial::{LEAD, first_request};
 
 /// Most scenes of a test.
 const SCENES: u64 = 8;
@@ -80,7 +80,7 @@ pub(super) struct Draft<'d> {
 pub(super) fn draw(system: &System, store: &Store, seed: u64) -> Schedule {
     let mut draft = Draft::new(system, store, Rng::new(seed, "stress", 0));
     let last = (system.warm_up + system.phase() * PHASES).min(system.latest());
-    let mut now = system.warm_up + whole_millis(system.phase() / LEAD);
+    let mut now = first_request(system);
     let (scenes, mut end) = (draft.rng.within(2..=SCENES), now);
     let requests = (REQUESTS >> draft.rng.below(3)) / scenes;
     for _ in 0..scenes {
