@@ -21,6 +21,7 @@ mod diagnosis;
 mod entry;
 mod experiment;
 mod extent;
+mod footprints;
 mod found;
 mod identities;
 mod items;
@@ -37,6 +38,7 @@ mod samples;
 mod scripts;
 mod seen;
 mod survey;
+mod trials;
 mod visit;
 mod waiting;
 

@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use stormglass_flows::Sign;
 use stormglass_oracle::data::census::Column;
+use stormglass_oracle::data::snapshot::Row;
 use stormglass_oracle::gaps::{Gap, Trial};
 use stormglass_oracle::references::columns::{Columns, Comparison, Lessons};
 use stormglass_oracle::references::rows::{Scope, append};
-use stormglass_oracle::references::values::NewRows;
+use stormglass_oracle::references::values::{NewRows, Texts};
 use stormglass_oracle::references::{OfFlow, Reference};
 use stormglass_oracle::script::{Action, Script};
 use stormglass_oracle::steps::StepId;
@@ -21,6 +22,27 @@ const ALONE: Scope = Scope { has_shared: true, has_amounts: true };
 const TOGETHER: Scope = Scope { has_shared: false, ..ALONE };
 
 impl Experiment<'_, '_> {
+    /// Makes the usual reference runs. `rows` are those of the earlier trials.
+    pub(super) fn make_references(&mut self, rows: &[Row]) {
+        let mut updated = BTreeSet::new();
+        for flow in 0..self.read.len() {
+            let writes = self.writes(flow);
+            let pages = self.pages(flow, &writes);
+            let lasting = pages.first().and_then(|&step| {
+                self.branch(Trial::Pages, |it| it.lasting(StepId { flow, step }))?
+            });
+            self.studied.knowledge.references.flows.push(OfFlow {
+                writes,
+                pages,
+                lasting,
+                ..OfFlow::default()
+            });
+            updated.extend(self.add_usual_references(flow));
+        }
+        self.learn_noise(Texts::of(&self.bench.seen.begun).new_rows(rows), &updated);
+        self.reduce_references(false);
+    }
+
     pub(super) fn known(&self, flow: usize) -> &OfFlow {
         &self.studied.knowledge.references.flows[flow]
     }

@@ -1,6 +1,7 @@
 //! Writes the scripts of a flow, from the steps that touch the same data.
 
 use std::collections::BTreeSet;
+use std::mem::replace;
 
 use stormglass_flows::{Once, Replay};
 use stormglass_oracle::gaps::Trial;
@@ -24,6 +25,39 @@ pub(super) fn has_new_text(whole: &Replay, from: usize, step: usize) -> bool {
 }
 
 impl Experiment<'_, '_> {
+    /// Writes the scripts of all flows, and makes their reference runs. That changes nothing for the runs without a script.
+    pub(super) fn add_scripts(&mut self) {
+        self.bench.show("makes the reference runs of races");
+        let usual = self.studied.knowledge.references.columns.clone();
+        (0..self.read.len()).for_each(|flow| self.write_scripts(flow));
+        let references = &mut self.studied.knowledge.references;
+        references.columns_of_scripts = Some(replace(&mut references.columns, usual));
+    }
+
+    fn write_scripts(&mut self, flow: usize) {
+        let Some(whole) = self.bench.seen.whole_replays(&self.read[flow]).next().cloned() else {
+            return;
+        };
+        self.script_failures(flow);
+        self.script_pages(flow);
+        self.script_redeliveries(flow);
+        self.script_second_users(flow, &whole);
+        self.script_limits(flow);
+        self.script_departures(flow);
+        // Users who disturb each other may have left the snapshot in any state.
+        if self.serial.has_failure() {
+            return;
+        }
+        let can_wait = self.script_neighbours(flow);
+        self.script_repetitions(flow, &whole);
+        self.script_expiry(flow);
+        self.script_items(flow, &whole);
+        self.script_crossings(flow, &whole, &can_wait);
+        self.script_siblings(flow, &whole);
+        self.script_harmful_repetition(flow);
+        self.script_bursts(flow);
+    }
+
     /// Adds a script whose users keep the order of the flow, or whose own rule decides its verdict.
     pub(super) fn add_script(&mut self, flow: usize, script: Script) {
         self.add_race(flow, script, Vec::new());
