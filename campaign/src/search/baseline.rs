@@ -14,6 +14,7 @@ use stormglass_simulator::{KnownFailure, Outcome, Signature};
 use super::context::Campaign;
 use super::ranking::damage_of;
 use super::reducer::Reducer;
+use super::split::Split;
 use super::triage::{complete, record_and_reduce};
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
@@ -62,11 +63,12 @@ pub(crate) fn after_baseline(campaign: &Campaign<'_>, search: impl FnOnce() -> R
 
 /// Prints the warnings of the fault-free run, lets `search` make the report, and adds the gaps of that run.
 pub(super) fn with_notes_of_baseline(
-    Campaign { scenario, options, .. }: &Campaign<'_>,
+    Campaign { scenario, options, extras, .. }: &Campaign<'_>,
     search: impl FnOnce() -> Report,
 ) -> Report {
     let Some(baseline) = scenario.baseline(options.beyond) else { return search() };
-    for warning in baseline.warnings.iter().chain(&baseline.hints).filter(|_| options.progress) {
+    let prints = options.progress && !matches!(extras.split, Split::Second(_));
+    for warning in baseline.warnings.iter().chain(&baseline.hints).filter(|_| prints) {
         note(&format!("{}: without faults, {warning}", scenario.name()));
     }
     search().with_unanswered_of(baseline)

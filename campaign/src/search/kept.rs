@@ -1,6 +1,7 @@
 //! Keeps the results of a sweep in the cache, so that a later command repeats only the runs whose files have changed.
 //!
-//! Each type of request has an entry of its own, and so have the runs without a type.
+//! Each type of request has an entry of its own, and so have the runs without a type. The [first half](Split::First) of a
+//! campaign has further entries, since its study differs.
 
 use std::collections::BTreeSet;
 
@@ -11,6 +12,7 @@ use stormglass_simulator::internal::KeptRuns;
 use super::bases::{Bases, Basis};
 use super::context::Campaign;
 use super::searchers::Searchers;
+use super::split::Split;
 use crate::results::SweptPart;
 
 /// The results of runs, and the scope of their verdicts.
@@ -18,16 +20,24 @@ type Stored = (Results, BTreeSet<String>);
 
 pub(super) struct Cache<'c>(Vec<(Option<u32>, Box<dyn KeptRuns + 'c>)>);
 
+fn lacks_scripts(campaign: &Campaign<'_>) -> bool {
+    matches!(campaign.extras.split, Split::First(_))
+}
+
 impl<'c> Cache<'c> {
     /// `None` if the campaign or its scenario keeps no results.
     pub(super) fn of(campaign: &Campaign<'c>) -> Option<Cache<'c>> {
+        Cache::of_study(campaign, lacks_scripts(campaign))
+    }
+
+    fn of_study(campaign: &Campaign<'c>, lacks_scripts: bool) -> Option<Cache<'c>> {
         let Campaign { scenario, options, extras, .. } = *campaign;
         let hooks = scenario.scenario().hooks();
         let requests =
             &hooks.strategy()?.workload.as_ref().filter(|_| extras.keeps_sweep)?.requests;
         // A run continues after a known failure, and may then show another one.
         let rules = hash_of((
-            options.strict,
+            (options.strict, lacks_scripts),
             Vec::from_iter(options.known.iter().map(ToString::to_string)),
         ));
         let all = (0..).map(Some).zip(requests.iter().map(String::as_str)).chain([(None, "")]);
@@ -54,9 +64,15 @@ impl<'c> Cache<'c> {
         (part, bases)
     }
 
-    /// The files that have changed since an earlier sweep has read them.
-    pub(super) fn changed_files(&self) -> BTreeSet<String> {
-        self.0.iter().flat_map(|(_, entry)| entry.changed_files()).collect()
+    /// The files that have changed since an earlier sweep has read them. That sweep may have had the other study.
+    pub(super) fn changed_files(campaign: &Campaign<'c>) -> BTreeSet<String> {
+        let of_study = |lacks_scripts| {
+            let Cache(entries) = Cache::of_study(campaign, lacks_scripts)?;
+            let files = BTreeSet::from_iter(entries.iter().flat_map(|(_, it)| it.changed_files()));
+            (!files.is_empty()).then_some(files)
+        };
+        let own = lacks_scripts(campaign);
+        [own, !own].into_iter().find_map(of_study).unwrap_or_default()
     }
 
     /// Replaces the entries that have new results.

@@ -1,16 +1,19 @@
 //! Splits a campaign of flows whose study has deferred its scripts.
 //!
-//! The first half makes those runs of the first two passes that have no script, and ends with a report of its own. The
-//! command then builds the scenario with the whole study, since the snapshots of the first one lack the scripts. The second
-//! half continues like a resumed campaign. If the time ends before that, the first report stands.
+//! The first half makes the runs of the first two passes that have no script and are not postponed. It ends with a report of
+//! its own. The command then builds the scenario with the whole study, since the snapshots of the first one lack the scripts.
+//! The second half continues like a resumed campaign. If the time ends before that, the first report stands.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::mem::take;
 use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+
+use stormglass_simulator::Signature;
 
 use super::bases::Bases;
 use super::journal::State;
 use crate::limit::Limit;
+use crate::results::Hit;
 
 /// The part of a campaign that one scenario makes.
 #[derive(Clone, Copy, Default)]
@@ -30,7 +33,11 @@ pub struct Handover {
     limit: OnceLock<Limit>,
     sweep: Mutex<(Bases, BTreeSet<String>)>,
     journal: Mutex<State>,
+    without_faults: Mutex<WithoutFaults>,
 }
+
+/// The failures of the fault-free run, and the known failures with which the further runs pass them.
+type WithoutFaults = (BTreeMap<Signature, Hit>, Vec<Signature>);
 
 fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
     mutex.lock().unwrap_or_else(PoisonError::into_inner)
@@ -52,8 +59,13 @@ impl Handover {
         take(&mut lock(&self.sweep))
     }
 
-    pub(super) fn leave_journal(&self, state: State) {
-        *lock(&self.journal) = state;
+    pub(super) fn leave_findings(&self, journal: State, without_faults: WithoutFaults) {
+        *lock(&self.journal) = journal;
+        *lock(&self.without_faults) = without_faults;
+    }
+
+    pub(super) fn take_without_faults(&self) -> WithoutFaults {
+        take(&mut lock(&self.without_faults))
     }
 
     pub(super) fn take_journal(&self) -> State {

@@ -1,14 +1,17 @@
 //! The search of a campaign: lets the threads work from one checkpoint to the next, and decides the end.
 
+use std::collections::BTreeMap;
 use std::mem::take;
 use std::ops::Range;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use stormglass_simulator::Signature;
 use stormglass_simulator::internal::cancel;
 
 use super::context::Campaign;
+use super::journal::Journal;
 use super::kept::Cache;
 use super::nights::KeptSweep;
 use super::progress::{Done, Progress};
@@ -16,7 +19,7 @@ use super::searchers::Searchers;
 use super::seeds::Stage;
 use super::split::Split;
 use crate::clock::Stopwatch;
-use crate::results::{End, Searched};
+use crate::results::{End, Hit, Searched};
 
 /// A search that took less than this is not worth a checkpoint when it ends.
 const SHORT: Duration = Duration::from_secs(1);
@@ -28,7 +31,7 @@ pub(crate) fn search(
     compared: &Range<u64>,
     stalled: &dyn Fn(u64),
 ) -> Searched {
-    let Campaign { scenario, options, ref journal, deadline, .. } = *campaign;
+    let Campaign { scenario, options, ref journal, .. } = *campaign;
     let mut searched = journal.searched();
     if searched.end.is_some() {
         return searched;
@@ -48,16 +51,7 @@ pub(crate) fn search(
     // Once a thread has left a block unfinished, all have to end.
     let ended = Arc::new(OnceLock::new());
     let over = || {
-        let late = |time: Duration| {
-            // The clock of the campaign has also run while the system has started.
-            let reserve = options.time_limit.map(|limit| limit - time);
-            earlier + watch.elapsed() >= time || campaign.limit.left() < reserve
-        };
-        // A test ends at the first step that never returns: each may take twice the limit.
-        let fatal = deadline.is_some() && done.fatal.load(Ordering::Relaxed);
-        let ends_early =
-            options.stopped() || done.runs_away() || done.fails_fast() || cancel::is_due();
-        if fatal || ends_early || campaign.ends_search() || done.search_time().is_some_and(late) {
+        if must_end(campaign, &done, earlier + watch.elapsed()) {
             ended.get_or_init(Stopwatch::start);
         }
         ended.get().is_some()
@@ -101,15 +95,37 @@ pub(crate) fn search(
         }
     }
     progress.finish();
-    // A whole campaign has the same logs with and without a split, although a script may come before an earlier run.
     if matches!(campaign.extras.split, Split::Second(_)) && !stage.is_searching() {
-        for (signature, hit) in searched.part.hits() {
-            if earlier_hits.get(&signature).is_some_and(|it| it.chain != hit.chain) {
-                journal.reopen(&signature);
-            }
-        }
+        reopen_overtaken(journal, &earlier_hits, &searched);
     }
     finish(&stage, kept.flatten(), searched)
+}
+
+/// True if a search must end, now that it has taken this time.
+fn must_end(campaign: &Campaign<'_>, done: &Done<'_>, elapsed: Duration) -> bool {
+    let options = campaign.options;
+    let is_late = |time: Duration| {
+        // The clock of the campaign has also run while the system has started.
+        let reserve = options.time_limit.map(|limit| limit - time);
+        elapsed >= time || campaign.limit.left() < reserve
+    };
+    // A test ends at the first step that never returns: each may take twice the limit.
+    let fatal = campaign.deadline.is_some() && done.fatal.load(Ordering::Relaxed);
+    let ends_early = options.stopped() || done.runs_away() || done.fails_fast() || cancel::is_due();
+    fatal || ends_early || campaign.ends_search() || done.search_time().is_some_and(is_late)
+}
+
+/// Lets the failures be shrunk again whose first run is now a script. So a campaign has the same logs with and without a split.
+fn reopen_overtaken(
+    journal: &Journal<'_>,
+    earlier: &BTreeMap<Signature, Hit>,
+    searched: &Searched,
+) {
+    for (signature, hit) in searched.part.hits() {
+        if earlier.get(&signature).is_some_and(|it| it.chain != hit.chain) {
+            journal.reopen(&signature);
+        }
+    }
 }
 
 /// Notes the end of a search, and stores its results.
@@ -169,12 +185,24 @@ fn searchers_of<'c>(
     let is_wanted = extras.swept_runs > 0 || searched.part.swept.is_some();
     scenario.hooks().strategy().filter(|it| is_wanted && it.workload.is_some())?;
     let resumed = searched.part.swept.clone().filter(|it| it.results.count() > 0);
+    let read = |cache: &Option<Cache<'_>>| {
+        cache.as_ref().filter(|_| !extras.sweeps_anew).map(Cache::read).unwrap_or_default()
+    };
     if let Split::Second(handover) = extras.split {
-        let (bases, changed) = handover.take_sweep();
-        let mut searchers =
-            Searchers::new(scenario, options, extras, resumed.unwrap_or_default(), &changed)?;
+        let ((mut bases, changed), cache) = (handover.take_sweep(), Cache::of(campaign));
+        let (mut earlier, (kept, kept_bases)) = (resumed.unwrap_or_default(), read(&cache));
+        earlier.results.merge(kept.results);
+        earlier.scope.extend(kept.scope);
+        // A type that is still listed here would get no entry with the whole study.
+        earlier.skipped.retain(|it| kept.skipped.contains(it));
+        for (request, kept) in kept_bases {
+            let basis = bases.entry(request).or_default();
+            basis.sources.extend(kept.sources);
+            basis.scope.extend(kept.scope);
+        }
+        let mut searchers = Searchers::new(scenario, options, extras, earlier, &changed)?;
         searchers.bases = bases;
-        return Some((searchers.into(), Cache::of(campaign).map(Keeper::Cache)));
+        return Some((searchers.into(), cache.map(Keeper::Cache)));
     }
     let (keeper, earlier, bases) = match (KeptSweep::of(campaign), resumed) {
         (Some(ledger), resumed) => {
@@ -185,13 +213,12 @@ fn searchers_of<'c>(
         (None, Some(resumed)) => (None, resumed, Default::default()),
         (None, None) => {
             let cache = Cache::of(campaign);
-            let (earlier, bases) =
-                cache.as_ref().filter(|_| !extras.sweeps_anew).map(Cache::read).unwrap_or_default();
+            let (earlier, bases) = read(&cache);
             (cache.map(Keeper::Cache), earlier, bases)
         }
     };
     let changed = match &keeper {
-        Some(Keeper::Cache(cache)) => cache.changed_files(),
+        Some(Keeper::Cache(_)) => Cache::changed_files(campaign),
         _ => Default::default(),
     };
     let mut searchers = Searchers::new(scenario, options, extras, earlier, &changed)?;

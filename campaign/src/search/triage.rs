@@ -11,7 +11,7 @@ use stormglass_simulator::{
 
 use super::context::Campaign;
 use super::deadline::Deadline;
-use super::journal::MOST_SHRUNK;
+use super::journal::{Journal, MOST_SHRUNK};
 use super::other_cause::run_with_other_operators;
 use super::ranking::rank;
 use super::reducer::{Confirmed, Reducer};
@@ -177,14 +177,6 @@ fn hidden_failure(
     let seeds =
         hit.without(faults).into_iter().chain(hit.others.iter().copied().filter(|_| is_shrunk));
     let seeds = seeds.filter(|seed| ![hit.seed, mildest.seed].contains(seed));
-    let logged = journal.read(world, &hidden).map(|log| {
-        let run_time = journal.run_time(&hidden).unwrap_or_default();
-        let run = FailingRun { seed: log.seed, plan: log.deviations };
-        (
-            Confirmed::new(run, log.expected.event, run_time),
-            Found::new(&hidden, log.expected.detail, log.seed, 1),
-        )
-    });
     let attempt = |seed: u64| {
         let mut plan = world.record(seed, None).deviations;
         plan.retain(|it| !faults.includes(world, it) && !forgets(world, it));
@@ -194,7 +186,7 @@ fn hidden_failure(
         let run = Confirmed::new(FailingRun { seed, plan }, events, watch.elapsed());
         Some((run, Found::new(&hidden, detail, seed, 1)))
     };
-    let (run, found) = match logged {
+    let (run, found) = match logged_run(journal, world, &hidden) {
         Some(logged) if Some(logged.1.seed) == hit.without(faults) => logged,
         later => limit.scope().run(|| seeds.into_iter().find_map(attempt)).flatten().or(later)?,
     };
@@ -208,16 +200,33 @@ fn failure_of_other_operators(
     reducer: &mut Reducer<'_>,
     limit: Limit,
 ) -> Option<Found> {
-    let Campaign { scenario, options, .. } = *campaign;
+    let Campaign { scenario, options, ref journal, .. } = *campaign;
     let other = Need::of(signature).is_none().then(|| Need::OtherOperators.added_to(signature))?;
     let is_wanted = !options.fail_fast && !options.known.contains(&other);
     (is_wanted && scenario.hooks().is_expensive() && is_shrunk(first, options)).then_some(())?;
     let world = &*options.world(scenario);
     let log = world.read(&RawLog::open(first.log.as_ref()?).ok()?).ok()?;
-    let search = || run_with_other_operators(world, (signature, hit), &log);
-    let (run, detail) = limit.scope().run(search).flatten()?;
-    let found = Found::new(&other, detail, run.run.seed, 1);
+    let search = || {
+        let (run, detail) = run_with_other_operators(world, (signature, hit), &log)?;
+        let found = Found::new(&other, detail, run.run.seed, 1);
+        Some((run, found))
+    };
+    let (run, found) =
+        logged_run(journal, world, &other).or_else(|| limit.scope().run(search)?)?;
     Some(reduce_hidden((campaign, world), (&other, run, found), reducer, limit))
+}
+
+/// The run and the failure of the log that the campaign has already written for a signature.
+fn logged_run(
+    journal: &Journal<'_>,
+    world: &dyn AnyWorld,
+    signature: &Signature,
+) -> Option<(Confirmed, Found)> {
+    let log = journal.read(world, signature)?;
+    let run_time = journal.run_time(signature).unwrap_or_default();
+    let run = FailingRun { seed: log.seed, plan: log.deviations };
+    let found = Found::new(signature, log.expected.detail, log.seed, 1);
+    Some((Confirmed::new(run, log.expected.event, run_time), found))
 }
 
 /// True if no limit has ended the shrinking of a failure.

@@ -62,6 +62,12 @@ pub(crate) fn search_all(scenario: Tested<'_>, options: &Options, extras: Extras
     }
     let campaign = Campaign::with_extras(scenario, options, extras);
     let report = campaign.limit.scope().run(|| {
+        if let Split::Second(handover) = extras.split {
+            let (failures, known) = handover.take_without_faults();
+            let start = KeptStart::of_sweep(scenario.scenario(), &known);
+            let options = Options { known, ..options.clone() };
+            return searched_report(&campaign.with_options(&options), start, failures);
+        }
         let start = KeptStart::of_sweep(scenario.scenario(), &options.known);
         let Some(failing) = FailingBaseline::of(&campaign) else {
             return searched_report(&campaign, start, BTreeMap::new());
@@ -100,7 +106,8 @@ fn searched_report(
         hits.extend(without_faults.clone());
         let (failures, known) = triage(campaign, &hits);
         if let Split::First(handover) = extras.split {
-            handover.leave_journal(campaign.journal.take_state());
+            let bypass = (without_faults.clone(), options.known.clone());
+            handover.leave_findings(campaign.journal.take_state(), bypass);
         }
         Report::new(scenario, options, searched, failures, known)
             .with_failures_of_baseline(without_faults.keys())

@@ -62,7 +62,7 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
         time_limit: options.time_limit.filter(|_| !job.canary).map(|all| all / chosen.len() as u32),
         ..job.options(options)
     })?;
-    let results = match (arguments.part, exchange.as_deref()) {
+    let mut results = match (arguments.part, exchange.as_deref()) {
         (Some(share), _) => {
             return parts::write(session, &prepared, (share, arguments), options);
         }
@@ -75,8 +75,11 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
             search::distributed(session, &output, &prepared, coordinator, arguments.sweep_size())?
         }
     };
-    let is_whole = !session.interrupt.is_raised();
+    let (is_whole, problem) = (!session.interrupt.is_raised(), results.problem.take());
     let exit = output.finish(session, results)?;
+    if let Some(problem) = problem {
+        return Err(problem);
+    }
     if is_whole {
         prepared.iter().for_each(Prepared::discard_checkpoint);
     }

@@ -16,10 +16,12 @@ use serde_json::Value;
 use tempfile::TempDir;
 
 use crate::Ran;
-use crate::manifests::stormglass;
+use crate::manifests::{command_in, stormglass};
 
 const SOURCE: &str = include_str!("shop.py");
 const TOKEN: &str = "a-secret-of-the-shop";
+/// A campaign prints this between its two halves.
+const SCRIPTS: &str = "the sweep continues after the reference runs of its scripts";
 
 struct Shop(TempDir);
 
@@ -211,7 +213,6 @@ fn further_findings_are_explained_after_the_first_pass() {
 #[test]
 #[ignore = "slow"]
 fn deferred_scripts_follow_the_first_pass_and_change_no_result() {
-    const RACES: &str = "lack only the scripts";
     let results = |ran: Ran| {
         let report = ran.object();
         let parts = |it: &Value| ["signatures", "line", "text"].map(|key| it[key].clone());
@@ -221,7 +222,7 @@ fn deferred_scripts_follow_the_first_pass_and_change_no_result() {
     let new = || Shop::new("order pay", "connection reset', 'delay", "");
     let (eager, lazy) = (new(), new());
     let whole = eager.campaign("--json -j1", 1);
-    assert!(!whole.errors.contains(RACES), "{}", whole.errors);
+    assert!(!whole.errors.contains(SCRIPTS), "{}", whole.errors);
 
     // This command leaves a study without scripts in the cache, as a long study does.
     lazy.run("flow stormglass.toml", 0);
@@ -236,14 +237,61 @@ fn deferred_scripts_follow_the_first_pass_and_change_no_result() {
     fs::remove_dir_all(lazy.0.path().join("stormglass-logs")).unwrap();
 
     let split = lazy.campaign("--json -j2 --anew", 1);
-    let (first, second) = split.errors.split_once(RACES).expect(&split.errors);
+    let (first, second) = split.errors.split_once(SCRIPTS).expect(&split.errors);
     assert!(
         first.contains("the first pass is complete") && !second.contains("half done"),
         "{}",
         split.errors
     );
     assert_eq!(results(split), results(whole));
-    assert!(!lazy.campaign("-j1", 1).errors.contains(RACES));
+    assert!(!lazy.campaign("-j1", 1).errors.contains(SCRIPTS));
+}
+
+/// A shop with a table that is wrong without faults and with a further bug. Its next campaign defers the scripts.
+fn split_shop() -> Shop {
+    let shop = Shop::new("order visits", "connection reset", "");
+    let manifest = shop.read("stormglass.toml").replace("operations = 1", "operations = 4");
+    shop.write("stormglass.toml", &manifest);
+    shop.run("flow stormglass.toml", 0);
+    shop
+}
+
+#[track_caller]
+fn assert_both_findings(shop: &Shop, report: &Value) {
+    let [lost, half] = &report["findings"].as_array().unwrap()[..] else { panic!("{report:#}") };
+    assert!(lost["title"].as_str().unwrap().contains("visits too low"), "{lost:#}");
+    assert_eq!(half["line"], line_of("f\"item:"));
+    for finding in [lost, half] {
+        assert!(shop.0.path().join(finding["log"].as_str().unwrap()).is_file(), "{finding:#}");
+    }
+}
+
+#[test]
+#[ignore = "slow"]
+fn the_second_half_of_a_campaign_keeps_the_failure_without_faults() {
+    let shop = split_shop();
+    let ran = shop.campaign("--json -j1", 1);
+    let (_, second) = ran.errors.split_once(SCRIPTS).expect(&ran.errors);
+    assert!(!second.contains("statistics"), "{second}");
+    assert_eq!(ran.object()["scope"]["sweep"]["complete"], true);
+    assert_both_findings(&shop, &ran.object());
+}
+
+#[test]
+#[ignore = "slow"]
+fn ctrl_c_between_the_halves_of_a_campaign_keeps_the_first_report() {
+    let shop = split_shop();
+    let line = "campaign stormglass.toml --seeds 1 --sweep all --json -j1";
+    let mut command = command_in(shop.0.path(), line);
+    let mut child = command.stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();
+    let mut errors = BufReader::new(child.stderr.take().unwrap()).lines();
+    assert!(errors.any(|it| it.unwrap().contains(SCRIPTS)));
+    let interrupt = format!("kill -INT {}", child.id());
+    assert!(Command::new("sh").args(["-c", &interrupt]).status().unwrap().success());
+    let output = child.wait_with_output().unwrap();
+    let report: Value = serde_json::from_slice(&output.stdout).unwrap();
+    assert_eq!((output.status.code(), &report["interrupted"]), (Some(1), &true.into()));
+    assert_both_findings(&shop, &report);
 }
 
 #[test]

@@ -26,12 +26,16 @@ pub(crate) fn stormglass(folder: &Path, line: &str) -> Ran {
 }
 
 fn with_variables(folder: &Path, line: &str, variables: &[(&str, &str)]) -> Ran {
+    Ran::of(command_in(folder, line).envs(variables.iter().copied()))
+}
+
+pub(crate) fn command_in(folder: &Path, line: &str) -> Command {
     let mut command = Command::new(env!("CARGO_BIN_EXE_stormglass"));
-    command.envs(variables.iter().copied());
     command.env("STORMGLASS_OFFLINE", "1");
     command.env_remove("CARGO_MANIFEST_DIR").env("STORMGLASS_CACHE", env!("CARGO_TARGET_TMPDIR"));
     command.env_remove("GITHUB_STEP_SUMMARY");
-    Ran::of(command.args(line.split(' ')).current_dir(folder))
+    command.args(line.split(' ')).current_dir(folder);
+    command
 }
 
 pub(crate) fn project(manifest: &str) -> TempDir {

@@ -46,10 +46,11 @@ impl Manifest {
     ///
     /// If the source has no valid manifest with the name of the log's scenario.
     pub fn of_log(log: &RawLog, source: Source<'_>) -> Result<Option<Manifest>, Error> {
-        Manifest::of_log_with(log, source, Pinned::Dependencies)
+        let manifest = Manifest::of_log_with(log, source, Pinned::Dependencies)?;
+        Ok(manifest.map(|it| it.deferring_scripts(None)))
     }
 
-    /// The same, with a choice of its images.
+    /// The manifest for a log, with a choice of its images. Its study has the scripts only if the log may need them.
     #[doc(hidden)]
     pub fn of_log_with(
         log: &RawLog,

@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use stormglass_campaign::internal::{Extras, Handover, Split};
 use stormglass_campaign::{Options, Runnable as _};
+use stormglass_manifest::internal::Pinned;
 use stormglass_manifest::{Manifest, Source};
 use stormglass_replay::RawLog;
 
@@ -48,7 +49,8 @@ fn the_second_half_of_a_campaign_finds_the_bug_of_a_script() {
         // A new folder has no cached study.
         let project = Project::new(MANIFEST).with("detours.py", include_str!("detours.py"));
         let log = RawLog::open(&path).expect("it opens");
-        let manifest = Manifest::of_log(&log, Source::Folder(project.0.path()));
+        let manifest =
+            Manifest::of_log_with(&log, Source::Folder(project.0.path()), Pinned::Dependencies);
         assert!(!lacks_scripts(&manifest.expect("it is valid").expect("the log has one")));
     }
 }

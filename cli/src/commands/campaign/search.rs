@@ -79,6 +79,8 @@ pub(super) struct Results {
     pub(super) canary: Option<Canary>,
     /// Sentences on trouble with workers.
     pub(super) warnings: Vec<String>,
+    /// The error of a deferred study. It ends the command after the reports.
+    pub(super) problem: Option<Problem>,
 }
 
 impl Results {
@@ -123,6 +125,7 @@ impl Results {
         if let Some((manifest, limit)) = manifest.zip(handover.limit()) {
             let second_half = || {
                 let whole = prepare_scripts(manifest, limit, options)?;
+                let (whole, _start) = whole.map_err(|it| self.problem = Some(it)).ok()?;
                 let explainer = explainer.as_ref().map(|it| it.with_scenario(whole.tested()));
                 search(&*whole, explainer.as_ref(), Split::Second(&handover))
             };
@@ -167,25 +170,33 @@ impl Results {
     }
 }
 
-/// The scenario for the second half of a campaign, if its whole study ends within the limit.
+/// A scenario, and the start of its sweep.
+type Started = (Box<dyn Runnable>, Option<KeptStart>);
+
+/// The scenario for the second half of a campaign, if its whole study and its fault-free run end within the limit.
 fn prepare_scripts(
     manifest: &Manifest,
     limit: Limit,
     options: &Options,
-) -> Option<Box<dyn Runnable>> {
+) -> Option<Result<Started, Problem>> {
     if limit.is_reached() {
         return None;
     }
-    let name = manifest.name();
     if options.progress {
+        let name = manifest.name();
         say(&shown_line(&format!(
-            "{name}: the first two passes lack only the scripts, whose reference runs follow"
+            "{name}: the sweep continues after the reference runs of its scripts"
         )));
     }
-    let whole = limit.scope().run(|| with_scripts(manifest))?;
-    whole
-        .inspect_err(|problem| say(&shown_line(&format!("{name}: the sweep ends: {problem}"))))
-        .ok()
+    limit.scope().run(|| {
+        let whole = with_scripts(manifest)?;
+        let scenario = whole.tested().scenario();
+        let start = KeptStart::of_sweep(scenario, &options.known);
+        // A report without the fault-free run would lack its gaps.
+        KeptStart::run_baseline(scenario);
+        scenario.hooks().baseline();
+        Ok((whole, start))
+    })
 }
 
 /// True for a campaign of flows that makes its whole sweep, and then only a few seeds.
