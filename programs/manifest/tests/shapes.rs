@@ -199,6 +199,15 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
 
+#[test]
+#[ignore = "slow"]
+fn a_dense_test_holds_an_operator_after_each_read_of_a_busy_file() {
+    let run = "/usr/bin/python3 -S shapes.py chase impatient";
+    let keys = format!("{ADDS}\noperators.chase = {{ in = 'db', run = '{run}' }}");
+    let flawed = with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys);
+    assert_logged(&flawed, &sampled(&flawed), &["chase", "after lseek", "\"seed\": 480008064"]);
+}
+
 /// The members of `members.go`, with a flaw. Their fault phase has room for a series of trials.
 fn members(flaw: &str, fault: &str) -> Project {
     let project = Project::new(&format!(
@@ -252,7 +261,7 @@ fn a_dense_test_repeats_an_operator_unless_the_manifest_limits_it() {
         let run = "sh -c 'echo >>/starts; [ $(wc -l </starts) -lt 14 ] || : >/count'";
         operated_counter(&format!("operators.wear = {{ in = 'db', run = \"{run}\"{limit} }}"))
     });
-    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800067"]);
+    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800080"]);
     let report = sampled(&limited);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }

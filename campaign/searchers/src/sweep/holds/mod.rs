@@ -37,8 +37,9 @@ const COST_OF_SERIES: u64 = 4;
 const TRIALS: usize = 12;
 /// Number of the runs of a wave while lists are left, and that of a later wave. A list costs as much as a series.
 const WAVES: (usize, usize) = (6, 64);
-/// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system.
-const SHARES: (u64, u64) = (800, 33);
+/// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system. Most known bugs
+/// of stores need a stress test, so a greater share would delay more finds than it brings.
+const SHARES: (u64, u64) = (200, 33);
 
 #[derive(Clone, Copy, PartialEq)]
 enum Wave {

@@ -15,6 +15,8 @@ use stormglass_simulator::{Clog, Cut, Pause};
 use super::scenes::{Crashes, Draft};
 use super::store::Store;
 use crate::System;
+use crate::sweep::faults::LONGEST_HOLD;
+use crate::sweep::roles::Roles;
 use crate::sweep::trial::{LONG_OUTAGES, RECOVERY, first_request};
 
 /// Most requests of a test.
@@ -23,23 +25,83 @@ const REQUESTS: u32 = 2_048;
 const SCENES: u64 = 4;
 /// The times between two starts of an operator.
 const INTERVALS: Range<Duration> = Duration::from_millis(300)..Duration::from_millis(1_500);
-/// One in so many dense tests has a steady load in place of outages.
-const STEADY: u64 = 4;
+/// Of so many later tests, one has a steady load, one a slow operator, and the others have outages.
+const TURN: u64 = 5;
 /// A steady load lasts so many usual fault phases, if the manifest allows that.
 const PHASES: u32 = 2;
+/// A hold of a slow operator lasts as long as so many requests in turn.
+const ROUNDS_OF_HOLD: u32 = 4;
+/// The load lasts as long as so many holds before a slow operator starts, and as so many after that.
+const HOLDS_OF_LOAD: (u32, u32) = (4, 16);
+
+/// The kinds of dense tests.
+enum Shape {
+    SlowOperator { operator: u32, kind: u32, is_first: bool },
+    SteadyLoad,
+    Outages,
+}
+
+impl Shape {
+    /// The first tests pair each operator with each type of request. Later ones repeat the pairs, in turn with the other shapes.
+    fn of(system: &System, nth: u64) -> Shape {
+        let operators = Vec::from_iter(system.plain_operators());
+        let count = operators.len() as u64;
+        let pairs = count * u64::from(system.types());
+        let pair = match nth.checked_sub(pairs).map(|it| (it / TURN, it % TURN)) {
+            None => nth,
+            Some((_, 3)) => return Shape::SteadyLoad,
+            Some((turn, 4)) if pairs > 0 => turn % pairs,
+            Some(_) => return Shape::Outages,
+        };
+        Shape::SlowOperator {
+            operator: operators[(pair % count) as usize],
+            kind: (pair / count) as u32,
+            is_first: nth < pairs,
+        }
+    }
+}
 
 /// The schedule of the dense test with a number and a seed.
 pub(super) fn draw(system: &System, store: &Store, (nth, seed): (u64, u64)) -> Schedule {
     let mut draft = Draft::new(system, store, Rng::new(seed, "dense", 0));
     let start = first_request(system);
-    let (holds, end) = match nth % STEADY == STEADY - 1 {
-        true => draft.steady_load(start),
-        false => draft.overlapping_outages(start),
+    let (holds, end) = match Shape::of(system, nth) {
+        Shape::SlowOperator { operator, kind, is_first } => {
+            draft.slow_operator((operator, kind), is_first, start)
+        }
+        Shape::SteadyLoad => draft.steady_load(start),
+        Shape::Outages => draft.overlapping_outages(start),
     };
     Schedule { extends_holds: true, ..draft.complete(holds, Vec::new(), end) }
 }
 
 impl Draft<'_> {
+    /// All senders stay busy with one type of request, while an operator is held after each new read of the files that they use.
+    /// The operator starts only once, since a second start may repair the damage of the first one.
+    fn slow_operator(
+        &mut self,
+        (operator, kind): (u32, u32),
+        is_first: bool,
+        start: Duration,
+    ) -> (Vec<(NodeId, Holds)>, Duration) {
+        self.kinds = vec![kind];
+        let (system, round, (before, after)) = (self.system, self.usual_time(), HOLDS_OF_LOAD);
+        let room = system.latest().saturating_sub(start) / (before + after);
+        let hold = whole_millis((round * ROUNDS_OF_HOLD).min(LONGEST_HOLD).min(room));
+        let (from, end) = (start + hold * before, start + hold * (before + after));
+        // Later requests are often twice as quick as the measured first one.
+        let rounds = (end - start).div_duration_f64(round / 2) as u32;
+        self.keep_busy(start..end, rounds.saturating_mul(system.workload.senders).min(REQUESTS));
+        let at = self.time_in(&(from..from + hold / 2));
+        self.asks.push(system.start_of(operator, at));
+        let holds = Holds::AfterSharedReads { from, milliseconds: hold.as_millis() as u32 };
+        // Holds in a synchronous replica would stop the load, so the first test of a pair has them in only one server.
+        let Roles { writers, asked, .. } = &self.store.roles;
+        let first = writers.intersection(asked).next().filter(|_| is_first);
+        let nodes = writers.iter().filter(|it| first.is_none_or(|first| first == *it));
+        (nodes.map(|it| (*it, holds)).collect(), end)
+    }
+
     /// All senders stay busy, while operators repeat in slow motion.
     fn steady_load(&mut self, start: Duration) -> (Vec<(NodeId, Holds)>, Duration) {
         let system = self.system;

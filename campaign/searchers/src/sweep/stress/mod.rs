@@ -27,7 +27,7 @@ const CAMPAIGNS: u64 = 1 << 32;
 /// The distance of the first tests of two campaigns. It exceeds their number, and divides by the usual numbers of seeds per start.
 const DISTANCE: u64 = 10_080;
 /// One in so many tests is dense. A dense test costs as much as two or three others.
-const DENSE: u64 = 3;
+const DENSE: u64 = 5;
 /// The seeds of the dense tests follow those of all other tests of a campaign.
 const FIRST_DENSE: u64 = DISTANCE / DENSE * (DENSE - 1);
 /// Number of the tests of a wave.

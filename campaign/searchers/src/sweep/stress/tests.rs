@@ -13,7 +13,7 @@ use crate::toy_system::{DB, WEB, step, system};
 use crate::{Depth, Made, NewSearcher, Results, Rules, Scheduler, Work};
 
 const CLIENT: NodeId = NodeId(2);
-const TESTS: u64 = 201;
+const TESTS: u64 = 300;
 
 fn store(faults: Faults) -> System {
     let mut system = System { depth: Depth::Open, ..system() };
@@ -49,7 +49,7 @@ fn search(
     (system, syncs): (&System, bool),
     results: Results,
 ) -> (Vec<RunSpec>, Scheduler) {
-    let most = TESTS / 3 * 2 * SWEPT_RUNS;
+    let most = TESTS / DENSE * (DENSE - 1) * SWEPT_RUNS;
     let rules = Rules { most, earlier: results.count(), ..Rules::default() };
     let (mut scheduler, mut runs) = (Scheduler::new(searchers, system, rules, results), Vec::new());
     while let Work::Run(run) = scheduler.next(false) {
@@ -127,6 +127,29 @@ fn a_dense_test_has_thousands_of_requests_and_repeats_the_operators_without_a_li
     assert_eq!(most(|it| matches!(it, Ask::Fresh(_))), 2_048);
     assert_eq!(most(|it| matches!(it, Ask::Procedure(0, _))), 1);
     assert!((30..=100).contains(&most(|it| matches!(it, Ask::Procedure(1, _)))));
+}
+
+#[test]
+fn each_operator_is_slow_beside_each_type_of_request_in_turn() {
+    let system = store(Faults::ALL);
+    let pair = |test: Schedule| {
+        let [(DB, Holds::AfterSharedReads { from, .. })] = test.holds[..] else { return None };
+        let (mut starts, mut kinds) = (Vec::new(), BTreeSet::new());
+        let asks = test.asks.unwrap();
+        assert!(asks[0].at() < from && test.episodes.is_empty(), "{asks:?}");
+        for ask in asks {
+            match ask {
+                Ask::Procedure(nth, at) if at >= from => starts.push(nth),
+                Ask::Fresh(it) => _ = kinds.insert(it.kind),
+                other => panic!("{other:?}"),
+            }
+        }
+        Some((starts, Vec::from_iter(kinds)))
+    };
+    let all = (0..system.types()).flat_map(|kind| [0, 1].map(|it| (vec![it], vec![kind])));
+    let pairs = Vec::from_iter(tests(&system).into_iter().filter_map(pair));
+    assert!(pairs.len() > all.clone().count(), "{pairs:?}");
+    assert_eq!(pairs, Vec::from_iter(all.cycle().take(pairs.len())));
 }
 
 #[test]

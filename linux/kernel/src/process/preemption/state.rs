@@ -11,6 +11,7 @@ use super::budget::Budgets;
 use super::places::PreemptionPoint;
 use super::plan::Plan;
 use super::priorities::Prioritized;
+use super::shared_files::FileUsers;
 use crate::{ProcessId, ThreadId};
 
 /// Most preemptions that a seed draws between two starts of a node.
@@ -66,6 +67,7 @@ pub(crate) struct Preemptions {
     pub(super) in_code: [Option<ThreadId>; 2],
     pub(super) unreported: Option<Preempted>,
     pub(super) callers: Callers,
+    pub(super) file_users: FileUsers,
     /// The number of the latest [armed](Plan::armed) hold that has occurred.
     pub(super) fired: Option<usize>,
     /// Number of the preemptions by each of the [switches](Plan::switches).
