@@ -189,11 +189,12 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
         let keys = format!("{ADDS}\noperators.scan = {{ in = 'db', run = '{run}' }}");
         with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys)
     });
-    let report = searched_with(&flawed, long_sweep(), 200);
+    // With this first seed, a test in slow motion shows the flaw before the first dense test does.
+    let report = searched_with(&flawed, Extras { first_seed: 1, ..long_sweep() }, 200);
     assert_logged(&flawed, &report, &["scan", "is held for"]);
     let log = std::fs::read_to_string(report.failures[0].log.as_ref().unwrap()).unwrap();
     let size = report.failures[0].shrunk.expect("it is shrunk");
-    assert!(log.contains("\"seed\": 4800000") && size.before.deviations > 24, "{report}");
+    assert!(log.contains("\"seed\": 48001008") && size.before.deviations > 24, "{report}");
     assert!(size.after.deviations <= 12, "{report}");
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");

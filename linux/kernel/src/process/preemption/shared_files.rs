@@ -1,10 +1,8 @@
 //! Tells whether a system call has read a file that another thread is using.
 
-use std::collections::BTreeMap;
 use std::time::Duration;
 
-use stormglass_machine::Time;
-
+use super::state::FileUsers;
 use crate::calls::Sysno;
 use crate::calls::row::{Argument, CallRow};
 use crate::descriptors::Object;
@@ -24,16 +22,6 @@ const READS: [Sysno; 7] = [
     Sysno::fstat,
 ];
 
-/// The latest users of the node's own files.
-#[derive(Default)]
-pub(super) struct FileUsers(BTreeMap<Ino, Users>);
-
-struct Users {
-    latest: (ThreadId, Time),
-    /// The time of the latest use by any other thread.
-    other: Option<Time>,
-}
-
 impl Kernel {
     /// Notes the file of the call that a thread has just made. Returns true if the call has read the content or the size of a
     /// file that another thread has recently used.
@@ -42,8 +30,8 @@ impl Kernel {
         let (Some(inode), now) = (self.file_of_call(thread, call), self.time()) else {
             return false;
         };
-        let first = Users { latest: (thread, now), other: None };
-        let users = self.preemptions.file_users.0.entry(inode).or_insert(first);
+        let first = FileUsers { latest: (thread, now), other: None };
+        let users = self.preemptions.file_users.entry(inode).or_insert(first);
         let (earlier, at) = std::mem::replace(&mut users.latest, (thread, now));
         if earlier != thread {
             users.other = Some(at);
