@@ -203,10 +203,11 @@ fn failure_of_other_operators(
     let Campaign { scenario, options, ref journal, .. } = *campaign;
     let other = Need::of(signature).is_none().then(|| Need::OtherOperators.added_to(signature))?;
     let is_wanted = !options.fail_fast && !options.known.contains(&other);
-    (is_wanted && scenario.hooks().is_expensive() && is_shrunk(first, options)).then_some(())?;
+    (is_wanted && scenario.hooks().is_expensive()).then_some(())?;
     let world = &*options.world(scenario);
-    let log = world.read(&RawLog::open(first.log.as_ref()?).ok()?).ok()?;
     let search = || {
+        let path = first.log.as_ref().filter(|_| is_shrunk(first, options))?;
+        let log = world.read(&RawLog::open(path).ok()?).ok()?;
         let (run, detail) = run_with_other_operators(world, (signature, hit), &log)?;
         let found = Found::new(&other, detail, run.run.seed, 1);
         Some((run, found))

@@ -75,11 +75,14 @@ pub(crate) fn campaign(session: &mut Session, arguments: &Campaign) -> Result<Ex
             search::distributed(session, &output, &prepared, coordinator, arguments.sweep_size())?
         }
     };
-    let (is_whole, problem) = (!session.interrupt.is_raised(), results.problem.take());
-    let exit = output.finish(session, results)?;
-    if let Some(problem) = problem {
-        return Err(problem);
+    let is_whole = !session.interrupt.is_raised() && results.problem.is_none();
+    if let Some(problem) = results.problem.take() {
+        if !results.has_failures() {
+            return Err(problem);
+        }
+        results.warnings.push(format!("the sweep has ended before its scripts: {problem}"));
     }
+    let exit = output.finish(session, results)?;
     if is_whole {
         prepared.iter().for_each(Prepared::discard_checkpoint);
     }

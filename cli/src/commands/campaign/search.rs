@@ -79,7 +79,7 @@ pub(super) struct Results {
     pub(super) canary: Option<Canary>,
     /// Sentences on trouble with workers.
     pub(super) warnings: Vec<String>,
-    /// The error of a deferred study. It ends the command after the reports.
+    /// The error of a deferred study. It becomes a warning if the reports have failures, and otherwise ends the command.
     pub(super) problem: Option<Problem>,
 }
 
