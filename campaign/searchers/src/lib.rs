@@ -35,7 +35,9 @@ pub const SEARCHERS: &[NewSearcher; SEARCHER_COUNT] = &[
     sweep::searcher,
     sweep::discovery::searcher,
     sweep::holds::searcher,
-    sweep::stress::searcher,
+    sweep::stress::of_scenes,
+    sweep::stress::of_outages,
+    sweep::stress::of_load,
     sweep::schedules::searcher,
     sweep::cancellations::searcher,
 ];
@@ -47,4 +49,4 @@ pub const SEARCHERS: &[NewSearcher] = &[];
 
 /// Number of the searchers in a build that has them. The jobs of an exchange are numbered by it, whatever the features.
 #[doc(hidden)]
-pub const SEARCHER_COUNT: usize = 6;
+pub const SEARCHER_COUNT: usize = 8;

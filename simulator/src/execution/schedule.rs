@@ -10,7 +10,9 @@ use crate::steps::Caller;
 use crate::strategy::Strategy;
 use crate::strategy::places::Harm;
 use crate::strategy::times::{MILLISECOND, fit_outages};
-use crate::{Asked, Clog, Crash, Cut, Deviation, Pause, Scenario, Settings, Tuned, World};
+use crate::{
+    Asked, Clog, Crash, Cut, Deviation, Pause, Scenario, Settings, Signature, Tuned, World,
+};
 
 /// The workload and the surroundings of a run whose seed draws no faults by itself.
 #[derive(Clone, Debug, Default, PartialEq, Hash, Serialize, Deserialize)]
@@ -42,6 +44,12 @@ pub struct Schedule {
     /// The last requests follow the faults at once, if they all have an [early form](crate::internal::LastRequests::early).
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_brief: bool,
+    /// Each setting of the scenario has its first value, and not the value that the seed draws.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_usual_settings: bool,
+    /// The failures after which the run continues, beside the known failures of its campaign.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub known: Vec<Signature>,
 }
 
 /// The work for one message of a client, or else the background work of a node.
@@ -84,7 +92,7 @@ pub enum Holds {
     /// New threads get random priorities.
     ByPriorities,
     /// A thread is held after it has read a file that another thread is using. Each caller is held at most once, and not at all
-    /// if it has made such a read earlier. So an operator is slow, while a steady load keeps its speed.
+    /// if it has made such a read earlier. So an operator is slow, while a steady load waits only where it does something new.
     AfterSharedReads {
         /// The time of the first hold.
         from: Duration,
@@ -334,6 +342,7 @@ impl Schedule {
             && (&self.random_families, &self.holds) == (&other.random_families, &other.holds)
             && (self.cancelled_kind, self.extends_holds)
                 == (other.cancelled_kind, other.extends_holds)
+            && (self.has_usual_settings, &self.known) == (other.has_usual_settings, &other.known)
             && episodes.all(|it| it.deviation().at() > Some(until))
     }
 }

@@ -42,6 +42,11 @@ pub struct Tuned {
 const START_DATE: &str = "start date of the run";
 
 impl Tuned {
+    /// True if it gives a setting of the scenario another value than the first one.
+    pub(crate) fn is_value_of_setting(&self) -> bool {
+        setting_of(&self.name).is_some()
+    }
+
     /// Replaces the scenario's [start date](crate::Scenario::start_date), so that a log keeps its own.
     #[doc(hidden)]
     pub fn starting_on(date: Time) -> Tuned {

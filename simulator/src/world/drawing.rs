@@ -124,6 +124,9 @@ impl<S: Scenario> World<'_, S> {
         let (hooks, plan) = (self.scenario.hooks(), &mut self.cluster.plan);
         let (strategy, schedule) = (hooks.strategy(), spec.schedule());
         if let Some(schedule) = schedule {
+            let is_unusual =
+                |it: &Deviation| matches!(it, Deviation::Knob(it) if it.is_value_of_setting());
+            plan.retain(|it| !schedule.has_usual_settings || !is_unusual(it));
             let extension = (schedule.extension, schedule.extends_holds);
             plan.extend(Tuned::of_search(extension, hooks.profile()));
             plan.extend(schedule.date.clone().map(Deviation::Knob));
@@ -143,6 +146,8 @@ impl<S: Scenario> World<'_, S> {
             hasten_last_requests(plan, self.settings.storm + more, begin + more);
         }
         plan.extend_from_slice(&self.known);
+        let further = schedule.iter().flat_map(|it| it.known.iter().cloned().map(KnownFailure));
+        plan.extend(further.map(Deviation::KnownFailure).filter(|it| !self.known.contains(it)));
         if strategy.is_some_and(|it| it.lists_defects) {
             plan.push(KnownFailure::of_listed());
         }

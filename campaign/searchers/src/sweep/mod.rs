@@ -10,11 +10,12 @@
 //! | `lists` | the steps of the runs without faults |
 //! | `reduced` | the runs that follow from the durable effects of an application |
 //! | `general` | each fault at each step, for servers and for the check of that reduction |
-//! | `discovery` | a second searcher, for the steps that only seeds reach |
-//! | `holds` | a third searcher, which holds threads at locks, clocks and files, and crashes or isolates their nodes meanwhile |
-//! | `stress` | a fourth searcher, whose runs crowd a store with random requests, operators and faults |
-//! | `schedules` | a fifth searcher, which switches the threads of a job at each place that they pass |
-//! | `cancellations` | a sixth searcher, whose clients give up within the calls of one kind of request |
+//! | `discovery` | a further searcher, for the steps that only seeds reach |
+//! | `holds` | a searcher that holds threads at locks, clocks and files, and crashes or isolates their nodes meanwhile |
+//! | `stress` | three searchers whose runs crowd a store with random requests, operators and faults |
+//! | `schedules` | a searcher that switches the threads of a job at each place that they pass |
+//! | `cancellations` | a searcher whose clients give up within the calls of one kind of request |
+//! | `early_failures` | the frequent failures after which the runs of `holds` and `stress` continue |
 //! | `roles` | the stores, the writers and the members of clusters among the nodes |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths of the faults of one step |
@@ -23,6 +24,7 @@
 
 pub(crate) mod cancellations;
 pub(crate) mod discovery;
+mod early_failures;
 mod faults;
 mod general;
 pub(crate) mod holds;

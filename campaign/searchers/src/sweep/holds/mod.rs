@@ -16,11 +16,12 @@ mod tests;
 use std::collections::{BTreeSet, VecDeque};
 
 use stormglass_machine::Rng;
-use stormglass_simulator::internal::execution::{Observed, RunSpec};
+use stormglass_simulator::internal::execution::{Observed, RunSpec, Schedule};
 use stormglass_simulator::internal::steps::{Listing, PlaceKind};
 
 use self::places::{Fault, Place, in_order};
 use self::series::Series;
+use super::early_failures::{EarlyFailures, size_of_wave};
 use super::general::operators;
 use super::roles::{Roles, first_run, is_application};
 use super::trial::{Trial, spec_of};
@@ -33,13 +34,14 @@ const PASSES: u32 = 4;
 const SWEPT_RUNS: u64 = 5;
 /// A series of trials counts as so many of those runs.
 const COST_OF_SERIES: u64 = 4;
+/// Number of the trials of a store's place with one fault. The held thread may stop the others, or they may be too late.
+const ATTEMPTS: usize = 4;
 /// Most trials of a run. A longer run would take too long to shrink.
 const TRIALS: usize = 12;
-/// Number of the runs of a wave while lists are left, and that of a later wave. A list costs as much as a series.
-const WAVES: (usize, usize) = (6, 64);
-/// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system. Most known bugs
-/// of stores need a stress test, so a greater share would delay more finds than it brings.
-const SHARES: (u64, u64) = (200, 33);
+/// Number of the runs of a wave while lists are left. A list costs as much as a series.
+const BETWEEN_LISTS: u64 = 4;
+/// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system.
+const SHARES: (u64, u64) = (400, 33);
 
 #[derive(Clone, Copy, PartialEq)]
 enum Wave {
@@ -69,6 +71,7 @@ struct Holds {
     /// The keys of the listed steps.
     known: BTreeSet<u64>,
     queues: Vec<Queue>,
+    early: EarlyFailures,
     /// Number of the places, and of the proposed series.
     places: u64,
     series: u64,
@@ -76,7 +79,7 @@ struct Holds {
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
     system.has_open_sweep().then_some(())?;
-    let (wave, roles, listed, known, queues, places, series) = Default::default();
+    let (wave, roles, listed, known, queues, early, places, series) = Default::default();
     Some(Box::new(Holds {
         system: system.clone(),
         wave,
@@ -84,6 +87,7 @@ pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
         listed,
         known,
         queues,
+        early,
         places,
         series,
     }))
@@ -99,7 +103,13 @@ fn listing(system: &System, trial: &Trial) -> RunSpec {
     let after_requests = system.types().min(if trial.operator.is_some() { u32::MAX } else { 1 });
     let listing =
         Listing { after_requests, first: PASSES, last: true, code: true, ..Listing::default() };
-    RunSpec { listing: Some(listing), ..trial.spec(system) }
+    RunSpec { listing: Some(listing), ..with_usual_settings(trial.schedule(system)) }
+}
+
+/// The other values of settings often make maintenance frequent. Its places would outnumber those of the requests, and its
+/// work would repair the damage of earlier trials.
+fn with_usual_settings(schedule: Schedule) -> RunSpec {
+    spec_of(Schedule { has_usual_settings: true, ..schedule })
 }
 
 impl Holds {
@@ -110,10 +120,12 @@ impl Holds {
         let places = places::of_list((system, roles), operator, observed, known);
         // All operators together get half as many runs as the requests.
         let weight = operator.map_or(1, |_| 2 * system.workload.operators.len() as u64);
+        let attempts = if roles.is_store { ATTEMPTS } else { 1 };
         for (fault, stream) in Fault::ALL.into_iter().zip(0..) {
             let fitting = places.iter().filter(|it| fault.fits(system, roles, it.node()));
             let rng = &mut Rng::new(system.first_seed, "order of holds", stream);
-            let (places, weight) = (in_order(fitting, fault, rng), weight * fault.weight());
+            let (places, weight) =
+                (in_order(fitting, (fault, attempts), rng), weight * fault.weight());
             self.queues.push(Queue { fault, places, weight, runs: 0 });
         }
         self.places += places.len() as u64;
@@ -136,7 +148,7 @@ impl Holds {
             series.add(&place);
         }
         (queue.runs, self.series) = (queue.runs + 1, self.series + 1);
-        Some(spec_of(series.finish()))
+        Some(with_usual_settings(series.finish()))
     }
 }
 
@@ -151,8 +163,10 @@ impl Searcher for Holds {
                 (Wave::List, vec![listing(&self.system, &subject)])
             }
             (_, unlisted) => {
-                let runs = if unlisted.is_some() { WAVES.0 } else { WAVES.1 };
-                (Wave::Trials, (0..runs).map_while(|_| self.next_series()).collect())
+                let size =
+                    if unlisted.is_some() { BETWEEN_LISTS } else { size_of_wave(self.series) };
+                let runs = (0..size).map_while(|_| self.next_series()).collect();
+                (Wave::Trials, self.early.begin_wave(&self.system, runs).collect())
             }
         };
         self.wave = Some(wave);
@@ -161,13 +175,14 @@ impl Searcher for Holds {
         specs.into_iter().map(|it| Proposal::sample(it, target.clone())).collect()
     }
 
-    fn observe(&mut self, _position: usize, observed: &mut Observed, has_failed: bool) {
+    fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         match self.wave {
+            Some(Wave::Trials) => self.early.observe(position, &observed.outcome),
             _ if has_failed => observed.steps.clear(),
             Some(Wave::Probe) if is_application(&self.system, &observed.steps) => {}
             Some(Wave::Probe) => self.roles = Some(Roles::of(&self.system, observed.steps.iter())),
             Some(Wave::List) => _ = self.add_list(observed),
-            _ => {}
+            None => {}
         }
     }
 

@@ -18,6 +18,8 @@ const AFTERMATH: Duration = Duration::from_secs(2);
 const MOST_CALLERS: u64 = 32;
 /// The places that only one request passes get one trial for so many trials of the others.
 const RARE: u64 = 6;
+/// The same for the places that follow the answer of their request, such as those of a periodic sync.
+const LATE: u64 = 6;
 
 /// A caller that a run without faults has passed.
 #[derive(Clone, Debug)]
@@ -33,6 +35,8 @@ pub(super) struct Place {
     reach: Reach,
     /// A later request has passed it, too. The other places often belong to a first use, which no trial repeats.
     is_usual: bool,
+    /// It is first passed long after the answer of its request.
+    is_late: bool,
 }
 
 /// The work that has passed a place first.
@@ -189,6 +193,7 @@ pub(super) fn of_list(
             request_time: took.min(system.workload.timeout).max(system.settings.latency),
             reach,
             is_usual: typed.iter().any(|it| first.at < it.start && it.start <= last.at),
+            is_late: matches!(cause, Cause::Request(_)) && first.at > start + took * 2,
         })
     };
     passes.values().filter_map(place).collect()
@@ -203,9 +208,10 @@ fn numbered<T, K: Ord>(items: Vec<T>, key: impl Fn(&T) -> K) -> Vec<(u64, T)> {
 
 /// The order of the trials with a fault. Locks, clocks and calls take turns, and each lock gets one caller before any gets its second.
 /// A lock with several callers comes later, since it usually belongs to a utility, such as a logger.
+/// Each place that recurs gets so many `attempts`. A kind with few places keeps its turns until then.
 pub(super) fn in_order<'p>(
     places: impl Iterator<Item = &'p Place>,
-    fault: Fault,
+    (fault, attempts): (Fault, usize),
     rng: &mut Rng,
 ) -> VecDeque<Place> {
     let mut places = Vec::from_iter(places);
@@ -219,8 +225,15 @@ pub(super) fn in_order<'p>(
     let shared = BTreeSet::from_iter(callers.iter().filter(|it| it.0 > 0).map(|it| lock(it.1)));
     callers.retain(|(earlier, _)| *earlier < MOST_CALLERS);
     callers.sort_by_key(|(earlier, it)| earlier + u64::from(shared.contains(&lock(it))));
-    let mut turns = numbered(callers, |(_, it)| (it.reach, it.is_usual, it.caller.kind));
-    let weight = |it: &Place| fault.weight_of(it.reach) * if it.is_usual { 1 } else { RARE };
+    let recurs = |(_, it): &(u64, &Place)| !matches!(it.cause, Cause::Once(_));
+    let recurring = Vec::from_iter(callers.iter().copied().filter(recurs));
+    callers.extend(recurring.repeat(attempts - 1));
+    let mut turns =
+        numbered(callers, |(_, it)| (it.reach, it.is_usual, it.is_late, it.caller.kind));
+    let weight = |it: &Place| {
+        let rarity = if it.is_usual { 1 } else { RARE };
+        fault.weight_of(it.reach) * rarity * if it.is_late { LATE } else { 1 }
+    };
     turns.sort_by_key(|(turn, (_, it))| (turn + 1) * weight(it));
     turns.into_iter().map(|(_, (_, place))| place.clone()).collect()
 }

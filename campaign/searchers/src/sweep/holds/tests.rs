@@ -129,6 +129,28 @@ fn kills_begin_where_replicas_work_and_isolations_where_one_node_does() {
 }
 
 #[test]
+fn the_places_after_the_answer_of_their_request_come_later() {
+    let passes = (0..2 * LOCKS).flat_map(|lock| {
+        let at = if lock < LOCKS { START } else { START + MILLISECOND * 100 };
+        [DB, WEB].map(|node| pass(lock, node, 0, at))
+    });
+    let places =
+        places_with(&series_after(&cluster(), &mut [observed(passes.collect())]), Harm::KILL);
+    assert!(
+        places[..5].iter().all(|it| *it < LOCKS) && places.len() as u64 == 2 * LOCKS,
+        "{places:?}"
+    );
+}
+
+#[test]
+fn lists_and_series_have_the_usual_settings() {
+    let system = cluster();
+    let list = listing(&system, &Trial::of_all_types(&system));
+    let series = series_after(&system, &mut [self::list()]);
+    assert!(series.iter().chain(list.schedule()).all(|it| it.has_usual_settings));
+}
+
+#[test]
 fn the_first_seed_of_the_campaign_changes_the_order() {
     let [one, other] = [0, 1].map(|first_seed| {
         places_with(&series_after(&System { first_seed, ..cluster() }, &mut [list()]), Harm::KILL)

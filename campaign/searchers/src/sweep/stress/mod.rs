@@ -1,19 +1,29 @@
 //! Stress tests: runs that crowd a store with random requests, operators and faults.
 //!
 //! The restarts and the final checks of a store cost more than a swept fault, and a seed spreads its requests and operators so
-//! widely that few of them meet. A stress test gathers them in a few short [scenes], and slows the threads down so that
-//! faults land inside the work. One such run tries dozens of overlaps, in states that no single request prepares.
-//! Some tests are [dense] instead, and much longer.
+//! widely that few of them meet. A stress test gathers them. Each kind of test is a searcher of its own, so its share of a campaign
+//! does not depend on the cost of its runs.
+//!
+//! | module | job |
+//! |---|---|
+//! | `scenes` | short bursts in slow motion, so that faults land inside the work |
+//! | `outages` | members that are away for longer than the timeouts of their cluster |
+//! | `load` | thousands of requests beside slow or repeated operators |
+//! | `draft` | the parts of schedules that these kinds share |
+//! | `store` | the facts that a run without faults shows |
 
-mod dense;
+mod draft;
+mod load;
+mod outages;
 mod scenes;
 mod store;
 #[cfg(test)]
 mod tests;
 
-use stormglass_simulator::internal::execution::{Observed, Plan, RunSpec};
+use stormglass_simulator::internal::execution::{Observed, Plan, RunSpec, Schedule};
 
 use self::store::Store;
+use super::early_failures::{EarlyFailures, size_of_wave};
 use super::roles::first_run;
 use super::waves::Targets;
 use crate::{Coverage, Proposal, Searcher, System};
@@ -26,28 +36,51 @@ const MOST_TESTS: u64 = 10_000;
 const CAMPAIGNS: u64 = 1 << 32;
 /// The distance of the first tests of two campaigns. It exceeds their number, and divides by the usual numbers of seeds per start.
 const DISTANCE: u64 = 10_080;
-/// One in so many tests is dense. A dense test costs as much as two or three others.
-const DENSE: u64 = 5;
-/// The seeds of the dense tests follow those of all other tests of a campaign.
-const FIRST_DENSE: u64 = DISTANCE / DENSE * (DENSE - 1);
-/// Number of the tests of a wave.
-const WAVE: u64 = 64;
-/// A campaign makes one test of scenes for so many runs of the sweep. The dense tests come in addition.
-const SWEPT_RUNS: u64 = 20;
+
+/// A kind of stress test.
+struct Kind {
+    /// Draws the schedule of the test with a number and a seed.
+    draw: fn(&System, &Store, u64, u64) -> Schedule,
+    /// It needs servers that talk with each other.
+    needs_cluster: bool,
+    /// See [`Searcher::share`].
+    share: u64,
+    /// A campaign makes one test for so many runs of the sweep.
+    swept_runs: u64,
+}
+
+/// Most known bugs of stores need this kind.
+const SCENES: Kind = Kind { draw: scenes::draw, needs_cluster: false, share: 500, swept_runs: 20 };
+const OUTAGES: Kind = Kind { draw: outages::draw, needs_cluster: true, share: 250, swept_runs: 60 };
+const LOAD: Kind = Kind { draw: load::draw, needs_cluster: false, share: 100, swept_runs: 100 };
 
 struct Stress {
     system: System,
+    kind: Kind,
     has_begun: bool,
     store: Option<Store>,
+    early: EarlyFailures,
     /// Number of the tests that are proposed, and of those that have a result.
     proposed: u64,
     made: u64,
 }
 
-pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
+pub(crate) fn of_scenes(system: &System) -> Option<Box<dyn Searcher>> {
+    searcher(system, SCENES)
+}
+
+pub(crate) fn of_outages(system: &System) -> Option<Box<dyn Searcher>> {
+    searcher(system, OUTAGES)
+}
+
+pub(crate) fn of_load(system: &System) -> Option<Box<dyn Searcher>> {
+    searcher(system, LOAD)
+}
+
+fn searcher(system: &System, kind: Kind) -> Option<Box<dyn Searcher>> {
     (system.has_open_sweep() && system.types() > 0).then_some(())?;
-    let (has_begun, store, proposed, made) = Default::default();
-    Some(Box::new(Stress { system: system.clone(), has_begun, store, proposed, made }))
+    let (has_begun, store, early, proposed, made) = Default::default();
+    Some(Box::new(Stress { system: system.clone(), kind, has_begun, store, early, proposed, made }))
 }
 
 impl Searcher for Stress {
@@ -56,27 +89,26 @@ impl Searcher for Stress {
             return vec![Proposal::sample(first_run(&self.system), None)];
         }
         let Some(store) = &self.store else { return Vec::new() };
-        let (first, end) = (self.proposed, MOST_TESTS.min(self.proposed + WAVE));
+        let (first, end) =
+            (self.proposed, MOST_TESTS.min(self.proposed + size_of_wave(self.proposed)));
         self.proposed = end;
-        let target = Targets::default().add("requests, operators and faults meet at random");
-        let test = |nth: u64| {
-            let (earlier_dense, is_dense) = (nth / DENSE, nth % DENSE == DENSE - 1);
-            let number = if is_dense { FIRST_DENSE + earlier_dense } else { nth - earlier_dense };
-            let seed = FIRST_SEED + self.system.first_seed % CAMPAIGNS * DISTANCE + number;
-            let schedule = match is_dense {
-                true => dense::draw(&self.system, store, (earlier_dense, seed)),
-                false => scenes::draw(&self.system, store, seed),
-            };
-            RunSpec::new(seed, Plan::Scheduled(schedule))
+        let test = |nth| {
+            let seed = FIRST_SEED + self.system.first_seed % CAMPAIGNS * DISTANCE + nth;
+            RunSpec::new(seed, Plan::Scheduled((self.kind.draw)(&self.system, store, nth, seed)))
         };
-        (first..end).map(|nth| Proposal::sample(test(nth), target.clone())).collect()
+        let tests = Vec::from_iter((first..end).map(test));
+        let target = Targets::default().add("requests, operators and faults meet at random");
+        let wave = self.early.begin_wave(&self.system, tests);
+        wave.map(|it| Proposal::sample(it, target.clone())).collect()
     }
 
-    fn observe(&mut self, _position: usize, observed: &mut Observed, has_failed: bool) {
-        match self.store {
-            Some(_) => self.made += 1,
-            None => self.store = Store::of(&self.system, observed).filter(|_| !has_failed),
+    fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
+        if self.store.is_some() {
+            self.made += 1;
+            return self.early.observe(position, &observed.outcome);
         }
+        let fits = |it: &Store| !self.kind.needs_cluster || !it.roles.members.is_empty();
+        self.store = Store::of(&self.system, observed).filter(|it| !has_failed && fits(it));
     }
 
     fn coverage(&self) -> Coverage {
@@ -84,10 +116,10 @@ impl Searcher for Stress {
     }
 
     fn share(&self) -> u64 {
-        800
+        self.kind.share
     }
 
     fn most_runs(&self, of_sweep: u64) -> u64 {
-        of_sweep / SWEPT_RUNS * DENSE / (DENSE - 1)
+        of_sweep / self.kind.swept_runs
     }
 }

@@ -5,7 +5,7 @@ use stormglass_machine::{NodeId, Time};
 use stormglass_simulator::internal::execution::{Ask, Episode, Holds, Schedule};
 use stormglass_simulator::internal::steps::{Action, Actor, Passage, Step, Way};
 use stormglass_simulator::internal::strategy::{NodeFaults, Operator};
-use stormglass_simulator::{Faults, Outcome};
+use stormglass_simulator::{Cut, Failure, Faults, Outcome, Violation};
 
 use super::*;
 use crate::sweep::{discovery, holds};
@@ -13,7 +13,12 @@ use crate::toy_system::{DB, WEB, step, system};
 use crate::{Depth, Made, NewSearcher, Results, Rules, Scheduler, Work};
 
 const CLIENT: NodeId = NodeId(2);
-const TESTS: u64 = 300;
+/// The size of the sweep, and the runs that it allows the searchers of scenes, of outages and of load.
+const SWEPT_RUNS: u64 = 6_000;
+const RUNS: [u64; 3] = [300, 100, 60];
+/// Each searcher first needs a run without faults.
+const TESTS: u64 = RUNS[0] + RUNS[1] + RUNS[2] - 3;
+const ALL: &[NewSearcher] = &[of_scenes, of_outages, of_load];
 
 fn store(faults: Faults) -> System {
     let mut system = System { depth: Depth::Open, ..system() };
@@ -49,8 +54,7 @@ fn search(
     (system, syncs): (&System, bool),
     results: Results,
 ) -> (Vec<RunSpec>, Scheduler) {
-    let most = TESTS / DENSE * (DENSE - 1) * SWEPT_RUNS;
-    let rules = Rules { most, earlier: results.count(), ..Rules::default() };
+    let rules = Rules { most: SWEPT_RUNS, earlier: results.count(), ..Rules::default() };
     let (mut scheduler, mut runs) = (Scheduler::new(searchers, system, rules, results), Vec::new());
     while let Work::Run(run) = scheduler.next(false) {
         scheduler.add(&run, execute(syncs));
@@ -59,10 +63,15 @@ fn search(
     (runs, scheduler)
 }
 
-fn tests(system: &System) -> Vec<Schedule> {
-    let (runs, _) = search(&[searcher], (system, true), Results::default());
-    assert_eq!(runs.len() as u64, TESTS);
+fn tests_of(searchers: &[NewSearcher], system: &System) -> Vec<Schedule> {
+    let (runs, _) = search(searchers, (system, true), Results::default());
     runs[1..].iter().filter_map(|it| it.schedule().cloned()).collect()
+}
+
+fn tests(system: &System) -> Vec<Schedule> {
+    let all = tests_of(ALL, system);
+    assert_eq!(all.len() as u64, TESTS);
+    all
 }
 
 fn episodes(tests: &[Schedule]) -> impl Iterator<Item = &Episode> {
@@ -73,29 +82,31 @@ fn episodes(tests: &[Schedule]) -> impl Iterator<Item = &Episode> {
 fn only_a_long_campaign_of_a_store_has_stress_tests() {
     let count = |depth, syncs| {
         let system = System { depth, ..store(Faults::ALL) };
-        let (_, scheduler) = search(&[searcher], (&system, syncs), Results::default());
+        let (_, scheduler) = search(ALL, (&system, syncs), Results::default());
         scheduler.progress().coverage.stress_tests
     };
     let counts = [count(Depth::Open, true), count(Depth::Open, false), count(Depth::Checked, true)];
-    assert_eq!(counts, [TESTS - 1, 0, 0]);
+    assert_eq!(counts, [TESTS, 0, 0]);
 }
 
 #[test]
 fn the_next_night_has_other_tests() {
     let system = store(Faults::ALL);
-    let (first, night) = search(&[searcher], (&system, true), Results::default());
-    let (second, _) = search(&[searcher], (&system, true), night.results().clone());
+    let (first, night) = search(&[of_scenes], (&system, true), Results::default());
+    let (second, _) = search(&[of_scenes], (&system, true), night.results().clone());
     let seeds = BTreeSet::from_iter(first.iter().chain(&second).map(|it| it.seed));
-    assert_eq!(seeds.len() as u64, 2 * TESTS);
+    assert_eq!(seeds.len() as u64, 2 * RUNS[0]);
 }
 
 #[test]
 fn all_searchers_that_sample_share_their_first_run() {
-    let (system, searchers) =
-        (store(Faults::ALL), [discovery::searcher, holds::searcher, searcher]);
+    let (system, searchers) = (
+        store(Faults::ALL),
+        [discovery::searcher, holds::searcher, of_scenes, of_outages, of_load],
+    );
     let (runs, scheduler) = search(&searchers, (&system, true), Results::default());
     assert_eq!(runs.iter().filter(|it| **it == first_run(&system)).count(), 1);
-    assert_eq!(scheduler.progress().coverage.stress_tests, TESTS - 1);
+    assert_eq!(scheduler.progress().coverage.stress_tests, TESTS);
 }
 
 #[test]
@@ -147,18 +158,61 @@ fn each_operator_is_slow_beside_each_type_of_request_in_turn() {
         Some((starts, Vec::from_iter(kinds)))
     };
     let all = (0..system.types()).flat_map(|kind| [0, 1].map(|it| (vec![it], vec![kind])));
-    let pairs = Vec::from_iter(tests(&system).into_iter().filter_map(pair));
+    let pairs = Vec::from_iter(tests_of(&[of_load], &system).into_iter().filter_map(pair));
     assert!(pairs.len() > all.clone().count(), "{pairs:?}");
     assert_eq!(pairs, Vec::from_iter(all.cycle().take(pairs.len())));
+}
+
+#[test]
+fn each_member_is_partitioned_just_as_all_senders_send_a_request() {
+    let mut system = store(Faults::ALL);
+    system.workload.senders = 8;
+    let isolated = |test: &Schedule| {
+        let ([Episode::Cut(Cut { shape, at, lasts })], []) = (&test.episodes[..], &test.holds[..])
+        else {
+            return None;
+        };
+        let asks = test.asks.as_ref().unwrap();
+        assert_eq!(asks.iter().filter(|it| it.at() == *at).count(), 8, "{test:?}");
+        let is_start = |it: &&Ask| matches!(it, Ask::Procedure(..));
+        let last_request = asks.iter().rfind(|it| !is_start(it)).unwrap().at();
+        let served = last_request..*at + *lasts;
+        assert!(*at + *lasts / 2 <= last_request, "{test:?}");
+        assert!(asks.iter().filter(is_start).all(|it| served.contains(&it.at())), "{test:?}");
+        Some(shape.clone())
+    };
+    let all = tests_of(&[of_outages], &system);
+    assert_eq!(all[1..4].iter().filter_map(isolated).count(), 3);
+}
+
+#[test]
+fn later_tests_continue_after_a_failure_that_has_ended_two_of_them_early() {
+    let known_after = |time: Duration| {
+        let system = store(Faults::ALL);
+        let mut scenes = of_scenes(&system).unwrap();
+        scenes.propose();
+        scenes.observe(0, &mut execute(true).observed, false);
+        let violation = Violation::new("wrong".to_owned());
+        let failure = Some(Failure { property: "watches".to_owned(), violation, event: 1 });
+        let failed = Outcome { failure, chain: 0, events: 1, time: Time::ZERO + time };
+        let known_in_wave = |_| {
+            let wave = scenes.propose();
+            scenes.observe(0, &mut Observed::of(failed.clone()), true);
+            wave[0].spec.schedule().unwrap().known.len()
+        };
+        [0, 1, 2].map(known_in_wave)
+    };
+    assert_eq!(known_after(Duration::from_secs(2)), [0, 0, 1]);
+    assert_eq!(known_after(Duration::from_secs(1_000)), [0, 0, 0]);
 }
 
 #[test]
 fn campaigns_with_other_first_seeds_have_other_tests() {
     let seeds = [0, 1, u64::MAX].into_iter().flat_map(|first_seed| {
         let system = System { first_seed, ..store(Faults::ALL) };
-        search(&[searcher], (&system, true), Results::default()).0.split_off(1)
+        search(&[of_scenes], (&system, true), Results::default()).0.split_off(1)
     });
-    assert_eq!(BTreeSet::from_iter(seeds.map(|it| it.seed)).len() as u64, 3 * (TESTS - 1));
+    assert_eq!(BTreeSet::from_iter(seeds.map(|it| it.seed)).len() as u64, 3 * (RUNS[0] - 1));
 }
 
 #[test]

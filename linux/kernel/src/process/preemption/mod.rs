@@ -40,6 +40,8 @@ const RETIRED: u32 = u32::MAX;
 const MOST_YIELDS: u32 = 200;
 /// Most passes of an instruction that a plan [notes](Plan::notes_callers). Further ones would cost too many traps.
 const MOST_NOTED: u32 = 10_000;
+/// The limit for the clocks, which have one place for all callers. An idle runtime reads them thousands of times a second.
+const MOST_NOTED_READINGS: u32 = 100_000;
 
 impl Kernel {
     /// Lets threads be preempted in this step. Takes the counts of passes until the
@@ -204,6 +206,9 @@ impl Kernel {
             (Some(odds), _) => next < 2 * odds.one_in && state.count < MOST,
             (_, Some(switch)) => self.switches_again(*switch, (place, next)),
             _ if plan.surveys => state.survey.examines(place),
+            _ if plan.notes_callers && place == PreemptionPoint::CLOCK => {
+                next < MOST_NOTED_READINGS
+            }
             _ if plan.notes_callers => next < MOST_NOTED,
             _ if plan.awaited.contains(&place) => true,
             _ => plan.listed.range((place, next)..=(place, RETIRED)).next().is_some(),

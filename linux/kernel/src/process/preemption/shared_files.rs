@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use super::state::FileUsers;
 use crate::calls::Sysno;
-use crate::calls::row::{Argument, CallRow};
 use crate::descriptors::Object;
 use crate::files::{Handle, Ino};
 use crate::{Kernel, ThreadId};
@@ -20,6 +19,18 @@ const READS: [Sysno; 7] = [
     Sysno::preadv2,
     Sysno::lseek,
     Sysno::fstat,
+];
+/// The other calls that use the file of their first argument.
+const WRITES: [Sysno; 9] = [
+    Sysno::write,
+    Sysno::writev,
+    Sysno::pwrite64,
+    Sysno::pwritev,
+    Sysno::pwritev2,
+    Sysno::ftruncate,
+    Sysno::fallocate,
+    Sysno::fsync,
+    Sysno::fdatasync,
 ];
 
 impl Kernel {
@@ -40,7 +51,7 @@ impl Kernel {
     }
 
     fn file_of_call(&self, thread: ThreadId, call: Sysno) -> Option<Ino> {
-        (CallRow::of(call).arguments.first() == Some(&Argument::Int)).then_some(())?;
+        (READS.contains(&call) || WRITES.contains(&call)).then_some(())?;
         let descriptor = self.threads[thread].first_argument as i32;
         let Ok(Object::File(file)) = self.descriptors.object(descriptor) else { return None };
         let Ok(Handle::Own(inode)) = self.files.handle(*file) else { return None };
