@@ -21,14 +21,17 @@ pub(crate) enum Need {
     NoneOf(Harsh),
     /// It occurs without an operator that the log of the plain signature needs.
     OtherOperators,
+    /// Another searcher has found it than the one whose run has the plain signature.
+    OtherRuns,
 }
 
 impl Need {
-    const ALL: [Need; 4] = [
+    const ALL: [Need; 5] = [
         Need::Forgotten,
         Need::NoneOf(Harsh::Crashes),
         Need::NoneOf(Harsh::CrashesAndResets),
         Need::OtherOperators,
+        Need::OtherRuns,
     ];
 
     /// Reports and ledgers store these words, so they are final.
@@ -38,6 +41,7 @@ impl Need {
             Need::NoneOf(Harsh::Crashes) => "needs no crash",
             Need::NoneOf(Harsh::CrashesAndResets) => "needs no crash or reset",
             Need::OtherOperators => "needs other operators",
+            Need::OtherRuns => "in another kind of run",
         }
     }
 
@@ -56,6 +60,11 @@ impl Need {
     /// The need of a printed signature.
     pub(crate) fn of_printed(signature: &str) -> Option<Need> {
         Some(Need::read(signature.strip_suffix(']')?)?.1)
+    }
+
+    /// The signature of a further failure with this need. `None` if the failure names a need already.
+    pub(crate) fn beside(self, signature: &Signature) -> Option<Signature> {
+        Need::of(signature).is_none().then(|| self.added_to(signature))
     }
 
     pub(crate) fn added_to(self, signature: &Signature) -> Signature {
@@ -109,7 +118,7 @@ impl Harsh {
 
     /// The signature for a seed that needs none of them. `None` if the failure names a need already.
     pub(crate) fn absent_from(self, signature: &Signature) -> Option<Signature> {
-        Need::of(signature).is_none().then(|| Need::NoneOf(self).added_to(signature))
+        Need::NoneOf(self).beside(signature)
     }
 }
 

@@ -43,7 +43,9 @@ impl Report {
             _ if self.needs_no_fault(found) && !self.fails_without_faults() => {
                 "the run without faults".to_owned()
             }
-            _ if Need::of_printed(&found.signature) == Some(Need::OtherOperators) => {
+            _ if let Some(Need::OtherOperators | Need::OtherRuns) =
+                Need::of_printed(&found.signature) =>
+            {
                 "one of the runs that fail this check".to_owned()
             }
             Tally { total: 0, .. } => seeds(found.count),

@@ -11,11 +11,12 @@ use stormglass_simulator::internal::strategy::{Baseline, Damage};
 use stormglass_simulator::internal::{Excuse, cancel};
 use stormglass_simulator::{KnownFailure, Outcome, Signature};
 
+use super::completion::complete;
 use super::context::Campaign;
 use super::ranking::damage_of;
 use super::reducer::Reducer;
 use super::split::Split;
-use super::triage::{complete, record_and_reduce};
+use super::triage::record_and_reduce;
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::limit::Limit;

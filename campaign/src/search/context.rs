@@ -169,4 +169,10 @@ impl<'c> Campaign<'c> {
         let name = self.scenario.name();
         note(&format!("{name}: seed {seed} takes very long; a step may never return"));
     }
+
+    /// True if it looks for a failure that [another one may hide](crate::needs).
+    pub(super) fn wants_hidden(&self, hidden: &Signature) -> bool {
+        let Campaign { scenario, options, .. } = self;
+        !options.fail_fast && !options.known.contains(hidden) && scenario.hooks().is_expensive()
+    }
 }

@@ -1,6 +1,6 @@
 //! Keeps the results of a sweep in the cache, so that a later command repeats only the runs whose files have changed.
 //!
-//! Each type of request has an entry of its own, and so have the runs without a type. The [first half](Split::First) of a
+//! Each type of request has an entry of its own, and so have the runs without a type. The [first half](super::Split::First) of a
 //! campaign has further entries, since its study differs.
 
 use std::collections::BTreeSet;
@@ -12,7 +12,6 @@ use stormglass_simulator::internal::KeptRuns;
 use super::bases::{Bases, Basis};
 use super::context::Campaign;
 use super::searchers::Searchers;
-use super::split::Split;
 use crate::results::SweptPart;
 
 /// The results of runs, and the scope of their verdicts.
@@ -20,14 +19,10 @@ type Stored = (Results, BTreeSet<String>);
 
 pub(super) struct Cache<'c>(Vec<(Option<u32>, Box<dyn KeptRuns + 'c>)>);
 
-fn lacks_scripts(campaign: &Campaign<'_>) -> bool {
-    matches!(campaign.extras.split, Split::First(_))
-}
-
 impl<'c> Cache<'c> {
     /// `None` if the campaign or its scenario keeps no results.
     pub(super) fn of(campaign: &Campaign<'c>) -> Option<Cache<'c>> {
-        Cache::of_study(campaign, lacks_scripts(campaign))
+        Cache::of_study(campaign, campaign.extras.split.lacks_scripts())
     }
 
     fn of_study(campaign: &Campaign<'c>, lacks_scripts: bool) -> Option<Cache<'c>> {
@@ -71,7 +66,7 @@ impl<'c> Cache<'c> {
             let files = BTreeSet::from_iter(entries.iter().flat_map(|(_, it)| it.changed_files()));
             (!files.is_empty()).then_some(files)
         };
-        let own = lacks_scripts(campaign);
+        let own = campaign.extras.split.lacks_scripts();
         [own, !own].into_iter().find_map(of_study).unwrap_or_default()
     }
 

@@ -5,16 +5,18 @@
 //!    swept run gets its [`diagnosis`] during the search, too.
 //! 2. After the search, [`triage`](mod@triage) records the lowest seed of each failure, and checks that the recording replays.
 //! 3. The [`reducer`] shrinks the recording and finds its reasons, in a worker if there is one.
-//! 4. The [`journal`] replaces the first log by the shrunk one.
+//! 4. The [`journal`] replaces the first log by the shrunk one. Further runs of the failure may show a [`hidden`] one.
 
 mod anew;
 mod baseline;
 mod bases;
 mod changes;
 mod checkpoint;
+mod completion;
 mod context;
 mod deadline;
 mod diagnosis;
+mod hidden;
 mod journal;
 mod kept;
 mod nights;

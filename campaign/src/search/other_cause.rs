@@ -2,13 +2,17 @@
 //!
 //! One check, such as the comparison of replicas, sees many bugs of a server. If the shrunk log of the first failure needs an
 //! operator, a run that fails without that operator becomes a finding of its own.
+//!
+//! The samples of two searchers also tend to show different bugs. Each gets a log at once, since shrinking may outlast the
+//! campaign. The second one is dropped if it needs no operator and no setting beyond those of the first one.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use stormglass_machine::NodeId;
 use stormglass_replay::{AnyWorld, Log};
-use stormglass_simulator::internal::execution::RunSpec;
+use stormglass_searchers::Run;
+use stormglass_simulator::internal::execution::{RunSpec, Start};
 use stormglass_simulator::{Deviation, Outcome, Signature};
 
 use super::reducer::Confirmed;
@@ -39,17 +43,29 @@ fn without_one_of(
     needed: &BTreeSet<String>,
     (spec, signature): (&RunSpec, &Signature),
 ) -> Option<(Confirmed, String)> {
-    let numbered = spec.with_list(|json| world.numbered(json));
-    let whole = world.execute(&numbered.borrowed()).deviations?;
+    let whole = recording_of(world, spec)?;
     let operators = operators_of(world, &whole);
     needed.iter().find_map(|needed| {
         let kept = whole.iter().zip(&operators).filter(|(_, it)| it.as_ref() != Some(needed));
-        let (plan, watch) = (Vec::from_iter(kept.map(|(it, _)| it.clone())), Stopwatch::start());
-        let Outcome { failure, events, .. } = world.replay(spec.seed, &plan, u64::MAX).outcome;
-        let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
-        let run = FailingRun { seed: spec.seed, plan };
-        Some((Confirmed::new(run, events, watch.elapsed()), detail))
+        let plan = Vec::from_iter(kept.map(|(it, _)| it.clone()));
+        failing(world, FailingRun { seed: spec.seed, plan }, signature)
     })
+}
+
+fn recording_of(world: &dyn AnyWorld, spec: &RunSpec) -> Option<Vec<Deviation>> {
+    world.execute(&spec.with_list(|json| world.numbered(json)).borrowed()).deviations
+}
+
+/// Replays a run. Returns it with its detail, if it has the signature.
+fn failing(
+    world: &dyn AnyWorld,
+    run: FailingRun,
+    signature: &Signature,
+) -> Option<(Confirmed, String)> {
+    let watch = Stopwatch::start();
+    let Outcome { failure, events, .. } = world.replay(run.seed, &run.plan, u64::MAX).outcome;
+    let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
+    Some((Confirmed::new(run, events, watch.elapsed()), detail))
 }
 
 /// A further run of a failure that does without an operator which its shrunk log needs. Returns the run with its detail.
@@ -61,4 +77,33 @@ pub(super) fn run_with_other_operators(
     let needed = BTreeSet::from_iter(operators_of(world, &log.deviations).into_iter().flatten());
     let mut runs = hit.further_runs().filter(|_| !needed.is_empty());
     runs.find_map(|it| without_one_of(world, &needed, (&it, signature)))
+}
+
+/// The position of a run among the `runs` of its failure, if it is the first one of a second searcher. They begin with the run
+/// that a report prefers, which must be a sample.
+pub(super) fn rank_of_other_kind(run: &Run, runs: &[Run]) -> Option<usize> {
+    let searchers = BTreeSet::from_iter(runs.iter().map(|it| it.searcher));
+    let mut own = runs.iter().enumerate().filter(|(_, it)| it.searcher == run.searcher);
+    let (rank, _) = own.next()?;
+    (own.next().is_none() && searchers.len() == 2 && runs[0].proposal.is_sample).then_some(rank)
+}
+
+/// A further run of a failure from another searcher than its first one. Returns the run with its detail.
+pub(super) fn run_of_other_kind(
+    world: &dyn AnyWorld,
+    (signature, hit): (&Signature, &Hit),
+) -> Option<(Confirmed, String)> {
+    let first = hit.swept.as_ref()?.searcher;
+    let spec = &hit.other_runs.iter().find(|it| it.searcher != first)?.proposal.spec;
+    failing(world, FailingRun { seed: spec.seed, plan: recording_of(world, spec)? }, signature)
+}
+
+/// True if a log has an operator or a setting that the `first` one lacks.
+pub(super) fn needs_more_than(world: &dyn AnyWorld, log: &Log, first: &Log) -> bool {
+    let means = |Log { deviations, .. }: &Log| {
+        let setting = |nth: usize| world.to_json(&deviations[nth..=nth]).ok();
+        let settings = Start::positions_in(deviations).map(setting);
+        BTreeSet::from_iter(operators_of(world, deviations).into_iter().chain(settings).flatten())
+    };
+    !means(log).is_subset(&means(first))
 }

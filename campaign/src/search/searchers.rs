@@ -14,7 +14,6 @@ use stormglass_simulator::{GapKind, KnownFailure, Outcome, Signature};
 use super::bases::Bases;
 use super::changes::changed_work;
 use super::context::{Campaign, Extras};
-use super::split::Split;
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::options::{MANY_SEEDS, Options};
@@ -59,7 +58,7 @@ pub struct Searchers {
     pub(super) part: SweptPart,
     pub(super) bases: Bases,
     pub(super) changed_files: BTreeSet<String>,
-    /// Their scenario has [deferred](Split::First) its scripts.
+    /// Their scenario has [deferred](super::Split::First) its scripts.
     lacks_scripts: bool,
     /// No run is left that comes before the scripts.
     pub(super) awaits_scripts: bool,
@@ -112,7 +111,7 @@ impl Searchers {
             part,
             bases: Bases::default(),
             changed_files: changed_files.clone(),
-            lacks_scripts: matches!(extras.split, Split::First(_)),
+            lacks_scripts: extras.split.lacks_scripts(),
             awaits_scripts: false,
         })
     }
@@ -176,6 +175,13 @@ impl Searchers {
         self.part.elapsed = self.part.elapsed.saturating_add(took);
         self.scheduler.add(run, made);
         failure
+    }
+
+    /// The runs that have a failure, in the order in which a report prefers them.
+    pub(super) fn runs_with(&self, signature: &Signature) -> Vec<Run> {
+        let fails_so =
+            |(run, made): &(Run, &Made)| hit_of(run, made).is_some_and(|it| it.0 == *signature);
+        self.scheduler.failures().filter(fails_so).map(|(run, _)| run).collect()
     }
 
     /// True if a run has shown a new failure.

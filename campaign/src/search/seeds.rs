@@ -14,13 +14,14 @@ use stormglass_simulator::internal::cancel::Scope;
 use stormglass_simulator::{NOT_DETERMINISTIC, Outcome, Signature, bounds_events};
 
 use super::context::Campaign;
+use super::other_cause::rank_of_other_kind;
 use super::progress::{Done, Progress};
 use super::searchers::Searchers;
 use super::stalls::{NONE, POLL_EVERY, Stalls};
 use super::verdict::failure_of;
 use crate::clock::Stopwatch;
 use crate::limit::LAST_RUN;
-use crate::needs::Harsh;
+use crate::needs::{Harsh, Need};
 use crate::progress::say;
 use crate::results::{Hit, Share};
 use crate::worker::{Ended, Runner};
@@ -224,15 +225,37 @@ impl Stage<'_> {
         if self.campaign.extras.diagnoser.is_some() {
             done.leave_time_to_explain(took);
         }
-        drop(searchers);
         let Some((signature, hit)) = failure else { return };
+        let runs = run.proposal.is_sample.then(|| searchers.runs_with(&signature));
+        drop(searchers);
         done.fatal.fetch_or(hit.fatal.is_some(), Ordering::Relaxed);
-        if !hit.is_known(&signature, options) && done.distinct(&signature) {
+        if hit.is_known(&signature, options) {
+            return;
+        }
+        if done.distinct(&signature) {
             if let Some(Target { name, .. }) = &run.proposal.target {
                 done.say(&format!("{}: a fault at this step fails: {name}", scenario.name()));
             }
             self.announce(&signature, &hit, recorded);
             journal.note_run_time(&signature, took);
+        } else if let Some(rank) = runs.and_then(|it| rank_of_other_kind(run, &it)) {
+            self.announce_other_kind(&signature, (&hit, rank), recorded);
+        }
+    }
+
+    /// Writes a second log of a failure that two searchers have found. The run with the rank 0 gets the plain signature.
+    fn announce_other_kind(
+        &self,
+        signature: &Signature,
+        (hit, rank): (&Hit, usize),
+        recorded: Option<Ended>,
+    ) {
+        let is_wanted = |it: &Signature| recorded.is_some() && self.campaign.wants_hidden(it);
+        let Some(other) = Need::OtherRuns.beside(signature).filter(is_wanted) else { return };
+        if rank > 0 {
+            self.announce(&other, hit, recorded);
+        } else if self.campaign.journal.rename(signature, other) {
+            self.announce(signature, hit, recorded);
         }
     }
 

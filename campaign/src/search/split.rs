@@ -27,6 +27,12 @@ pub enum Split<'s> {
     Second(&'s Handover),
 }
 
+impl Split<'_> {
+    pub(super) fn lacks_scripts(self) -> bool {
+        matches!(self, Split::First(_))
+    }
+}
+
 /// The state that the first half of a campaign leaves for the second one.
 #[derive(Default)]
 pub struct Handover {

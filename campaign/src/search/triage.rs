@@ -3,28 +3,27 @@
 use std::collections::BTreeMap;
 
 use stormglass_replay::internal::View;
-use stormglass_replay::{AnyWorld, RawLog, without_copy, write_new};
+use stormglass_replay::{AnyWorld, RawLog};
 use stormglass_simulator::internal::{Excuse, cancel};
 use stormglass_simulator::{
     NO_INTERNAL_PANIC, NOT_DETERMINISTIC, Outcome, Signature, first_difference_of,
 };
 
+use super::completion::{complete, flags_for};
 use super::context::Campaign;
 use super::deadline::Deadline;
-use super::journal::{Journal, MOST_SHRUNK};
-use super::other_cause::run_with_other_operators;
+use super::hidden::hidden_failures;
+use super::journal::MOST_SHRUNK;
 use super::ranking::rank;
 use super::reducer::{Confirmed, Reducer};
 use crate::clock::Stopwatch;
 use crate::limit::Limit;
-use crate::needs::{Harsh, Need, forgets, proves_need, without_need};
+use crate::needs::{Harsh, Need, proves_need, without_need};
 use crate::options::Options;
-use crate::progress::note;
 use crate::report::Found;
 use crate::results::Hit;
 use crate::shrink::FailingRun;
 use crate::tested::Tested;
-use crate::worker::{Launch, picture_of};
 
 /// Shrinks the failures of a search in the order of their [rank], and writes their logs. Returns them, and the known ones, which are not shrunk.
 pub(crate) fn triage(
@@ -78,8 +77,10 @@ pub(crate) fn triage(
             waiting = waiting.saturating_sub(1);
             let limit =
                 Limit::new(options.stop, share.into_iter().chain(options.shrink_time).min());
-            let may_hide =
-                Harsh::ALL.iter().any(|it| hit.without(*it).is_some_and(|seed| seed != hit.seed));
+            let may_hide = Harsh::ALL
+                .iter()
+                .any(|it| hit.without(*it).is_some_and(|seed| seed != hit.seed))
+                || Need::OtherRuns.beside(signature).is_some_and(|it| journal.log(&it).is_some());
             // On several threads, this seed may have been announced as the milder one of a later seed.
             let lacked = Harsh::ALL.into_iter().filter(|it| hit.without(*it) == Some(hit.seed));
             lacked.filter_map(|it| it.absent_from(signature)).for_each(|it| journal.withdraw(&it));
@@ -96,199 +97,6 @@ pub(crate) fn triage(
     }
     rank(campaign.scenario, &mut failures, |found| found);
     (failures, known)
-}
-
-/// Lets `reduce` write the log of a failure within a limit, and writes its page. A failure that the command explains gets
-/// its explanation instead, before the next failure takes the time that is left.
-pub(super) fn complete(
-    campaign: &Campaign<'_>,
-    (signature, hit): (&Signature, &Hit),
-    limit: Limit,
-    found: &mut Found,
-    reduce: impl FnOnce(&mut Found),
-) {
-    let finished = limit.scope().run(|| {
-        cancel::check();
-        reduce(found);
-        if campaign.extras.has_pages && !campaign.explains(signature) && !campaign.options.stopped()
-        {
-            cancel::catch(|| write_page(campaign.scenario, found));
-        }
-    });
-    if finished.is_none() {
-        leave_unshrunk(campaign, (signature, hit), found);
-    }
-    if campaign.extras.diagnoser.is_some() && found.shrunk.is_some() {
-        campaign.scenario.begin_phase("explains the finding");
-        campaign.diagnose(signature, found.log.as_deref());
-    }
-}
-
-/// The further runs of a failure that need ever milder faults, or else other operators. They no longer count for the first one.
-fn hidden_failures(
-    campaign: &Campaign<'_>,
-    (signature, hit, first): (&Signature, &Hit, &mut Found),
-    reducer: &mut Reducer<'_>,
-    limit: Limit,
-) -> Vec<Found> {
-    let mut hidden = Vec::new();
-    for faults in Harsh::ALL {
-        let mildest = hidden.last().unwrap_or(&*first);
-        hidden.extend(hidden_failure(
-            campaign,
-            (signature, hit),
-            (mildest, faults),
-            reducer,
-            limit,
-        ));
-    }
-    if hidden.is_empty() {
-        hidden.extend(failure_of_other_operators(
-            campaign,
-            (signature, hit, first),
-            reducer,
-            limit,
-        ));
-    }
-    first.count -= hidden.len() as u64;
-    hidden
-}
-
-/// If the mildest log of an expensive failure has one of these faults, shrinks a further seed that [needs none](crate::needs).
-fn hidden_failure(
-    campaign: &Campaign<'_>,
-    (signature, hit): (&Signature, &Hit),
-    (mildest, faults): (&Found, Harsh),
-    reducer: &mut Reducer<'_>,
-    limit: Limit,
-) -> Option<Found> {
-    let Campaign { scenario, options, ref journal, .. } = *campaign;
-    let hidden = faults.absent_from(signature)?;
-    if options.fail_fast || options.known.contains(&hidden) || !scenario.hooks().is_expensive() {
-        return None;
-    }
-    let world = &*options.world(scenario);
-    let log = world.read(&RawLog::open(mildest.log.as_ref()?).ok()?).ok()?;
-    if Harsh::ALL.into_iter().find(|it| it.is_in(world, &log.deviations)) != Some(faults) {
-        journal.withdraw(&hidden);
-        return None;
-    }
-    let is_shrunk = is_shrunk(mildest, options);
-    let seeds =
-        hit.without(faults).into_iter().chain(hit.others.iter().copied().filter(|_| is_shrunk));
-    let seeds = seeds.filter(|seed| ![hit.seed, mildest.seed].contains(seed));
-    let attempt = |seed: u64| {
-        let mut plan = world.record(seed, None).deviations;
-        plan.retain(|it| !faults.includes(world, it) && !forgets(world, it));
-        let watch = Stopwatch::start();
-        let Outcome { failure, events, .. } = world.replay(seed, &plan, u64::MAX).outcome;
-        let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
-        let run = Confirmed::new(FailingRun { seed, plan }, events, watch.elapsed());
-        Some((run, Found::new(&hidden, detail, seed, 1)))
-    };
-    let (run, found) = match logged_run(journal, world, &hidden) {
-        Some(logged) if Some(logged.1.seed) == hit.without(faults) => logged,
-        later => limit.scope().run(|| seeds.into_iter().find_map(attempt)).flatten().or(later)?,
-    };
-    Some(reduce_hidden((campaign, world), (&hidden, run, found), reducer, limit))
-}
-
-/// If the shrunk log of an expensive failure needs an operator, shrinks a further run that fails without that operator.
-fn failure_of_other_operators(
-    campaign: &Campaign<'_>,
-    (signature, hit, first): (&Signature, &Hit, &Found),
-    reducer: &mut Reducer<'_>,
-    limit: Limit,
-) -> Option<Found> {
-    let Campaign { scenario, options, ref journal, .. } = *campaign;
-    let other = Need::of(signature).is_none().then(|| Need::OtherOperators.added_to(signature))?;
-    let is_wanted = !options.fail_fast && !options.known.contains(&other);
-    (is_wanted && scenario.hooks().is_expensive()).then_some(())?;
-    let world = &*options.world(scenario);
-    let search = || {
-        let path = first.log.as_ref().filter(|_| is_shrunk(first, options))?;
-        let log = world.read(&RawLog::open(path).ok()?).ok()?;
-        let (run, detail) = run_with_other_operators(world, (signature, hit), &log)?;
-        let found = Found::new(&other, detail, run.run.seed, 1);
-        Some((run, found))
-    };
-    let (run, found) =
-        logged_run(journal, world, &other).or_else(|| limit.scope().run(search)?)?;
-    Some(reduce_hidden((campaign, world), (&other, run, found), reducer, limit))
-}
-
-/// The run and the failure of the log that the campaign has already written for a signature.
-fn logged_run(
-    journal: &Journal<'_>,
-    world: &dyn AnyWorld,
-    signature: &Signature,
-) -> Option<(Confirmed, Found)> {
-    let log = journal.read(world, signature)?;
-    let run_time = journal.run_time(signature).unwrap_or_default();
-    let run = FailingRun { seed: log.seed, plan: log.deviations };
-    let found = Found::new(signature, log.expected.detail, log.seed, 1);
-    Some((Confirmed::new(run, log.expected.event, run_time), found))
-}
-
-/// True if no limit has ended the shrinking of a failure.
-fn is_shrunk(found: &Found, options: &Options) -> bool {
-    found.trouble.is_none() && found.shrunk.is_some_and(|it| it.attempts < options.shrink_attempts)
-}
-
-/// Shrinks the run of a failure with a longer signature, unless the campaign has done that before it was resumed.
-fn reduce_hidden(
-    (campaign, world): (&Campaign<'_>, &dyn AnyWorld),
-    (signature, run, mut found): (&Signature, Confirmed, Found),
-    reducer: &mut Reducer<'_>,
-    limit: Limit,
-) -> Found {
-    if !campaign.journal.restore(signature, &mut found) {
-        let own = Hit::new(found.seed, 0, String::new());
-        complete(campaign, (signature, &own), limit, &mut found, |found| {
-            reducer.reduce(world, signature, (run, &[]), limit, found)
-        });
-    }
-    found
-}
-
-/// The flags of a short campaign that finds a failure again.
-fn flags_for(campaign: &Campaign<'_>, hit: &Hit) -> String {
-    let swept = campaign.journal.searched().part.swept;
-    hit.flags(swept.map_or(campaign.options.seeds.start, |it| it.first_seed))
-}
-
-/// Completes a failure whose runs were cancelled.
-fn leave_unshrunk(
-    campaign: &Campaign<'_>,
-    (signature, hit): (&Signature, &Hit),
-    found: &mut Found,
-) {
-    let cause = if campaign.options.stopped() { "the interrupt" } else { "the time limit" };
-    found.log = campaign.journal.log(signature);
-    if found.log.is_some() && campaign.journal.is_settled(signature) {
-        return;
-    }
-    found.trouble = Some(match found.log {
-        Some(_) => format!("not shrunk: {cause} came first"),
-        None => {
-            format!("there is no log: {cause} came first; {} writes it", flags_for(campaign, hit))
-        }
-    });
-}
-
-/// Writes a page beside the log of a failure. A run that cannot be repeated has none.
-fn write_page(scenario: Tested<'_>, found: &Found) {
-    let Some(log) = &found.log else { return };
-    scenario.begin_phase("writes the page");
-    let Ok(picture) = picture_of(scenario, log, found.summary.as_ref(), Launch::of_command())
-    else {
-        return;
-    };
-    let page = log.with_extension("html");
-    match write_new(&page, picture.html().as_bytes()) {
-        Ok(written) => drop(without_copy(&page, written)),
-        Err(error) => note(&error.to_string()),
-    }
 }
 
 /// The run of a failure's first log with its clues, if that has confirmed its lowest seed. It saves two runs of programs. Those of

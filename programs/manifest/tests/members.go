@@ -78,8 +78,14 @@ func main() {
 			_, _ = socket.WriteTo([]byte{0}, other)
 		}
 	}()
+	ticks := 0
 	for range time.Tick(200 * time.Millisecond) {
-		for range [4]int{} {
+		// The warm-up ends near these two ticks.
+		readings := 4
+		if ticks++; flaw == "stale" && (ticks == 5 || ticks == 6) {
+			readings = 6000
+		}
+		for ; readings > 0; readings-- {
 			time.Now()
 		}
 		decide()

@@ -195,7 +195,7 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
     let log = std::fs::read_to_string(report.failures[0].log.as_ref().unwrap()).unwrap();
     let size = report.failures[0].shrunk.expect("it is shrunk");
     assert!(log.contains("\"seed\": 48001008") && size.before.deviations > 24, "{report}");
-    assert!(size.after.deviations <= 12, "{report}");
+    assert!(size.after.deviations <= 12 && !log.contains("of its holds"), "{report}");
     let report = sampled(&correct);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
@@ -206,7 +206,7 @@ fn a_dense_test_holds_an_operator_after_each_read_of_a_busy_file() {
     let run = "/usr/bin/python3 -S shapes.py chase impatient";
     let keys = format!("{ADDS}\noperators.chase = {{ in = 'db', run = '{run}' }}");
     let flawed = with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys);
-    assert_logged(&flawed, &sampled(&flawed), &["chase", "after lseek", "\"seed\": 480008064"]);
+    assert_logged(&flawed, &sampled(&flawed), &["chase", "after lseek", "\"seed\": 480000000"]);
 }
 
 /// The members of `members.go`, with a flaw. Their fault phase has room for a series of trials.
@@ -224,7 +224,7 @@ fn members(flaw: &str, fault: &str) -> Project {
     project
 }
 
-/// Several readings of the clock precede the one that matters, and Go makes them all at one depth.
+/// Thousands of readings of the clock precede the one that matters, and Go makes them all at one depth.
 #[test]
 #[ignore = "slow"]
 fn a_member_is_isolated_and_returns_while_its_thread_is_held() {
@@ -262,7 +262,7 @@ fn a_dense_test_repeats_an_operator_unless_the_manifest_limits_it() {
         let run = "sh -c 'echo >>/starts; [ $(wc -l </starts) -lt 14 ] || : >/count'";
         operated_counter(&format!("operators.wear = {{ in = 'db', run = \"{run}\"{limit} }}"))
     });
-    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800080"]);
+    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800000"]);
     let report = sampled(&limited);
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
@@ -294,6 +294,27 @@ fn the_bug_of_one_operator_hides_none_of_another() {
     let both = failures("truncate -cs {settings.size} /count");
     let [(false, first), (true, second)] = both[..] else { panic!("{both:?}") };
     assert!(first[0] != first[1] && second == [first[1], first[0]], "{both:?}");
+}
+
+/// Only short scenes show the first bug, and only a dense load the second one. Both abort the server.
+#[test]
+#[ignore = "slow"]
+fn the_bug_of_one_kind_of_run_hides_none_of_another() {
+    let run = "sh -c 'echo >>/starts; [ $(wc -l </starts) -lt 4 ] || kill -ABRT 100'";
+    let keys = format!("{ADDS}\noperators.wear = {{ in = 'db', run = \"{run}\" }}");
+    let project =
+        with_clients(1, "loader eager", "'slow sync', 'hold at call', 'graceful stop'", &keys);
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let out = project.0.path().join("logs");
+    let options = Options { out, shrink_attempts: 100, ..Options::new(0..1) };
+    let report = scenario.campaign_with(&options, long_sweep());
+    let mut logs = Vec::from_iter(report.failures.iter().map(|found| {
+        let log = std::fs::read_to_string(found.log.as_ref().unwrap()).unwrap();
+        let has = ["SIGTERM", "\"Operator\": \"wear\""].map(|it| log.contains(it));
+        (found.signature.ends_with("in another kind of run]"), has)
+    }));
+    logs.sort_unstable();
+    assert_eq!(logs, [(false, [true, false]), (true, [false, true])], "{report}");
 }
 
 #[test]

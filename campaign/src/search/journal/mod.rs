@@ -371,6 +371,24 @@ impl<'o> Journal<'o> {
         }
     }
 
+    /// Gives the first log of a failure to another one, so that a further run can write that log anew. Returns false if there is
+    /// no log, or if the other failure has its own.
+    pub(super) fn rename(&self, signature: &Signature, other: Signature) -> bool {
+        let mut state = self.state();
+        let is_free = !state.logs.contains_key(&other);
+        let Some(log) = is_free.then(|| state.logs.remove(signature)).flatten() else {
+            return false;
+        };
+        let run_time = state.run_times.remove(signature);
+        state.run_times.extend(run_time.map(|it| (other.clone(), it)));
+        state.logs.insert(other, log);
+        state.clues.remove(signature);
+        state.tried.remove(signature);
+        state.harsh.retain(|(it, _)| it != signature);
+        self.save(&state);
+        true
+    }
+
     /// True if the first log of a failure has one of these faults.
     pub(crate) fn has(&self, signature: &Signature, faults: Harsh) -> bool {
         self.state().harsh.contains(&(signature.clone(), faults))
