@@ -38,8 +38,8 @@ const COST_OF_SERIES: u64 = 4;
 const ATTEMPTS: usize = 4;
 /// Most trials of a run. A longer run would take too long to shrink.
 const TRIALS: usize = 12;
-/// Number of the runs of a wave while lists are left. A list costs as much as a series.
-const BETWEEN_LISTS: u64 = 4;
+/// Number of the series between two lists. A list costs as much as a series.
+const BETWEEN_LISTS: u64 = 6;
 /// The share of its runs for a store, whose seeds seldom meet a short window, and that for any other system.
 const SHARES: (u64, u64) = (400, 33);
 
@@ -156,28 +156,29 @@ impl Searcher for Holds {
     fn propose(&mut self) -> Vec<Proposal> {
         let unlisted = subjects(&self.system).nth(self.listed).filter(|_| self.roles.is_some());
         let has_places = self.queues.iter().any(|it| !it.places.is_empty());
-        let (wave, specs) = match (self.wave, unlisted) {
-            (None, _) => (Wave::Probe, vec![first_run(&self.system)]),
-            (Some(wave), Some(subject)) if wave != Wave::List || !has_places => {
+        let is_due = self.series >= self.listed as u64 * BETWEEN_LISTS;
+        let (wave, spec) = match (self.wave, unlisted) {
+            (None, _) => (Wave::Probe, first_run(&self.system)),
+            (Some(_), Some(subject)) if is_due || !has_places => {
                 self.listed += 1;
-                (Wave::List, vec![listing(&self.system, &subject)])
+                (Wave::List, listing(&self.system, &subject))
             }
-            (_, unlisted) => {
-                let size =
-                    if unlisted.is_some() { BETWEEN_LISTS } else { size_of_wave(self.series) };
-                let runs = (0..size).map_while(|_| self.next_series()).collect();
-                (Wave::Trials, self.early.begin_wave(&self.system, runs).collect())
+            _ => {
+                let runs =
+                    (0..size_of_wave(self.series)).map_while(|_| self.next_series()).collect();
+                self.wave = Some(Wave::Trials);
+                return self
+                    .early
+                    .begin_wave(runs, Targets::default().add("threads are held under load"));
             }
         };
         self.wave = Some(wave);
-        let target = Targets::default().add("threads are held under load");
-        let target = target.filter(|_| wave == Wave::Trials);
-        specs.into_iter().map(|it| Proposal::sample(it, target.clone())).collect()
+        vec![Proposal::sample(spec, None)]
     }
 
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         match self.wave {
-            Some(Wave::Trials) => self.early.observe(position, &observed.outcome),
+            Some(Wave::Trials) => self.early.observe(&self.system, position, &observed.outcome),
             _ if has_failed => observed.steps.clear(),
             Some(Wave::Probe) if is_application(&self.system, &observed.steps) => {}
             Some(Wave::Probe) => self.roles = Some(Roles::of(&self.system, observed.steps.iter())),

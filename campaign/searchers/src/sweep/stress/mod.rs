@@ -51,7 +51,7 @@ struct Kind {
 
 /// Most known bugs of stores need this kind.
 const SCENES: Kind = Kind { draw: scenes::draw, needs_cluster: false, share: 500, swept_runs: 20 };
-const OUTAGES: Kind = Kind { draw: outages::draw, needs_cluster: true, share: 250, swept_runs: 60 };
+const OUTAGES: Kind = Kind { draw: outages::draw, needs_cluster: true, share: 300, swept_runs: 60 };
 const LOAD: Kind = Kind { draw: load::draw, needs_cluster: false, share: 100, swept_runs: 100 };
 
 struct Stress {
@@ -98,14 +98,13 @@ impl Searcher for Stress {
         };
         let tests = Vec::from_iter((first..end).map(test));
         let target = Targets::default().add("requests, operators and faults meet at random");
-        let wave = self.early.begin_wave(&self.system, tests);
-        wave.map(|it| Proposal::sample(it, target.clone())).collect()
+        self.early.begin_wave(tests, target)
     }
 
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         if self.store.is_some() {
             self.made += 1;
-            return self.early.observe(position, &observed.outcome);
+            return self.early.observe(&self.system, position, &observed.outcome);
         }
         let fits = |it: &Store| !self.kind.needs_cluster || !it.roles.members.is_empty();
         self.store = Store::of(&self.system, observed).filter(|it| !has_failed && fits(it));

@@ -19,13 +19,13 @@ const SCENES: u64 = 6;
 /// Most requests of such a test.
 const REQUESTS: u32 = 256;
 /// Of so many tests, one has overlapping outages. The others have one failover each, and cost a third as much.
-const TURN: u64 = 4;
+const TURN: u64 = 3;
 
 /// The schedule of the test with a number and a seed.
 pub(super) fn draw(system: &System, store: &Store, nth: u64, seed: u64) -> Schedule {
     let mut draft = Draft::new(system, store, Rng::new(seed, "outages", 0));
     let (start, members) = (first_request(system), Vec::from_iter(&store.roles.members));
-    // The tests of one start have one leader, so they take the members in turn.
+    // Successive tests often share a start, and with it a leader. So they take the members in turn.
     let member = (nth % TURN).checked_sub(1).and_then(|it| {
         members.get((nth / TURN * (TURN - 1) + it).checked_rem(members.len() as u64)? as usize)
     });
@@ -48,10 +48,7 @@ impl Draft<'_> {
         self.keep_busy(at..(at + MILLISECOND).min(system.latest()), senders);
         let room = whole_millis(system.strategy.room(at, system.latest()));
         let lasts = (self.time_in(&LONG_OUTAGES) + RECOVERY * 2).min(room);
-        let shape = self.store.roles.links_of(member);
-        let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
-        let both = [cut, Episode::Clog(Clog { shape, at, lasts })];
-        self.episodes.extend(both.into_iter().find_map(|it| system.allowed(it)));
+        self.isolate(member, at, lasts);
         let served = at + whole_millis(lasts / 2)..at + whole_millis(lasts * 5 / 8);
         let most = (2 * senders) >> self.rng.below(3);
         let requests = self.rng.within(1..=most.max(1).into()) as u32;
@@ -104,24 +101,32 @@ impl Draft<'_> {
             return at + RECOVERY;
         };
         let others = self.store.roles.members.iter().copied().filter(move |it| *it != member);
-        let second = if self.rng.below(2) == 0 {
+        let second = self.time_in(&(at + lasts / 2..at + lasts));
+        let shorter = self.time_in(&(RECOVERY / 2..RECOVERY));
+        if self.rng.below(3) == 0 {
             self.add_outage(member, at, lasts, holds);
-            self.pick(others)
+            if let Some(other) = self.pick(others) {
+                self.add_outage(other, second, shorter, holds);
+            }
         } else {
-            // The member can still exchange heartbeats with the others, but they store nothing.
+            // The member can still exchange heartbeats with the others, but they store nothing. Then it loses them.
             holds.extend(others.filter_map(|it| Some((it, self.stall_at(at, lasts)?))));
-            Some(member)
-        };
-        if let Some(second) = second.filter(|_| self.rng.below(4) > 0) {
-            let at = self.time_in(&(at + lasts / 2..at + lasts));
-            let lasts = self.time_in(&(RECOVERY / 2..RECOVERY));
-            self.add_outage(second, at, lasts, holds);
+            self.isolate(member, second, shorter);
         }
         let quiet = self.time_in(&(at + lasts / 2..at + lasts));
         let few = self.rng.below(u64::from(system.workload.senders)) as u32;
         self.keep_busy(quiet..(quiet + round).min(system.latest()), few);
         self.add_crash_of_scene(at + lasts);
         at + lasts + RECOVERY * 2
+    }
+
+    /// Partitions a member from the others, or else clogs its links, if the scenario allows that.
+    fn isolate(&mut self, member: NodeId, at: Duration, lasts: Duration) {
+        let (system, shape) = (self.system, self.store.roles.links_of(member));
+        let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
+        let both = [cut, Episode::Clog(Clog { shape, at, lasts })].into_iter();
+        self.episodes
+            .extend(both.filter(|_| at < system.latest()).find_map(|it| system.allowed(it)));
     }
 
     fn stall_at(&self, at: Duration, lasts: Duration) -> Option<Holds> {

@@ -182,28 +182,31 @@ fn each_member_is_partitioned_just_as_all_senders_send_a_request() {
         Some(shape.clone())
     };
     let all = tests_of(&[of_outages], &system);
-    assert_eq!(all[1..4].iter().filter_map(isolated).count(), 3);
+    assert_eq!(all[1..3].iter().filter_map(isolated).count(), 2);
 }
 
 #[test]
-fn later_tests_continue_after_a_failure_that_has_ended_two_of_them_early() {
-    let known_after = |time: Duration| {
-        let system = store(Faults::ALL);
-        let mut scenes = of_scenes(&system).unwrap();
+fn a_test_that_has_ended_early_is_repeated_once_and_continues_after_its_failure() {
+    let waves_after = |time: Duration| {
+        let mut scenes = of_scenes(&store(Faults::ALL)).unwrap();
         scenes.propose();
         scenes.observe(0, &mut execute(true).observed, false);
         let violation = Violation::new("wrong".to_owned());
         let failure = Some(Failure { property: "watches".to_owned(), violation, event: 1 });
         let failed = Outcome { failure, chain: 0, events: 1, time: Time::ZERO + time };
-        let known_in_wave = |_| {
+        [(); 3].map(|()| {
             let wave = scenes.propose();
             scenes.observe(0, &mut Observed::of(failed.clone()), true);
-            wave[0].spec.schedule().unwrap().known.len()
-        };
-        [0, 1, 2].map(known_in_wave)
+            let test = |it: &Proposal| {
+                (it.spec.seed - FIRST_SEED, it.spec.schedule().unwrap().known.len())
+            };
+            Vec::from_iter(wave.iter().map(test))
+        })
     };
-    assert_eq!(known_after(Duration::from_secs(2)), [0, 0, 1]);
-    assert_eq!(known_after(Duration::from_secs(1_000)), [0, 0, 0]);
+    let early = [vec![(0, 0), (1, 0)], vec![(0, 1), (2, 1), (3, 1)], vec![(4, 1), (5, 1)]];
+    assert_eq!(waves_after(Duration::from_secs(2)), early);
+    let late = [[(0, 0), (1, 0)], [(2, 0), (3, 0)], [(4, 0), (5, 0)]];
+    assert_eq!(waves_after(Duration::from_secs(1_000)), late);
 }
 
 #[test]
