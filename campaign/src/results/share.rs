@@ -67,7 +67,7 @@ pub(crate) struct Hit {
     /// The first run of the sweep that fails so. It comes before all seeds, and the details are its own.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) swept: Option<Run>,
-    /// The first further run of the sweep for each set of operators, the smallest sets first.
+    /// The first further run of the sweep for each set of operators and each searcher, the smallest sets first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) other_runs: Vec<Run>,
 }
@@ -192,7 +192,7 @@ impl Hit {
             let operators = operators_of(it);
             (operators.len(), operators, it.searcher, it.position)
         });
-        runs.dedup_by_key(|it| operators_of(it));
+        runs.dedup_by_key(|it| (operators_of(it), it.searcher));
         runs.truncate(MOST_OTHERS);
     }
 }

@@ -115,27 +115,30 @@ fn failure_of_other_kind(
 ) -> Option<Found> {
     let Campaign { scenario, options, ref journal, .. } = *campaign;
     let other = Need::OtherRuns.beside(signature).filter(|it| campaign.wants_hidden(it))?;
-    let mut examine = || {
-        hit.swept.as_ref().filter(|it| it.proposal.is_sample)?;
-        let world = &*options.world(scenario);
-        let first_log = log_of(world, first)?;
-        let search = || {
-            let (run, detail) = run_of_other_kind(world, (signature, hit))?;
-            let found = Found::new(&other, detail, run.run.seed, 1);
-            Some((run, found))
-        };
-        let logged = logged_run(journal, world, &other);
-        let (run, found) = logged.or_else(|| limit.scope().run(search)?)?;
-        let found = reduce_hidden((campaign, world), (&other, run, found), reducer, limit);
-        // Until the first log is shrunk, it may have any operator by chance.
-        let is_other = |log| !is_shrunk(first, options) || needs_more_than(world, &log, &first_log);
-        log_of(world, &found).is_some_and(is_other).then_some(found)
-    };
-    let found = examine();
-    if found.is_none() {
+    hit.swept.as_ref()?;
+    let world = &*options.world(scenario);
+    let is_own = journal.read(world, &other).is_some_and(|it| it.expected.chain == hit.chain);
+    let is_sample = hit.swept.as_ref().is_some_and(|it| it.proposal.is_sample);
+    // If the time has ended before the first log was written anew, the other one is all that is left.
+    if (is_own || !is_sample) && first.log.is_some() {
         journal.withdraw(&other);
     }
-    found
+    let search = || {
+        let (run, detail) = run_of_other_kind(world, (signature, hit))?;
+        let found = Found::new(&other, detail, run.run.seed, 1);
+        Some((run, found))
+    };
+    let search = || is_sample.then(|| limit.scope().run(search)?)?;
+    let (run, found) = logged_run(journal, world, &other).or_else(search)?;
+    let found = reduce_hidden((campaign, world), (&other, run, found), reducer, limit);
+    // Until the first log is shrunk, it may have any operator by chance.
+    let logs =
+        log_of(world, &found).zip(log_of(world, first).filter(|_| is_shrunk(first, options)));
+    if logs.is_some_and(|(log, first)| !needs_more_than(world, &log, &first)) {
+        journal.withdraw(&other);
+        return None;
+    }
+    Some(found)
 }
 
 fn log_of(world: &dyn AnyWorld, found: &Found) -> Option<Log> {

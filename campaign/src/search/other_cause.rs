@@ -102,7 +102,8 @@ pub(super) fn run_of_other_kind(
 pub(super) fn needs_more_than(world: &dyn AnyWorld, log: &Log, first: &Log) -> bool {
     let means = |Log { deviations, .. }: &Log| {
         let setting = |nth: usize| world.to_json(&deviations[nth..=nth]).ok();
-        let settings = Start::positions_in(deviations).map(setting);
+        let is_knob = |nth: &usize| matches!(deviations[*nth], Deviation::Knob(_));
+        let settings = Start::positions_in(deviations).filter(is_knob).map(setting);
         BTreeSet::from_iter(operators_of(world, deviations).into_iter().chain(settings).flatten())
     };
     !means(log).is_subset(&means(first))

@@ -179,9 +179,10 @@ impl Searchers {
 
     /// The runs that have a failure, in the order in which a report prefers them.
     pub(super) fn runs_with(&self, signature: &Signature) -> Vec<Run> {
-        let fails_so =
-            |(run, made): &(Run, &Made)| hit_of(run, made).is_some_and(|it| it.0 == *signature);
-        self.scheduler.failures().filter(fails_so).map(|(run, _)| run).collect()
+        let all = self.scheduler.failures().filter_map(|(run, made)| hit_of(&run, made));
+        let mut hits = Vec::from_iter(all.filter(|it| it.0 == *signature).map(|it| it.1));
+        hits.sort_by_key(|it| it.follows_known);
+        hits.into_iter().filter_map(|it| it.swept).collect()
     }
 
     /// True if a run has shown a new failure.

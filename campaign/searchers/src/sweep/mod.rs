@@ -15,7 +15,7 @@
 //! | `stress` | three searchers whose runs crowd a store with random requests, operators and faults |
 //! | `schedules` | a searcher that switches the threads of a job at each place that they pass |
 //! | `cancellations` | a searcher whose clients give up within the calls of one kind of request |
-//! | `early_failures` | the frequent failures after which the runs of `holds` and `stress` continue |
+//! | `samples` | the waves of `holds` and `stress`, which repeat the runs that have ended early |
 //! | `roles` | the stores, the writers and the members of clusters among the nodes |
 //! | `trial` | one run: its requests, its faults and its length |
 //! | `faults` | the lengths of the faults of one step |
@@ -24,7 +24,6 @@
 
 pub(crate) mod cancellations;
 pub(crate) mod discovery;
-mod early_failures;
 mod faults;
 mod general;
 pub(crate) mod holds;
@@ -32,6 +31,7 @@ mod lists;
 mod procedures;
 mod reduced;
 mod roles;
+mod samples;
 pub(crate) mod schedules;
 mod script;
 pub(crate) mod stress;

@@ -56,6 +56,10 @@ impl<'o> Journal<'o> {
         let bare = self.bare_log(world, ended)?;
         let watch = Stopwatch::start();
         let again = cancel::catch(|| world.log_with_clues(seed, bare.deviations.clone()))?;
+        // Meanwhile, another thread may have renamed the log, and written its own.
+        if self.read(world, signature).is_some_and(|it| it.expected.chain != hit.chain) {
+            return Some(());
+        }
         let is_same = |(it, _): &(Log, _)| {
             (it.expected.chain, it.signature()) == (bare.expected.chain, bare.signature())
         };

@@ -360,13 +360,14 @@ impl<'o> Journal<'o> {
         Ok(path)
     }
 
-    /// Removes the log of a failure that has turned out to be another one.
+    /// Removes the log and the page of a failure that has turned out to be another one.
     pub(crate) fn withdraw(&self, signature: &Signature) {
         let mut state = self.state();
         if let Some(Written { path, .. }) = state.logs.remove(signature) {
             state.shrunk.remove(signature);
             self.save(&state);
-            // The user may have moved it.
+            // The user may have moved it, and it may have no page yet.
+            let _ = std::fs::remove_file(path.with_extension("html"));
             let _ = std::fs::remove_file(path);
         }
     }

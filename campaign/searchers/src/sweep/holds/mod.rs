@@ -21,9 +21,9 @@ use stormglass_simulator::internal::steps::{Listing, PlaceKind};
 
 use self::places::{Fault, Place, in_order};
 use self::series::Series;
-use super::early_failures::{EarlyFailures, size_of_wave};
 use super::general::operators;
 use super::roles::{Roles, first_run, is_application};
+use super::samples::{Samples, size_of_wave};
 use super::trial::{Trial, spec_of};
 use super::waves::Targets;
 use crate::{Coverage, Proposal, Searcher, System};
@@ -71,7 +71,7 @@ struct Holds {
     /// The keys of the listed steps.
     known: BTreeSet<u64>,
     queues: Vec<Queue>,
-    early: EarlyFailures,
+    samples: Samples,
     /// Number of the places, and of the proposed series.
     places: u64,
     series: u64,
@@ -79,7 +79,7 @@ struct Holds {
 
 pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
     system.has_open_sweep().then_some(())?;
-    let (wave, roles, listed, known, queues, early, places, series) = Default::default();
+    let (wave, roles, listed, known, queues, samples, places, series) = Default::default();
     Some(Box::new(Holds {
         system: system.clone(),
         wave,
@@ -87,7 +87,7 @@ pub(crate) fn searcher(system: &System) -> Option<Box<dyn Searcher>> {
         listed,
         known,
         queues,
-        early,
+        samples,
         places,
         series,
     }))
@@ -168,7 +168,7 @@ impl Searcher for Holds {
                     (0..size_of_wave(self.series)).map_while(|_| self.next_series()).collect();
                 self.wave = Some(Wave::Trials);
                 return self
-                    .early
+                    .samples
                     .begin_wave(runs, Targets::default().add("threads are held under load"));
             }
         };
@@ -178,7 +178,7 @@ impl Searcher for Holds {
 
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         match self.wave {
-            Some(Wave::Trials) => self.early.observe(&self.system, position, &observed.outcome),
+            Some(Wave::Trials) => self.samples.observe(&self.system, position, &observed.outcome),
             _ if has_failed => observed.steps.clear(),
             Some(Wave::Probe) if is_application(&self.system, &observed.steps) => {}
             Some(Wave::Probe) => self.roles = Some(Roles::of(&self.system, observed.steps.iter())),

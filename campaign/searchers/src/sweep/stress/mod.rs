@@ -23,8 +23,8 @@ mod tests;
 use stormglass_simulator::internal::execution::{Observed, Plan, RunSpec, Schedule};
 
 use self::store::Store;
-use super::early_failures::{EarlyFailures, size_of_wave};
 use super::roles::first_run;
+use super::samples::{Samples, size_of_wave};
 use super::waves::Targets;
 use crate::{Coverage, Proposal, Searcher, System};
 
@@ -59,7 +59,7 @@ struct Stress {
     kind: Kind,
     has_begun: bool,
     store: Option<Store>,
-    early: EarlyFailures,
+    samples: Samples,
     /// Number of the tests that are proposed, and of those that have a result.
     proposed: u64,
     made: u64,
@@ -79,8 +79,16 @@ pub(crate) fn of_load(system: &System) -> Option<Box<dyn Searcher>> {
 
 fn searcher(system: &System, kind: Kind) -> Option<Box<dyn Searcher>> {
     (system.has_open_sweep() && system.types() > 0).then_some(())?;
-    let (has_begun, store, early, proposed, made) = Default::default();
-    Some(Box::new(Stress { system: system.clone(), kind, has_begun, store, early, proposed, made }))
+    let (has_begun, store, samples, proposed, made) = Default::default();
+    Some(Box::new(Stress {
+        system: system.clone(),
+        kind,
+        has_begun,
+        store,
+        samples,
+        proposed,
+        made,
+    }))
 }
 
 impl Searcher for Stress {
@@ -98,13 +106,13 @@ impl Searcher for Stress {
         };
         let tests = Vec::from_iter((first..end).map(test));
         let target = Targets::default().add("requests, operators and faults meet at random");
-        self.early.begin_wave(tests, target)
+        self.samples.begin_wave(tests, target)
     }
 
     fn observe(&mut self, position: usize, observed: &mut Observed, has_failed: bool) {
         if self.store.is_some() {
             self.made += 1;
-            return self.early.observe(&self.system, position, &observed.outcome);
+            return self.samples.observe(&self.system, position, &observed.outcome);
         }
         let fits = |it: &Store| !self.kind.needs_cluster || !it.roles.members.is_empty();
         self.store = Store::of(&self.system, observed).filter(|it| !has_failed && fits(it));

@@ -43,8 +43,9 @@ impl Draft<'_> {
         let (system, round, senders) =
             (self.system, self.usual_time(), self.system.workload.senders);
         // The first requests open the connections, and find the leader.
-        let at = start + whole_millis(round * 4) + MILLISECOND;
-        self.keep_busy(start..start + round, senders);
+        let lead = (round * 4).min(system.latest().saturating_sub(start) / 4);
+        let at = start + whole_millis(lead) + MILLISECOND;
+        self.keep_busy(start..start + lead / 4, senders);
         self.keep_busy(at..(at + MILLISECOND).min(system.latest()), senders);
         let room = whole_millis(system.strategy.room(at, system.latest()));
         let lasts = (self.time_in(&LONG_OUTAGES) + RECOVERY * 2).min(room);
@@ -96,10 +97,8 @@ impl Draft<'_> {
         let last_round = burst.end.saturating_sub(round).max(start)..burst.end;
         let onset = if self.rng.below(2) == 0 { last_round } else { burst };
         let (at, lasts) = (self.time_in(&onset), self.time_in(&LONG_OUTAGES));
-        let Some(member) = self.pick(self.store.roles.members.iter().copied()) else {
-            self.add_crash_of_scene(at);
-            return at + RECOVERY;
-        };
+        let member =
+            self.pick(self.store.roles.members.iter().copied()).expect("a cluster has members");
         let others = self.store.roles.members.iter().copied().filter(move |it| *it != member);
         let second = self.time_in(&(at + lasts / 2..at + lasts));
         let shorter = self.time_in(&(RECOVERY / 2..RECOVERY));

@@ -203,7 +203,7 @@ fn a_test_that_has_ended_early_is_repeated_once_and_continues_after_its_failure(
             Vec::from_iter(wave.iter().map(test))
         })
     };
-    let early = [vec![(0, 0), (1, 0)], vec![(0, 1), (2, 1), (3, 1)], vec![(4, 1), (5, 1)]];
+    let early = [vec![(0, 0), (1, 0)], vec![(0, 1), (2, 0), (3, 0)], vec![(4, 0), (5, 0)]];
     assert_eq!(waves_after(Duration::from_secs(2)), early);
     let late = [[(0, 0), (1, 0)], [(2, 0), (3, 0)], [(4, 0), (5, 0)]];
     assert_eq!(waves_after(Duration::from_secs(1_000)), late);
