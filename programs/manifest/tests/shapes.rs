@@ -307,7 +307,8 @@ fn the_bug_of_one_kind_of_run_hides_none_of_another() {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     let out = project.0.path().join("logs");
     let options = Options { out, shrink_attempts: 100, ..Options::new(0..1) };
-    let report = scenario.campaign_with(&options, long_sweep());
+    let report =
+        scenario.campaign_with(&options, SweepSize::default().extras(&Options::new(0..300)));
     let mut logs = Vec::from_iter(report.failures.iter().map(|found| {
         let log = std::fs::read_to_string(found.log.as_ref().unwrap()).unwrap();
         let has = ["SIGTERM", "\"Operator\": \"wear\""].map(|it| log.contains(it));
