@@ -21,7 +21,7 @@ use crate::options::Options;
 use crate::report::Report;
 use crate::search::{Extras, Journal, ResumeError, SweepSize, search_all, sweep_again};
 use crate::shrink::{
-    Effort, Interim, Measured, Proving, Runs, ShrunkLog, Size, measure, prove_plan, shrink_plan,
+    Effort, Interim, Measured, Proving, Runs, ShrunkLog, Size, measure, prove_plan, shrink_stored,
 };
 use crate::tested::Tested;
 use crate::worker::{
@@ -254,7 +254,7 @@ pub trait Runnable {
             threads: threads.or_else(|| available_parallelism().ok()).map_or(1, usize::from),
         };
         let shrunk = Runs::with((tested, world), effort, |runs| {
-            cancel::catch(|| shrink_plan(tested, runs, seed, deviations, budget, &interim))
+            cancel::catch(|| shrink_stored((tested, runs), (seed, deviations), budget, &interim))
         });
         let shrunk = shrunk.unwrap_or_else(|| interim.best(Some(read), before));
         let Some(mut shrunk) = shrunk else { return Ok(None) };

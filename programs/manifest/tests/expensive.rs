@@ -2,9 +2,10 @@
 
 use std::process::Command;
 
-use stormglass_campaign::{Found, Options, Report, campaign};
+use stormglass_campaign::{Found, Options, Report, Runnable as _, campaign};
 use stormglass_replay::internal::Clues;
 use stormglass_replay::{RawLog, Simulate as _};
+use stormglass_shrinker::Budget;
 use stormglass_simulator::internal::execution::{Plan, Spec};
 
 use crate::Project;
@@ -178,6 +179,19 @@ const POOL: &str = r#"name = "pool"
     nodes.db.run = "./pool database"
     nodes.web.run = "./pool"
     clients = { url = "http://web", operations = 100, http.order = "POST /{number}" }"#;
+
+#[test]
+#[ignore = "slow"]
+fn the_command_shrinks_an_unshrunk_log_in_as_few_runs_as_a_campaign() {
+    let project = Project::new(POOL).with("pool.c", include_str!("pool.c"));
+    let options = Options { shrink_attempts: 0, fail_fast: true, ..Options::new(0..40) };
+    let report = campaign_of(&project, "pool", options);
+    let log = RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap();
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let out = project.0.path().join("shrunk.json");
+    let size = scenario.shrink(&log, Budget::new(60), None, &out).unwrap().unwrap().size;
+    assert!(size.before.deviations > 100 && size.after.deviations <= 10, "{size:?}");
+}
 
 /// The late answers are named by the numbers of their packets, which each earlier request changes.
 #[test]

@@ -34,7 +34,7 @@ use crate::tested::Tested;
 /// So few requests are removed one by one, and get no roles.
 const FEW_REQUESTS: usize = 4;
 /// A summary runs a log of at most so many deviations without each of them.
-const FEW: usize = 10;
+pub(super) const FEW: usize = 10;
 
 /// A list of so few deviations is shrunk fastest by removing each one.
 const LARGEST_CORE: usize = 6;
