@@ -206,7 +206,7 @@ impl Tap {
         }
     }
 
-    /// Reads the packets that an input has caused. The node has made so many system calls, which may count as work.
+    /// Reads the packets that an input has caused. The node has made so many system calls and traps, which may count as work.
     #[inline]
     pub(crate) fn end_input(&mut self, kernel: &Kernel, calls: u64, is_work: bool) {
         let Some(wiretap) = self.wiretap().cloned() else { return };

@@ -105,6 +105,7 @@ impl Processes {
                 }
             };
             thread.breakpoint = Some(address);
+            self.trapped_readings += u64::from(place == PreemptionPoint::CLOCK);
             if place == PreemptionPoint::PAUSE {
                 if self.kernel.is_preempted_in_code() {
                     self.kernel.give_way(thread.id);

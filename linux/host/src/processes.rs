@@ -60,6 +60,8 @@ pub struct Processes {
     pub(crate) memory: Rc<NodeMemory>,
     /// Number of their system calls.
     pub(crate) calls: u64,
+    /// Number of their readings of a clock that have met a breakpoint.
+    pub(crate) trapped_readings: u64,
     /// In ascending order.
     loaded: Vec<PathBuf>,
     pub(crate) counter: Counter,
@@ -108,6 +110,7 @@ impl Processes {
             channels: channels
                 .map_err(|error| Error(format!("cannot create a memory file: {error}")))?,
             calls: 0,
+            trapped_readings: 0,
             loaded: Vec::new(),
             counter: Counter::default(),
             forks: Forks::default(),
@@ -168,6 +171,12 @@ impl Processes {
     #[doc(hidden)]
     pub fn call_count(&self) -> u64 {
         self.calls
+    }
+
+    /// Number of their system calls and trapped readings of clocks so far. Both cost about the same real time.
+    #[doc(hidden)]
+    pub fn trap_count(&self) -> u64 {
+        self.calls + self.trapped_readings
     }
 
     /// See [`Kernel::copy_files`].

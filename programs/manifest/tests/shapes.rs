@@ -4,7 +4,9 @@ use std::process::Command;
 
 use stormglass_campaign::internal::{Extras, SweepSize};
 use stormglass_campaign::{Found, Options, Report, Runnable as _};
-use stormglass_replay::RawLog;
+use stormglass_replay::{RawLog, Simulate as _};
+use stormglass_simulator::internal::execution::{Plan, Schedule, Spec};
+use stormglass_simulator::internal::steps::Listing;
 
 use crate::Project;
 
@@ -382,6 +384,24 @@ fn a_compaction_that_only_seeds_reach_is_swept() {
         "{many}"
     );
     assert!(many.whole_scope().contains("that only seeds reach"), "{many}");
+}
+
+/// Otherwise the holds of a program that polls its clock would take most of a campaign.
+#[test]
+fn the_trapped_readings_of_a_clock_count_as_cost() {
+    let manifest = "name = 'poll'
+        warm_up = '1s'
+        nodes.db.run = '/usr/bin/python3 -S poll.py'
+        faults = { only = ['hold in code'], lasts = '2s', recovery = '1s' }";
+    let script = "import time\nwhile True: [time.time() for _ in range(1000)]; time.sleep(0.25)";
+    let project = Project::new(manifest).with("poll.py", script);
+    let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
+    let [plain, trapped] = [false, true].map(|code| {
+        let spec = Spec::new(0, Plan::Scheduled(Schedule::default()));
+        let listing = Some(Listing { code, ..Listing::default() });
+        scenario.world(false).execute(&Spec { listing, ..spec }).cost
+    });
+    assert!(trapped >= plain + 6_000, "{trapped} and {plain}");
 }
 
 #[test]

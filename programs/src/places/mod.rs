@@ -305,7 +305,7 @@ impl Places {
         warm_up: Duration,
         env: &mut Env<'_, M>,
     ) {
-        let calls = if let Running::Executable(it) = running { it.call_count() } else { 0 };
+        let calls = if let Running::Executable(it) = running { it.trap_count() } else { 0 };
         self.is_cheap = calls <= CHEAP;
         let kernel = running.kernel();
         self.tap.end_input(kernel, calls, self.now >= warm_up);
