@@ -305,10 +305,13 @@ impl Places {
         warm_up: Duration,
         env: &mut Env<'_, M>,
     ) {
-        let calls = if let Running::Executable(it) = running { it.trap_count() } else { 0 };
+        let (calls, traps) = match running {
+            Running::Executable(it) => (it.call_count(), it.trap_count()),
+            _ => (0, 0),
+        };
         self.is_cheap = calls <= CHEAP;
         let kernel = running.kernel();
-        self.tap.end_input(kernel, calls, self.now >= warm_up);
+        self.tap.end_input(kernel, traps, self.now >= warm_up);
         if let Some(sites) = env.sites().filter(|_| self.is_active()) {
             self.try_actions(kernel, sites);
         }
