@@ -396,9 +396,10 @@ impl Scheduler {
     /// The proposed runs that have failed, each with its result.
     pub fn failures(&self) -> impl Iterator<Item = (Run, &Made)> {
         self.accounts.iter().enumerate().flat_map(move |(searcher, account)| {
-            account.runs.iter().enumerate().filter_map(move |(position, (proposal, _))| {
-                let made = self.results.get(&proposal.spec)?;
-                made.observed.outcome.failure.as_ref().map(|_| (self.run(searcher, position), made))
+            let runs = account.runs.iter().enumerate();
+            let failed = runs.filter(|(_, it)| matches!(it.1, State::Known | State::Failed));
+            failed.filter_map(move |(position, (proposal, _))| {
+                Some((self.run(searcher, position), self.results.get(&proposal.spec)?))
             })
         })
     }

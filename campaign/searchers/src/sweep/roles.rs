@@ -1,11 +1,12 @@
 //! The roles of the nodes, as far as their steps show them.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use stormglass_machine::NodeId;
-use stormglass_simulator::Shape;
-use stormglass_simulator::internal::execution::RunSpec;
+use stormglass_simulator::internal::execution::{Episode, RunSpec};
 use stormglass_simulator::internal::steps::{Actor, Listing, Step, Way};
+use stormglass_simulator::{Clog, Cut, Shape};
 
 use super::reduced::has_stock_database;
 use super::trial::Trial;
@@ -65,10 +66,19 @@ impl Roles {
         }
     }
 
-    /// The links between a member and all others. Without them, the clients still reach it, so it may give stale answers.
-    pub(super) fn links_of(&self, member: NodeId) -> Shape {
+    /// A partition of a member from the others, and then a clog of the same links, as far as the scenario allows them. The clients
+    /// still reach the member, so it may give stale answers.
+    pub(super) fn isolations(
+        &self,
+        system: &System,
+        member: NodeId,
+        at: Duration,
+        lasts: Duration,
+    ) -> [Option<Episode>; 2] {
         let peers = self.members.iter().filter(|it| **it != member);
         let links = BTreeSet::from_iter(peers.flat_map(|it| [(member, *it), (*it, member)]));
-        Shape::Links(Vec::from_iter(links))
+        let shape = Shape::Links(Vec::from_iter(links));
+        let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
+        [cut, Episode::Clog(Clog { shape, at, lasts })].map(|it| system.allowed(it))
     }
 }

@@ -4,8 +4,7 @@
 //! nest in this way. A member whose disk stalls still receives messages, and its timers go on.
 
 use stormglass_machine::NodeId;
-use stormglass_simulator::Cut;
-use stormglass_simulator::internal::execution::{Ask, Episode, Example, Schedule};
+use stormglass_simulator::internal::execution::{Ask, Example, Schedule};
 use stormglass_simulator::internal::strategy::whole_millis;
 
 use crate::sweep::faults::DOWN;
@@ -56,10 +55,8 @@ pub(super) fn runs(system: &System, roles: &Roles, targets: &mut Targets) -> [Ve
             system.crash_losing(0, *node, leaves + whole_millis(after), DOWN)
         };
         let restarts = members.iter().filter(|it| **it != absent).zip(0..).filter_map(restart);
-        let partition = Episode::Cut(Cut { shape: roles.links_of(absent), at: leaves, lasts });
-        for absence in
-            system.allowed(partition).into_iter().chain(system.crash(absent, leaves, lasts))
-        {
+        let [partition, _] = roles.isolations(system, absent, leaves, lasts);
+        for absence in partition.into_iter().chain(system.crash(absent, leaves, lasts)) {
             outages.push(([absence].into_iter().chain(restarts.clone()).collect(), Vec::new()));
         }
     }

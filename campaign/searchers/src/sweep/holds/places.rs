@@ -4,9 +4,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
-use stormglass_simulator::internal::execution::{Episode, Observed};
+use stormglass_simulator::internal::execution::Observed;
 use stormglass_simulator::internal::steps::{Actor, Caller, PlaceKind, Step, Way};
-use stormglass_simulator::{Clog, Cut};
 
 use crate::System;
 use crate::sweep::faults::DOWN;
@@ -93,14 +92,13 @@ impl Fault {
 
     /// True if the scenario allows it for a node, and it can have an effect there.
     pub(super) fn fits(self, system: &System, roles: &Roles, node: NodeId) -> bool {
-        let (at, lasts, shape) = (system.warm_up, DOWN, roles.links_of(node));
+        let (at, lasts) = (system.warm_up, DOWN);
         let is_writer = roles.writers.contains(&node);
         match self {
             Fault::Kill => is_writer && system.crash_losing(0, node, at, lasts).is_some(),
             Fault::Isolation => {
-                let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
-                let mut both = [cut, Episode::Clog(Clog { shape, at, lasts })].into_iter();
-                roles.members.contains(&node) && both.any(|it| system.allowed(it).is_some())
+                let isolations = roles.isolations(system, node, at, lasts);
+                roles.members.contains(&node) && isolations.iter().any(Option::is_some)
             }
             Fault::None => !Fault::Isolation.fits(system, roles, node),
             Fault::LossDuring | Fault::LossAfter => {

@@ -5,9 +5,9 @@
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
+use stormglass_simulator::Pause;
 use stormglass_simulator::internal::execution::{Episode, Holds, Schedule};
 use stormglass_simulator::internal::strategy::{MILLISECOND, whole_millis};
-use stormglass_simulator::{Clog, Cut, Pause};
 
 use super::draft::{Crashes, Draft};
 use super::store::Store;
@@ -121,11 +121,8 @@ impl Draft<'_> {
 
     /// Partitions a member from the others, or else clogs its links, if the scenario allows that.
     fn isolate(&mut self, member: NodeId, at: Duration, lasts: Duration) {
-        let (system, shape) = (self.system, self.store.roles.links_of(member));
-        let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
-        let both = [cut, Episode::Clog(Clog { shape, at, lasts })].into_iter();
-        self.episodes
-            .extend(both.filter(|_| at < system.latest()).find_map(|it| system.allowed(it)));
+        let [cut, clog] = self.store.roles.isolations(self.system, member, at, lasts);
+        self.episodes.extend(cut.or(clog).filter(|_| at < self.system.latest()));
     }
 
     fn stall_at(&self, at: Duration, lasts: Duration) -> Option<Holds> {
@@ -140,14 +137,13 @@ impl Draft<'_> {
         lasts: Duration,
         holds: &mut Vec<(NodeId, Holds)>,
     ) {
-        let (system, shape) = (self.system, self.store.roles.links_of(node));
+        let system = self.system;
         if self.rng.below(5) == 0 {
             return holds.extend(self.stall_at(at, lasts).map(|it| (node, it)));
         }
-        let cut = Episode::Cut(Cut { shape: shape.clone(), at, lasts });
-        let clog = Episode::Clog(Clog { shape, at, lasts });
-        let all = [cut.clone(), cut, clog, Episode::Pause(Pause { node, at, lasts })];
-        let allowed = all.into_iter().filter_map(|it| system.allowed(it));
+        let [cut, clog] = self.store.roles.isolations(system, node, at, lasts);
+        let pause = system.allowed(Episode::Pause(Pause { node, at, lasts }));
+        let allowed = [cut.clone(), cut, clog, pause].into_iter().flatten();
         let outage = self.pick(allowed.filter(|_| at < system.latest()));
         self.episodes.extend(outage);
     }

@@ -7,10 +7,10 @@ use std::ops::Range;
 use std::time::Duration;
 
 use stormglass_machine::{NodeId, Rng};
+use stormglass_simulator::Pause;
 use stormglass_simulator::internal::execution::{Ask, Episode, Example, Holds, Schedule};
 use stormglass_simulator::internal::steps::NOTICE;
 use stormglass_simulator::internal::strategy::Workload;
-use stormglass_simulator::{Clog, Cut, Pause};
 
 use super::draft::{Crashes, Draft};
 use super::store::Store;
@@ -128,13 +128,9 @@ impl Draft<'_> {
         let at = *self.rng.pick(&[burst.start, at]);
         let lasts = profile.outage(&mut self.rng, node, settings.latency, self.system.phase());
         let lasts = lasts.max(self.time_in(&(Duration::ZERO..self.system.phase() * 3 / 4)));
-        let shape = roles.links_of(node);
-        let all = [
-            self.system.allowed(Episode::Cut(Cut { shape: shape.clone(), at, lasts })),
-            self.system.allowed(Episode::Clog(Clog { shape, at, lasts })),
-            self.system.allowed(Episode::Pause(Pause { node, at, lasts })),
-            self.system.crash_losing(0, node, at, lasts),
-        ];
+        let [cut, clog] = roles.isolations(self.system, node, at, lasts);
+        let pause = self.system.allowed(Episode::Pause(Pause { node, at, lasts }));
+        let all = [cut, clog, pause, self.system.crash_losing(0, node, at, lasts)];
         let absence = self.pick(all.into_iter().flatten());
         absence.map(|it| self.episodes.push(it))
     }
