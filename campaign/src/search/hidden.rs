@@ -1,14 +1,13 @@
 //! Shrinks the further runs of a failure that may have [another cause](crate::needs).
 
 use stormglass_replay::{AnyWorld, Log, RawLog};
-use stormglass_simulator::{Outcome, Signature};
+use stormglass_simulator::Signature;
 
 use super::completion::complete;
 use super::context::Campaign;
 use super::journal::Journal;
-use super::other_cause::{needs_more_than, run_of_other_kind, run_with_other_operators};
+use super::other_cause::{failing, needs_more_than, run_of_other_kind, run_with_other_operators};
 use super::reducer::{Confirmed, Reducer};
-use crate::clock::Stopwatch;
 use crate::limit::Limit;
 use crate::needs::{Harsh, Need, forgets};
 use crate::options::Options;
@@ -71,17 +70,13 @@ fn hidden_failure(
     let attempt = |seed: u64| {
         let mut plan = world.record(seed, None).deviations;
         plan.retain(|it| !faults.includes(world, it) && !forgets(world, it));
-        let watch = Stopwatch::start();
-        let Outcome { failure, events, .. } = world.replay(seed, &plan, u64::MAX).outcome;
-        let detail = failure.filter(|it| it.signature() == *signature)?.violation.detail;
-        let run = Confirmed::new(FailingRun { seed, plan }, events, watch.elapsed());
-        Some((run, Found::new(&hidden, detail, seed, 1)))
+        failing(world, FailingRun { seed, plan }, signature)
     };
-    let (run, found) = match logged_run(journal, world, &hidden) {
-        Some(logged) if Some(logged.1.seed) == hit.without(faults) => logged,
+    let run = match logged_run(journal, world, &hidden) {
+        Some(logged) if Some(logged.0.run.seed) == hit.without(faults) => logged,
         later => limit.scope().run(|| seeds.into_iter().find_map(attempt)).flatten().or(later)?,
     };
-    Some(reduce_hidden((campaign, world), (&hidden, run, found), reducer, limit))
+    Some(reduce_hidden((campaign, world), (&hidden, run), reducer, limit))
 }
 
 /// If the shrunk log of an expensive failure needs an operator, shrinks a further run that fails without that operator.
@@ -97,13 +92,10 @@ fn failure_of_other_operators(
     let world = &*options.world(scenario);
     let search = || {
         let log = log_of(world, first).filter(|_| is_shrunk(first, options))?;
-        let (run, detail) = run_with_other_operators(world, (signature, hit), &log)?;
-        let found = Found::new(&other, detail, run.run.seed, 1);
-        Some((run, found))
+        run_with_other_operators(world, (signature, hit), &log)
     };
-    let (run, found) =
-        logged_run(journal, world, &other).or_else(|| limit.scope().run(search)?)?;
-    Some(reduce_hidden((campaign, world), (&other, run, found), reducer, limit))
+    let run = logged_run(journal, world, &other).or_else(|| limit.scope().run(search)?)?;
+    Some(reduce_hidden((campaign, world), (&other, run), reducer, limit))
 }
 
 /// If a sample has shown an expensive failure, shrinks the run of another searcher.
@@ -124,13 +116,10 @@ fn failure_of_other_kind(
         journal.withdraw(&other);
     }
     let search = || {
-        let (run, detail) = run_of_other_kind(world, (signature, hit))?;
-        let found = Found::new(&other, detail, run.run.seed, 1);
-        Some((run, found))
+        is_sample.then(|| limit.scope().run(|| run_of_other_kind(world, (signature, hit)))?)?
     };
-    let search = || is_sample.then(|| limit.scope().run(search)?)?;
-    let (run, found) = logged_run(journal, world, &other).or_else(search)?;
-    let found = reduce_hidden((campaign, world), (&other, run, found), reducer, limit);
+    let run = logged_run(journal, world, &other).or_else(search)?;
+    let found = reduce_hidden((campaign, world), (&other, run), reducer, limit);
     // Until the first log is shrunk, it may have any operator by chance.
     let logs =
         log_of(world, &found).zip(log_of(world, first).filter(|_| is_shrunk(first, options)));
@@ -145,17 +134,16 @@ fn log_of(world: &dyn AnyWorld, found: &Found) -> Option<Log> {
     world.read(&RawLog::open(found.log.as_ref()?).ok()?).ok()
 }
 
-/// The run and the failure of the log that the campaign has already written for a signature.
+/// The run of the log that the campaign has already written for a signature, with its detail.
 fn logged_run(
     journal: &Journal<'_>,
     world: &dyn AnyWorld,
     signature: &Signature,
-) -> Option<(Confirmed, Found)> {
+) -> Option<(Confirmed, String)> {
     let log = journal.read(world, signature)?;
     let run_time = journal.run_time(signature).unwrap_or_default();
     let run = FailingRun { seed: log.seed, plan: log.deviations };
-    let found = Found::new(signature, log.expected.detail, log.seed, 1);
-    Some((Confirmed::new(run, log.expected.event, run_time), found))
+    Some((Confirmed::new(run, log.expected.event, run_time), log.expected.detail))
 }
 
 /// True if no limit has ended the shrinking of a failure.
@@ -166,10 +154,11 @@ fn is_shrunk(found: &Found, options: &Options) -> bool {
 /// Shrinks the run of a failure with a longer signature, unless the campaign has done that before it was resumed.
 fn reduce_hidden(
     (campaign, world): (&Campaign<'_>, &dyn AnyWorld),
-    (signature, run, mut found): (&Signature, Confirmed, Found),
+    (signature, (run, detail)): (&Signature, (Confirmed, String)),
     reducer: &mut Reducer<'_>,
     limit: Limit,
 ) -> Found {
+    let mut found = Found::new(signature, detail, run.run.seed, 1);
     if !campaign.journal.restore(signature, &mut found) {
         let own = Hit::new(found.seed, 0, String::new());
         complete(campaign, (signature, &own), limit, &mut found, |found| {

@@ -57,7 +57,7 @@ fn recording_of(world: &dyn AnyWorld, spec: &RunSpec) -> Option<Vec<Deviation>> 
 }
 
 /// Replays a run. Returns it with its detail, if it has the signature.
-fn failing(
+pub(super) fn failing(
     world: &dyn AnyWorld,
     run: FailingRun,
     signature: &Signature,
