@@ -103,7 +103,7 @@ fn runs_continue_after_a_known_failure_and_its_consequences_are_new_once() {
         (&"no fine".into(), &true.into())
     );
     let replayed = project.run(&format!("replay {}", consequence["log"].as_str().unwrap()));
-    replayed.prints("exact").prints("continues after the known failure");
+    replayed.prints("exact").prints("continues after this failure");
 
     // A bug of its own with the signature of the consequence, and one that the known failure nearly always hides.
     let morning = project.night("overdraws fines pays-twice", 1);

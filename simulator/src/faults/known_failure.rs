@@ -111,7 +111,7 @@ impl Fault for KnownFailure {
     fn measure(&self, _: &mut Size) {}
 
     fn words(&self, _: &Names) -> Words {
-        let begins = format!("the run continues after the known failure: {}", self.0);
+        let begins = format!("the run continues after this failure: {}", self.0);
         Words::Episode { begins, ends: None }
     }
 }
