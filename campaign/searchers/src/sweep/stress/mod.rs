@@ -50,7 +50,7 @@ struct Kind {
 }
 
 /// Most known bugs of stores need this kind.
-const SCENES: Kind = Kind { draw: scenes::draw, needs_cluster: false, share: 500, swept_runs: 20 };
+const SCENES: Kind = Kind { draw: scenes::draw, needs_cluster: false, share: 800, swept_runs: 20 };
 const OUTAGES: Kind = Kind { draw: outages::draw, needs_cluster: true, share: 300, swept_runs: 60 };
 const LOAD: Kind = Kind { draw: load::draw, needs_cluster: false, share: 100, swept_runs: 100 };
 
