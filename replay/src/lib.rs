@@ -122,6 +122,7 @@ pub mod internal {
     pub use crate::matching::replay::is_story;
     pub use crate::story::clues::{Clues, Role};
     pub use crate::story::programs::interleaving::Interleaving;
+    pub use crate::story::programs::symptom::Symptom;
     pub use crate::story::stored::SummaryStep;
     pub use crate::text::escape::{shown_line, shown_lines};
     pub use crate::text::github;

@@ -3,6 +3,7 @@
 //! A seed may need dozens of faults to set up a state that one well-aimed fault would reach. The faults that are left show
 //! which kinds matter, so those of the sweep's remaining runs are made first.
 
+use stormglass_replay::internal::Clues;
 use stormglass_replay::{AnyWorld, Log};
 use stormglass_searchers::{Proposal, Results};
 use stormglass_simulator::Deviation;
@@ -38,7 +39,10 @@ pub(super) fn search_anew(
                 .iter()
                 .all(|it| !it.is_in(world, plan) || it.is_in(world, &log.deviations))
     };
-    sweep_for(world, log, results, (&is_wanted, &accepts), may_run)
+    let symptom = |seed, plan: &[Deviation]| Clues::of(world, seed, plan).symptom;
+    let run = sweep_for(world, log, results, (&is_wanted, &accepts), may_run)?;
+    let kept = symptom(log.seed, &log.deviations);
+    (kept.is_empty() || kept.is_in(&symptom(run.seed, &run.plan))).then_some(run)
 }
 
 fn resembles(way: Way, kind: Severity) -> bool {

@@ -67,7 +67,8 @@ impl<'w> Failing<'w> {
     }
 
     /// Returns true if a list fails in the same way. One without [`Deviation::Beyond`] must not have clocks
-    /// beyond tolerance. With a first forgotten connection, it would be [another failure](crate::needs).
+    /// beyond tolerance. With a first forgotten connection, it would be [another failure](crate::needs),
+    /// and likewise without the symptom of the first run.
     pub(super) fn is_same(&self, failure: &Failure, list: &[Deviation]) -> bool {
         let concealed = || {
             let bounds = self.world.scenario().settings().faults;
@@ -77,7 +78,10 @@ impl<'w> Failing<'w> {
         };
         let has_new_need =
             || any_forgets(self.world, list) && !any_forgets(self.world, self.deviations);
-        failure.signature() == *self.signature && !concealed() && !has_new_need()
+        failure.signature() == *self.signature
+            && !concealed()
+            && !has_new_need()
+            && self.runs.shows_symptom(self.seed, list)
     }
 }
 

@@ -4,11 +4,12 @@
 //! function of its plan, and only the runs that are asked for count. So the result and the cost do not depend on the
 //! number of threads.
 
-use std::cell::{Cell, RefCell};
+use std::cell::{Cell, OnceCell, RefCell};
 use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 use stormglass_replay::AnyWorld;
+use stormglass_replay::internal::{Clues, Symptom};
 use stormglass_simulator::{Deviation, Outcome, Replayed};
 
 use super::helper::{Attempt, Helper, Made, Mode};
@@ -42,14 +43,16 @@ pub(crate) struct Runs<'w> {
     is_slow: Cell<bool>,
     /// The latest runs of the helpers.
     ready: RefCell<Vec<(Attempt, Made)>>,
+    /// The symptom of the first run, if runs are expensive.
+    symptom: OnceCell<Symptom>,
 }
 
 impl<'w> Runs<'w> {
     /// Runs on this thread, at any cost.
     pub(crate) fn unlimited(world: &'w dyn AnyWorld) -> Self {
         world.use_snapshots();
-        let (ends_soon, spent, helpers, is_slow, ready) = Default::default();
-        Runs { world, limit: u64::MAX, ends_soon, spent, helpers, is_slow, ready }
+        let (ends_soon, spent, helpers, is_slow, ready, symptom) = Default::default();
+        Runs { world, limit: u64::MAX, ends_soon, spent, helpers, is_slow, ready, symptom }
     }
 
     /// Does some work with these resources. The world must be within the tolerance of the scenario.
@@ -87,6 +90,20 @@ impl<'w> Runs<'w> {
     /// Counts a run of so many events.
     pub(crate) fn count(&self, events: u64) {
         self.spent.update(|spent| spent.saturating_add(self.world.cost(events)));
+    }
+
+    /// Demands the symptom of the first run from all smaller ones.
+    pub(super) fn keep(&self, symptom: Symptom) {
+        self.symptom.get_or_init(|| symptom);
+    }
+
+    /// True if a failing plan has the symptom that is kept. It takes a further run, unless that symptom is empty.
+    pub(super) fn shows_symptom(&self, seed: u64, plan: &[Deviation]) -> bool {
+        self.symptom.get().filter(|it| !it.is_empty()).is_none_or(|kept| {
+            let Clues { replayed, symptom, .. } = Clues::of(self.world, seed, plan);
+            self.count(replayed.outcome.events);
+            kept.is_in(&symptom)
+        })
     }
 
     /// See [`AnyWorld::replay`].

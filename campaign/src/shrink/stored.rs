@@ -1,5 +1,6 @@
 //! Shrinks a stored log, which no campaign may have shrunk before.
 
+use stormglass_replay::internal::Clues;
 use stormglass_shrinker::Budget;
 use stormglass_simulator::Deviation;
 
@@ -18,7 +19,11 @@ pub(crate) fn shrink_stored(
     budget: Budget<'_>,
     observer: &dyn Observer,
 ) -> Option<ShrunkLog> {
-    if plan.len() <= FEW || !scenario.hooks().is_expensive() {
+    if !scenario.hooks().is_expensive() {
+        return shrink_plan(scenario, runs, seed, plan, budget, observer);
+    }
+    if plan.len() <= FEW {
+        runs.keep(Clues::of(runs.world(), seed, &plan).symptom);
         return shrink_plan(scenario, runs, seed, plan, budget, observer);
     }
     let removed = remove_only((scenario, runs), (seed, plan), None, budget, observer)?;

@@ -6,6 +6,7 @@ use stormglass_campaign::{Found, Options, Report, Runnable as _, campaign};
 use stormglass_replay::internal::Clues;
 use stormglass_replay::{RawLog, Simulate as _};
 use stormglass_shrinker::Budget;
+use stormglass_simulator::Deviation;
 use stormglass_simulator::internal::execution::{Plan, Spec};
 
 use crate::Project;
@@ -240,6 +241,43 @@ fn faults_that_follow_their_anchors_make_the_same_run() {
     for kind in ["is delayed", "% arrive", "is held"] {
         assert!(anchored.contains(kind), "{kind}: {anchored}");
     }
+}
+
+/// One restart and several restarts leave the server in different loops, and one check fails for both.
+#[test]
+#[ignore = "slow"]
+fn shrinking_keeps_the_loop_in_which_a_server_is_stuck() {
+    let manifest = r#"name = "starts"
+        warm_up = "1s"
+        faults = { only = ["crash"], lasts = "6s", recovery = "4s", places = false }
+        nodes.db = { run = "sh serve.sh", volumes."/shared" = "shared" }
+        checks = { finally = "sh check.sh", volumes."/shared" = "shared" }"#;
+    let crashes_with = |second_loop: &str| {
+        let serve = format!(
+            "echo >> /shared/starts; sync
+            case $(wc -l < /shared/starts) in 1) exec sleep 1000 ;; 2) text='rejects entries' ;; *) text='{second_loop}' ;; esac
+            while echo $text; do sleep 0.3; done"
+        );
+        let check = "starts=$(wc -l < /shared/starts); echo $starts starts; [ $starts = 1 ]";
+        let project = Project::new(manifest).with("serve.sh", &serve).with("check.sh", check);
+        let scenario = project.open().unwrap().scenario().unwrap();
+        let world = scenario.world(false);
+        let restarts_twice = |seed: &u64| {
+            world.search(*seed).failure.is_some_and(|it| it.violation.detail.contains("3 starts"))
+        };
+        let seed = (0..200).find(restarts_twice).unwrap();
+        let options =
+            Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
+        let first = campaign(&scenario, &options).failures.remove(0).log.unwrap();
+        let second = project.0.path().join("shrunk.json");
+        let log = RawLog::open(&first).unwrap();
+        scenario.shrink(&log, Budget::new(40), None, &second).unwrap().unwrap();
+        [first, second].map(|path| {
+            let log = world.read(&RawLog::open(&path).unwrap()).unwrap();
+            log.deviations.iter().filter(|it| matches!(it, Deviation::Crash(_))).count()
+        })
+    };
+    assert_eq!(["installs a snapshot", "rejects entries"].map(crashes_with), [[2, 2], [1, 1]]);
 }
 
 /// The check that hangs has the earlier name, and more seeds.

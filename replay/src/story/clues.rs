@@ -8,6 +8,7 @@ use stormglass_machine::Time;
 use stormglass_simulator::internal::Anchors;
 use stormglass_simulator::{Deviation, Replayed};
 
+use super::programs::symptom::Symptom;
 use crate::dynamic::runs::Traced;
 use crate::dynamic::world::AnyWorld;
 use crate::trace::entries::{Operation, Relation, Trace};
@@ -21,6 +22,8 @@ pub struct Clues {
     pub anchors: Anchors,
     /// Only requests that have begun have a role.
     pub roles: Vec<Option<Role>>,
+    /// The output that a smaller run must keep.
+    pub symptom: Symptom,
 }
 
 /// The part of a request in a failing run.
@@ -45,7 +48,9 @@ impl Clues {
     ) -> (Clues, Traced) {
         let (traced, anchors) = Traced::with_anchors(world.runs(), seed, plan);
         let (replayed, roles) = (traced.replayed.clone(), roles(&traced.trace, plan));
-        (Clues { replayed, anchors, roles }, traced)
+        let end_of_faults = Deviation::end_of_faults(plan, &world.scenario().settings());
+        let symptom = Symptom::of(&traced.trace, end_of_faults);
+        (Clues { replayed, anchors, roles, symptom }, traced)
     }
 
     /// Runs a plan.

@@ -59,8 +59,9 @@ pub(super) fn remove_only(
 ) -> Option<ShrunkLog> {
     let (watch, world) = (Stopwatch::start(), runs.world());
     world.scenario().hooks().prepare_shrinking(seed);
-    let Clues { replayed: Replayed { outcome, matched }, anchors, roles } =
+    let Clues { replayed: Replayed { outcome, matched }, anchors, roles, symptom } =
         clues.unwrap_or_else(|| Clues::of(world, seed, &plan));
+    runs.keep(symptom);
     let (signature, events) = (outcome.failure.as_ref()?.signature(), outcome.events);
     let before = Size { deviations: plan.len(), events };
     let keep_going = || runs.is_below(100) && budget.allows(0);
@@ -338,25 +339,33 @@ impl Removal<'_> {
         let ahead = &mut ahead.map(|list| (plan_of(&list), most, mode_of(&list)));
         let Made { outcome, matched, anchors, .. } =
             runs.make(seed, (&plan, most, &mode_of(&list)), ahead);
+        let (numbered, unused) = numbered(&list, &matched, &anchors);
+        let plan = plan_of(&numbered);
         if !outcome.failure.as_ref().is_some_and(|it| self.failing.is_same(it, &plan)) {
             self.passing.push(list);
             return false;
         }
-        (self.best, self.unused) = Default::default();
-        for (index, (position, mut item)) in list.into_iter().enumerate() {
-            match anchors.get(index).copied().flatten().zip(item.deviation.nth_mut()) {
-                Some((anchor, nth)) => (*nth, item.anchor) = (anchor.nth, Some(anchor)),
-                // Its step has not come, so it has no number.
-                None if item.anchor.is_some() && !matched[index] => continue,
-                None => {}
-            }
-            self.unused.extend((!matched[index]).then_some(position));
-            self.best.insert(position, item);
-        }
-        let plan = plan_of(&self.best);
         observer.fails(seed, &plan, &outcome);
         observer.better(seed, &plan);
-        self.outcome = outcome;
+        (self.best, self.unused, self.outcome) = (numbered, unused, outcome);
         true
     }
+}
+
+/// Gives the counted faults of a list the numbers of their steps in its run. Also returns the deviations that have had no effect.
+fn numbered(list: &List, matched: &[bool], anchors: &Anchors) -> (List, Vec<usize>) {
+    let (mut numbered, mut unused) = (List::new(), Vec::new());
+    for ((index, (position, mut item)), has_matched) in
+        list.clone().into_iter().enumerate().zip(matched)
+    {
+        match anchors.get(index).copied().flatten().zip(item.deviation.nth_mut()) {
+            Some((anchor, nth)) => (*nth, item.anchor) = (anchor.nth, Some(anchor)),
+            // Its step has not come, so it has no number.
+            None if item.anchor.is_some() && !has_matched => continue,
+            None => {}
+        }
+        unused.extend((!has_matched).then_some(position));
+        numbered.insert(position, item);
+    }
+    (numbered, unused)
 }

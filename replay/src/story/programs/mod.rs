@@ -10,4 +10,5 @@ pub(crate) mod lanes;
 mod lateness;
 pub(crate) mod output;
 pub(crate) mod summary;
+pub(crate) mod symptom;
 pub(crate) mod words;

@@ -148,14 +148,14 @@ fn shortened_stack(lines: &[String]) -> Vec<String> {
 }
 
 /// The printed lines of a run, except those that only underline another.
-fn lines(trace: &Trace) -> impl Iterator<Item = Line<'_>> {
+pub(super) fn lines(trace: &Trace) -> impl Iterator<Item = Line<'_>> {
     let all =
         trace.numbers().flat_map(|it| trace.entry(it).lines.iter().map(move |line| (it, line)));
     all.filter(|(_, line)| !line.trim_matches([' ', '^', '~']).is_empty())
 }
 
 /// The step of the first fault, or else the first request, or else the end.
-fn first_deviation(trace: &Trace) -> usize {
+pub(super) fn first_deviation(trace: &Trace) -> usize {
     let deviations = trace.numbers().filter(|it| trace.entry(*it).weight == Weight::Deviates);
     let first = deviations.min_by_key(|it| trace.entry(*it).kind == EntryKind::Client);
     first.map_or(trace.numbers().end, |first| trace.cause(first).unwrap_or(first))
