@@ -12,8 +12,7 @@ use super::output::{first_deviation, lines};
 use super::words::pattern;
 use crate::trace::entries::Trace;
 
-/// The [patterns](pattern) of the lines that servers print in both of the last two quarters of a recovery phase, and not before
-/// the first deviation.
+/// The kinds of lines that servers print in both of the last two quarters of a recovery phase, and not before the first deviation.
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
 pub struct Symptom(BTreeSet<String>);
 
@@ -41,7 +40,7 @@ impl Symptom {
         self.0.is_empty()
     }
 
-    /// True if another symptom has at least half of its patterns. The rest may belong to needless requests or settings.
+    /// True if another symptom has at least half of its kinds. The rest may belong to needless requests or settings.
     pub fn is_in(&self, other: &Symptom) -> bool {
         self.0.intersection(&other.0).count() * 2 >= self.0.len()
     }
