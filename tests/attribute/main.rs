@@ -308,16 +308,19 @@ async fn counts_grow_under_the_faults_of_a_seed() {
     host("server", count);
     sleep(3 * SECOND).await;
     let mut latest = ask("server").await.expect("no fault comes before the call");
+    let mut compare = |count| {
+        assert!(count > latest, "the count goes back from {latest} to {count}");
+        latest = count;
+    };
     let faults = inject_faults(5 * SECOND);
     while !faults.is_over() {
         if let Ok(count) = ask("server").await {
-            assert!(count > latest, "the count goes back from {latest} to {count}");
-            latest = count;
+            compare(count);
         }
         sleep(SECOND / 5).await;
     }
     sleep(SECOND).await;
-    assert!(ask("server").await.expect("no fault comes after its time") > latest);
+    compare(ask("server").await.expect("no fault comes after its time"));
 }
 
 #[test]

@@ -35,8 +35,7 @@ impl Failed {
     fn new(keys: &str, script: &str) -> Failed {
         let project = Project::new(&format!("name = 'a'\nnodes.db.run = 'sh db.sh'\n{keys}"))
             .with("db.sh", script);
-        let options =
-            Options { out: project.0.path().join("logs"), fail_fast: true, ..Options::new(0..30) };
+        let options = Options { fail_fast: true, ..project.options(0..30) };
         let log =
             campaign(&project.open().unwrap().scenario().unwrap(), &options).failures.remove(0).log;
         Failed(project, RawLog::open(&log.unwrap()).unwrap())

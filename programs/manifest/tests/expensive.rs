@@ -206,8 +206,7 @@ fn four_late_answers_among_a_hundred_requests_shrink_in_few_runs() {
         Vec::from_iter((0..40).filter(|seed| world.search(*seed).failure.is_some()).take(2));
     assert_eq!(seeds.len(), 2);
     for seed in seeds {
-        let options =
-            Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
+        let options = project.options(seed..seed + 1);
         let report = campaign(&scenario, &options);
         let size = report.failures[0].shrunk.unwrap();
         assert!(size.before.deviations > 100 && size.after.deviations <= 10, "{report}");
@@ -256,7 +255,7 @@ fn shrinking_keeps_the_loop_in_which_a_server_is_stuck() {
         let serve = format!(
             "echo >> /shared/starts; sync
             case $(wc -l < /shared/starts) in 1) exec sleep 1000 ;; 2) text='rejects entries' ;; *) text='{second_loop}' ;; esac
-            while echo $text; do sleep 0.3; done"
+            while echo $text; do sleep 0.9; done"
         );
         let check = "starts=$(wc -l < /shared/starts); echo $starts starts; [ $starts = 1 ]";
         let project = Project::new(manifest).with("serve.sh", &serve).with("check.sh", check);
@@ -266,8 +265,7 @@ fn shrinking_keeps_the_loop_in_which_a_server_is_stuck() {
             world.search(*seed).failure.is_some_and(|it| it.violation.detail.contains("3 starts"))
         };
         let seed = (0..200).find(restarts_twice).unwrap();
-        let options =
-            Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
+        let options = project.options(seed..seed + 1);
         let first = campaign(&scenario, &options).failures.remove(0).log.unwrap();
         let second = project.0.path().join("shrunk.json");
         let log = RawLog::open(&first).unwrap();
@@ -289,8 +287,7 @@ fn wrong_data_comes_before_a_stuck_system() {
         checks = { finally = "sh check.sh", volumes."/shared" = "shared" }"#;
     let check = "case $(wc -l < /shared/starts) in 1) ;; 2) sleep 1000 ;; *) exit 1 ;; esac";
     let project = Project::new(manifest).with("check.sh", check);
-    let options =
-        Options { out: project.0.path().join("logs"), shrink_attempts: 0, ..Options::new(0..12) };
+    let options = Options { shrink_attempts: 0, ..project.options(0..12) };
     let report = campaign(&project.open().unwrap().scenario().unwrap(), &options);
     let properties = Vec::from_iter(report.failures.iter().map(|it| &*it.property));
     assert_eq!(properties, ["checks pass", "checks end in time"], "{report}");

@@ -29,9 +29,7 @@ fn shop(flaw: &str, faults: &str, rest: &str) -> Project {
 
 fn report(project: &Project, seeds: u64) -> Report {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let (out, all) = (project.0.path().join("logs"), Options::new(0..seeds));
-    let options = Options { out, shrink_attempts: 0, fail_fast: true, ..all };
-    scenario.campaign(&options)
+    scenario.campaign(&Options { shrink_attempts: 0, fail_fast: true, ..project.options(0..seeds) })
 }
 
 /// Asserts that the run passes, and that it compares data.

@@ -2,7 +2,7 @@
 
 use serde_json::json;
 use stormglass_campaign::internal::Extras;
-use stormglass_campaign::{JobResult, Options, Part, Report, Reporter, SeedSet};
+use stormglass_campaign::{JobResult, Part, Report, Reporter, SeedSet};
 use stormglass_simulator::GapKind;
 
 use crate::Project;
@@ -106,11 +106,10 @@ fn a_websocket_is_a_gap_unlike_an_event_stream() {
 /// The report of a part that has made so many swept runs, and no seed. Another process merges it.
 fn merged_without_seed(project: &Project, swept_runs: u64) -> Report {
     let scenario = || project.open().expect("it is valid").scenario().expect("it starts");
-    let options = |seeds| Options { out: project.0.path().join("logs"), ..Options::new(seeds) };
     let extras = Extras { swept_runs, ..Extras::default() };
-    let part = Part::search_with(&scenario(), &options(0..0), extras);
+    let part = Part::search_with(&scenario(), &project.options(0..0), extras);
     let (missing, deadly) = (SeedSet::default(), SeedSet::default());
-    Reporter::new(&scenario(), &options(0..3)).report(JobResult { part, missing, deadly })
+    Reporter::new(&scenario(), &project.options(0..3)).report(JobResult { part, missing, deadly })
 }
 
 #[test]

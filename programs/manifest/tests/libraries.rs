@@ -23,8 +23,7 @@ fn assert_found(way: &str, flags: &str, parts: &[&str]) {
     let built = Command::new("sh").args(["-ec", &script]).current_dir(&project.0).status();
     assert!(built.unwrap().success());
     let scenario = project.open().unwrap().scenario().unwrap();
-    let out = project.0.path().join("logs");
-    let report = scenario.campaign(&Options { out, fail_fast: true, ..Options::new(0..2000) });
+    let report = scenario.campaign(&Options { fail_fast: true, ..project.options(0..2000) });
     let path = report.failures.first().and_then(|it| it.log.as_ref());
     let path = path.unwrap_or_else(|| panic!("{report}"));
     assert_eq!(scenario.replay(&RawLog::open(path).unwrap()).unwrap().verdict, "exact");

@@ -17,7 +17,7 @@ const SCRIPT: &str = "echo one >/tmp/data; sleep 1; echo two >/tmp/data; sleep 1
 fn failed() -> (Project, RawLog) {
     let project = Project::new(MANIFEST).with("db.sh", SCRIPT);
     let scenario = project.open().expect("it is valid").scenario().expect("its node starts");
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(0..1) };
+    let options = project.options(0..1);
     let log = campaign(&scenario, &options).failures.remove(0).log.expect("it was written");
     (project, RawLog::open(&log).expect("it can be read"))
 }
@@ -100,8 +100,7 @@ fn a_log_follows_its_hosts_by_name() {
         let db = "nodes.db.run = 'sh db.sh'\n";
         let project = Project::new(&manifest(&(idle("cache") + db), checks)).with("db.sh", script);
         let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-        let out = project.0.path().join("logs");
-        let options = Options { out, fail_fast: true, ..Options::new(0..20) };
+        let options = Options { fail_fast: true, ..project.options(0..20) };
         let log = campaign(&scenario, &options).failures.remove(0).log.expect("it was written");
         let log = RawLog::open(&log).expect("it can be read");
         let replay = |nodes: &str, checks| {

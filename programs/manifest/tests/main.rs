@@ -79,6 +79,8 @@ mod workloads;
 mod written;
 
 use std::fs;
+use std::num::NonZeroUsize;
+use std::ops::Range;
 
 use stormglass_campaign::internal::Extras;
 use stormglass_campaign::{Options, Report, Run, Runnable as _};
@@ -115,12 +117,16 @@ impl Project {
         error.to_string().replace(&format!("{}/", self.0.path().display()), "")
     }
 
+    /// The options of a campaign with one job. Other tests use the other cores, and each further job would start all nodes again.
+    fn options(&self, seeds: Range<u64>) -> Options {
+        Options { out: self.0.path().join("logs"), jobs: NonZeroUsize::MIN, ..Options::new(seeds) }
+    }
+
     /// The report of a campaign over the first seeds.
     #[track_caller]
     fn report(&self, seeds: u64) -> Report {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
-        let out = self.0.path().join("logs");
-        scenario.campaign(&Options { out, shrink_attempts: 20, ..Options::new(0..seeds) })
+        scenario.campaign(&Options { shrink_attempts: 20, ..self.options(0..seeds) })
     }
 
     /// The report of a whole sweep and of seed 0, up to the first failure. Checks that its log replays.
@@ -133,8 +139,7 @@ impl Project {
     #[track_caller]
     fn swept_at_most(&self, swept_runs: u64) -> Report {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
-        let out = self.0.path().join("logs");
-        let options = Options { out, fail_fast: true, shrink_attempts: 10, ..Options::new(0..1) };
+        let options = Options { fail_fast: true, shrink_attempts: 10, ..self.options(0..1) };
         let extras = Extras { swept_runs, ..Extras::default() };
         let report = scenario.campaign_with(&options, extras);
         for failure in &report.failures {

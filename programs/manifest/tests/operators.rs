@@ -177,7 +177,7 @@ fn operators_and_settings_shrink() {
     let project = cluster("", &rest);
     let seed = project.failure(40).expect("a seed fails").seed;
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
+    let options = project.options(seed..seed + 1);
     let report = campaign(&scenario, &options).to_string();
     assert!(report.contains("the setting `batch` is 1") && !report.contains("`idle`"), "{report}");
     // The setting, one operator, and two members.

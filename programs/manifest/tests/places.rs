@@ -1,6 +1,5 @@
 //! Bugs of executables at rare places, and the aims of a manifest.
 
-use std::num::NonZeroUsize;
 use std::process::Command;
 
 use stormglass_campaign::{Options, Report, Runnable as _, campaign};
@@ -26,9 +25,7 @@ fn compiled(option: &str, program: &str, keys: &str) -> Project {
 /// The report of a campaign up to its first failure. Checks that its log replays.
 fn search(project: &Project, seeds: u64) -> Report {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let (out, jobs) = (project.0.path().join("logs"), NonZeroUsize::MIN);
-    let options =
-        Options { out, jobs, fail_fast: true, shrink_attempts: 20, ..Options::new(0..seeds) };
+    let options = Options { fail_fast: true, shrink_attempts: 20, ..project.options(0..seeds) };
     let report = campaign(&scenario, &options);
     for failure in &report.failures {
         let log = RawLog::open(failure.log.as_ref().expect("it was written")).expect("it opens");

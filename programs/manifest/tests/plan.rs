@@ -205,10 +205,7 @@ fn a_log_keeps_its_start_and_its_end_under_another_plan() {
 #[test]
 fn the_report_shows_the_effort_on_one_screen() {
     let project = caller("back-off", "");
-    let report = campaign(
-        &scenario(&project),
-        &Options { out: project.0.path().join("logs"), ..Options::new(0..8) },
-    );
+    let report = campaign(&scenario(&project), &project.options(0..8));
     let text = report.to_string();
     for part in
         ["faults that hit servers", "\n    kills ", "requests succeeded", "restarts after faults"]

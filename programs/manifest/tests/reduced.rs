@@ -38,7 +38,7 @@ fn tickets(flaw: &str, faults: &str) -> Project {
 fn kept_sweep(project: &Project) -> Report {
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
     let out = tempfile::tempdir().expect("a folder");
-    let options = Options { out: out.path().into(), shrink_attempts: 0, ..Options::new(0..1) };
+    let options = Options { out: out.path().into(), shrink_attempts: 0, ..project.options(0..1) };
     scenario.campaign_with(
         &options,
         Extras { swept_runs: u64::MAX, keeps_sweep: true, ..Extras::default() },

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::OnceLock;
 
+use stormglass_campaign::Runnable as _;
 use stormglass_campaign::internal::Extras;
-use stormglass_campaign::{Options, Runnable as _};
 
 use crate::designs::paced;
 
@@ -13,7 +13,7 @@ use crate::designs::paced;
 fn each_row_of_the_table_has_the_route_of_its_request() {
     let (project, table) = (paced("none"), OnceLock::new());
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(0..1) };
+    let options = project.options(0..1);
     let extras = Extras { swept_runs: 5, table: Some(&table), ..Extras::default() };
     let report = scenario.campaign_with(&options, extras);
     let runs = table.get().unwrap_or_else(|| panic!("{report}"));

@@ -26,8 +26,7 @@ fn project(arguments: &str, faults: &str) -> Project {
 /// The report of a campaign, and the log of its failure if it has one. That must replay.
 fn campaign(project: &Project, seeds: u64, swept_runs: u64) -> (Report, Option<String>) {
     let scenario = project.open().unwrap().scenario().unwrap();
-    let out = project.0.path().join("logs");
-    let options = Options { out, fail_fast: true, shrink_attempts: 20, ..Options::new(0..seeds) };
+    let options = Options { fail_fast: true, shrink_attempts: 20, ..project.options(0..seeds) };
     let report = scenario.campaign_with(&options, Extras { swept_runs, ..Extras::default() });
     let log = report.failures.first().map(|failure| {
         let path = failure.log.as_ref().unwrap_or_else(|| panic!("{report}"));
