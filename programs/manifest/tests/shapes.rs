@@ -154,13 +154,6 @@ fn sampled(project: &Project) -> Report {
     searched(project, long_sweep())
 }
 
-/// Asserts that a correct project passes twice as many runs as a find has needed, and that its scope has this text.
-#[track_caller]
-fn assert_passes_as_long(correct: &Project, find: &Report, scope: &str) {
-    let report = searched(correct, Extras { swept_runs: 2 * find.swept_runs(), ..long_sweep() });
-    assert!(report.passed && report.whole_scope().contains(scope), "{report}");
-}
-
 #[test]
 #[ignore = "slow"]
 fn a_thread_is_held_between_two_readings_of_a_clock() {
@@ -184,9 +177,9 @@ fn a_thread_is_held_at_each_lock_of_a_stripped_program() {
         assert!(compiler.status().expect("there is a C compiler").success());
         project
     });
-    let report = sampled(&flawed);
-    assert_logged(&flawed, &report, &["is held for 1000 ms at atomic operation"]);
-    assert_passes_as_long(&correct, &report, "hold a thread");
+    assert_logged(&flawed, &sampled(&flawed), &["is held for 1000 ms at atomic operation"]);
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
 }
 
 /// No run with one hold shows the flaw. Its log begins with dozens of deviations, and needs only two holds.
@@ -205,7 +198,8 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
     let size = report.failures[0].shrunk.expect("it is shrunk");
     assert!(log.contains("\"seed\": 48001008") && size.before.deviations > 24, "{report}");
     assert!(size.after.deviations <= 12 && !log.contains("of its holds"), "{report}");
-    assert_passes_as_long(&correct, &report, "stress tests");
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
 
 #[test]
@@ -244,9 +238,9 @@ fn a_member_is_isolated_and_returns_while_its_thread_is_held() {
 #[ignore = "slow"]
 fn a_member_is_killed_while_its_thread_is_held() {
     let [flawed, correct] = ["unlocked", "none"].map(|flaw| members(flaw, "kill"));
-    let report = sampled(&flawed);
-    assert_logged(&flawed, &report, &["is held for {1000} ms", "\"crash\""]);
-    assert_passes_as_long(&correct, &report, "hold a thread");
+    assert_logged(&flawed, &sampled(&flawed), &["is held for {1000} ms", "\"crash\""]);
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("hold a thread"), "{report}");
 }
 
 /// A counter with operators, in a fault phase that a run may lengthen.
@@ -270,9 +264,9 @@ fn a_dense_test_repeats_an_operator_unless_the_manifest_limits_it() {
         let run = "sh -c 'echo >>/starts; [ $(wc -l </starts) -lt 14 ] || : >/count'";
         operated_counter(&format!("operators.wear = {{ in = 'db', run = \"{run}\"{limit} }}"))
     });
-    let report = sampled(&unlimited);
-    assert_logged(&unlimited, &report, &["wear", "\"seed\": 4800000"]);
-    assert_passes_as_long(&limited, &report, "stress tests");
+    assert_logged(&unlimited, &sampled(&unlimited), &["wear", "\"seed\": 4800000"]);
+    let report = sampled(&limited);
+    assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
 
 /// The bugs need a setting, since a failure of the fault-free run would end the campaign.
@@ -331,9 +325,9 @@ fn a_stress_test_restarts_a_server_whose_thread_begins_late() {
     let faults = "'slow sync', 'hold at call', 'graceful stop'";
     let [flawed, correct] =
         ["eager", "none"].map(|flaw| with_clients(1, &format!("loader {flaw}"), faults, ADDS));
-    let report = sampled(&flawed);
-    assert_logged(&flawed, &report, &["\"seed\": 4800000", "SIGTERM", "is held for"]);
-    assert_passes_as_long(&correct, &report, "stress tests");
+    assert_logged(&flawed, &sampled(&flawed), &["\"seed\": 4800000", "SIGTERM", "is held for"]);
+    let report = sampled(&correct);
+    assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
 
 #[test]
