@@ -234,9 +234,13 @@ fn one_order_is_a_gap_unless_the_test_chooses_it() {
     }
 }
 
+/// This function and the future of the lock keep their frames in an optimised build.
 #[inline(never)]
-fn poll_lock(lock: &mut std::pin::Pin<&mut impl Future>, context: &mut std::task::Context<'_>) {
-    std::hint::black_box(lock.as_mut().poll(context).is_ready());
+fn poll_lock<T>(
+    lock: std::pin::Pin<&mut dyn Future<Output = T>>,
+    context: &mut std::task::Context<'_>,
+) {
+    std::hint::black_box(std::hint::black_box(lock).poll(context).is_ready());
 }
 
 #[test]
@@ -248,7 +252,7 @@ fn the_summary_of_a_hang_has_the_wait_of_each_task() {
             spawn(async move {
                 let mut locking = std::pin::pin!(lock.lock());
                 std::future::poll_fn(|context| {
-                    poll_lock(&mut locking, context);
+                    poll_lock(locking.as_mut(), context);
                     std::task::Poll::<()>::Pending
                 })
                 .await;
