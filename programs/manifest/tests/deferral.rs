@@ -29,8 +29,8 @@ fn the_second_half_of_a_campaign_finds_the_bug_of_a_script() {
     let project = Project::new(MANIFEST).with("detours.py", include_str!("detours.py"));
     let whole = project.open().expect("it is valid");
     let early = whole.deferring_scripts(Some(Duration::ZERO));
-    let (out, handover) = (project.0.path().join("logs"), Handover::default());
-    let options = Options { out, fail_fast: true, shrink_attempts: 0, ..Options::new(0..1) };
+    let handover = Handover::default();
+    let options = Options { fail_fast: true, shrink_attempts: 0, ..project.options(0..1) };
     let campaign = |manifest: &Manifest, split| {
         let extras = Extras { swept_runs: u64::MAX, split, ..Extras::default() };
         manifest.scenario().expect("its nodes start").campaign_with(&options, extras)

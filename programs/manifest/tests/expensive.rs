@@ -59,7 +59,8 @@ fn compile(project: &Project, program: &str) {
 /// Compiles a program, and runs a campaign.
 fn campaign_of(project: &Project, program: &str, options: Options) -> Report {
     compile(project, program);
-    let options = Options { out: project.0.path().join("logs"), ..options };
+    let Options { out, jobs, .. } = project.options(0..0);
+    let options = Options { out, jobs, ..options };
     campaign(&project.open().unwrap().scenario().unwrap(), &options)
 }
 

@@ -193,8 +193,7 @@ fn a_log_keeps_its_start_and_its_end_under_another_plan() {
         [("faults.learned_plan = false", ""), (late, &format!("seeds_per_start = 3\n{late}"))]
     {
         let (then, now) = (manifest(then.to_owned()), manifest(now.to_owned()));
-        let options =
-            Options { out: then.0.path().join("logs"), shrink_attempts: 0, ..Options::new(7..8) };
+        let options = Options { shrink_attempts: 0, ..then.options(7..8) };
         let log =
             campaign(&scenario(&then), &options).failures.remove(0).log.expect("it was written");
         let replay = scenario(&now).replay(&RawLog::open(&log).expect("it can be read"));

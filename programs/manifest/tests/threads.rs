@@ -35,9 +35,8 @@ fn summary(project: &Project, plan: Vec<Deviation>) -> String {
 
 /// The report of the first failing seed, with its shrunk run.
 fn shrunk(project: &Project) -> String {
-    let (scenario, out) =
-        (project.open().unwrap().scenario().unwrap(), project.0.path().join("logs"));
-    let options = Options { out, fail_fast: true, shrink_attempts: 300, ..Options::new(0..400) };
+    let scenario = project.open().unwrap().scenario().unwrap();
+    let options = Options { fail_fast: true, shrink_attempts: 300, ..project.options(0..400) };
     scenario.campaign(&options).to_string()
 }
 

@@ -2,7 +2,7 @@
 
 mod whole;
 
-use stormglass_campaign::{Options, Report, campaign};
+use stormglass_campaign::{Report, campaign};
 
 use crate::Project;
 use crate::checkers::assertion;
@@ -38,7 +38,7 @@ fn set_up(faults: &str, keys: &str, commands: &[(&str, &str)]) -> Project {
 impl Project {
     fn report_of_set_up(&self, seeds: u64) -> Report {
         let scenario = self.open().expect("it is valid").scenario().expect("its nodes start");
-        campaign(&scenario, &Options { out: self.0.path().join("logs"), ..Options::new(0..seeds) })
+        campaign(&scenario, &self.options(0..seeds))
     }
 
     /// Asserts that some seeds pass, and that each command succeeds in one.

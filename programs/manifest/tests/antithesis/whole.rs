@@ -98,11 +98,7 @@ fn its_planted_bug_shrinks_to_at_most_ten_deviations() {
     let project = set_up("FORGETFUL=1", 2);
     let seed = project.failure(300).expect("a request is repeated").seed;
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let options = Options {
-        out: project.0.path().join("logs"),
-        shrink_attempts: 25,
-        ..Options::new(seed..seed + 1)
-    };
+    let options = Options { shrink_attempts: 25, ..project.options(seed..seed + 1) };
     let found = campaign(&scenario, &options).failures.remove(0);
     assert_eq!(found.signature, "assertions hold [each number counts once]");
     let shrunk = found.shrunk.expect("it was shrunk");

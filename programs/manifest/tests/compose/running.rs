@@ -5,7 +5,7 @@ use std::process::Command;
 use std::sync::LazyLock;
 
 use serde_json::json;
-use stormglass_campaign::{Options, Runnable as _, campaign};
+use stormglass_campaign::{Runnable as _, campaign};
 use stormglass_images::testing::Builder;
 use stormglass_manifest::{Manifest, Source};
 use stormglass_replay::RawLog;
@@ -182,7 +182,7 @@ fn a_campaign_passes_if_only_a_later_try_of_a_health_check_does() {
         &format!("a: {{ @, command: tool serve, healthcheck: {{ test: {second_fails} }} }}"),
     );
     let scenario = open(&project).expect("it is valid").scenario().expect("it starts");
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(0..1) };
+    let options = project.options(0..1);
     assert!(campaign(&scenario, &options).passed);
 }
 
@@ -240,7 +240,7 @@ secrets: { s: { file: s.txt } }
     };
     let (project, other) = (checkout(), checkout());
     let scenario = open(&project).expect("it is valid").scenario().expect("it starts");
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(0..1) };
+    let options = project.options(0..1);
     let log = campaign(&scenario, &options).failures.remove(0).log.expect("it was written");
     let text = fs::read_to_string(&log).expect("it is text");
     assert!(

@@ -2,7 +2,7 @@
 
 use std::fs;
 
-use stormglass_campaign::{Options, Runnable as _, campaign};
+use stormglass_campaign::{Runnable as _, campaign};
 use stormglass_replay::RawLog;
 
 use crate::Project;
@@ -92,7 +92,7 @@ fn choices_shrink_to_the_one_that_matters() {
     let project = compiled("", "", body);
     let seed = project.failure(500).expect("a seed draws it").seed;
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    let options = Options { out: project.0.path().join("logs"), ..Options::new(seed..seed + 1) };
+    let options = project.options(seed..seed + 1);
     let log = campaign(&scenario, &options).failures.remove(0).log.expect("it was written");
     let text = fs::read_to_string(&log).expect("it is text");
     let values = text.split("a random choice is {").skip(1).map(|rest| &rest[..4]);
@@ -124,7 +124,7 @@ fn the_last_assertion_of_a_large_catalog_is_seen() {
     let text = format!("{}\n{}\n", catalog.join("\n"), report("last", true, "true"));
     let project = reporting(&text, "[checks]\nsometimes = ['last']");
     let scenario = project.open().expect("it is valid").scenario().expect("its nodes start");
-    assert_eq!(campaign(&scenario, &Options::new(0..1)).sometimes["last"], 1);
+    assert_eq!(campaign(&scenario, &project.options(0..1)).sometimes["last"], 1);
 }
 
 #[test]
