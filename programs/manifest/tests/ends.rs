@@ -84,6 +84,31 @@ fn a_key_makes_a_counted_end_a_failure() {
 }
 
 #[test]
+fn a_failure_has_the_report_that_went_to_a_pipe_or_a_file() {
+    let trace = "echo cause >&2; for n in 1 2 3 4 5 6 7 8 9; do echo frame >&2; done";
+    for target in [">(cat >&2)", "/tmp/log"] {
+        let source = format!("exec 2> {target}; sleep 4; {trace}; exit 3");
+        server("bash", &source, "", "").assert_run_fails(&[], "nothing panics", "[log: cause]");
+        let job = server("bash", &source, "", "must_end = true");
+        job.assert_run_fails(&[], "programs end with success", "[log: cause]");
+    }
+}
+
+#[test]
+fn an_old_line_of_a_file_hides_no_later_output() {
+    let source = "exec 2>/tmp/log; echo old >&2; sleep 4; /bin/echo new; exit 3";
+    server("bash", source, "", "").assert_run_fails(&[], "nothing panics", "[log: new]");
+}
+
+#[test]
+fn a_story_tells_a_graceful_stop_from_a_crash() {
+    let source =
+        "[ -e /tmp/used ] && exit 3; : >/tmp/used; trap 'exit 0' TERM; while sleep 0.1; do :; done";
+    let report = report(&server("sh", source, "\"graceful stop\"", ""));
+    assert!(report.contains("db-0 STOPS") && !report.contains("CRASHES"), "{report}");
+}
+
+#[test]
 fn last_words_name_a_seed() {
     let project =
         server("sh", "sleep 4; echo oops; exit 3", "", "restart = true\nmust_recover = false");

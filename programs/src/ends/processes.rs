@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use stormglass_decoders::secrets::masked;
 use stormglass_host::signal_name;
 use stormglass_kernel::internal::endings::{CRASH_SIGNALS, Ending};
 use stormglass_kernel::{Kernel, ProcessId};
@@ -11,7 +12,7 @@ use stormglass_simulator::Violation;
 use super::calls::hint_of_features;
 use super::rules::ANY_PROGRAM;
 use super::{ALLOWED, DISK_ERROR, Ends, missing_features};
-use crate::output::gist;
+use crate::output::{gist, with_output};
 use crate::running::{End, file_name};
 
 const SIGABRT: i32 = 6;
@@ -19,6 +20,9 @@ const SIGPIPE: i32 = 13;
 
 /// A crash loop is so many ends with an error within this time. These are the defaults of systemd.
 const CRASH_LOOP: (usize, Duration) = (5, Duration::from_secs(10));
+
+/// Number of lines that a failure shows of [redirected](Ending::is_redirected) output. No story has them, so a stack trace must fit.
+const REDIRECTED_LINES: usize = 40;
 
 // Further reasons in the names of counters.
 const OF_CHILD: &str = "of child processes";
@@ -39,6 +43,7 @@ struct Case<'c> {
     crash: Option<i32>,
     is_for_disk: bool,
     output: &'c str,
+    is_redirected: bool,
     /// The reason for which it may end, unless it crashes.
     permit: Option<&'static str>,
 }
@@ -77,10 +82,19 @@ impl Case<'_> {
     }
 }
 
+/// The last output of the first process, if it has gone to a file, or to a pipe whose reader ends with the node.
+fn redirected_output(ending: Option<&Ending>) -> Option<&str> {
+    ending.filter(|it| it.is_redirected).map(|it| it.output.as_str())
+}
+
+fn with_redirected(message: &str, output: &str) -> String {
+    with_output(message, &masked(output), REDIRECTED_LINES)
+}
+
 impl Ends {
     /// Judges the end of a thread or of a child process. False if it fails the run.
     pub(crate) fn tolerate_ending(&mut self, ending: Ending, kernel: &Kernel) -> bool {
-        let Ending { has_executed, crash, is_for_disk, ref output, .. } = ending;
+        let Ending { has_executed, crash, is_for_disk, is_redirected, ref output, .. } = ending;
         let program = file_name(&ending.program);
         match ending.status.map(End::of_status) {
             None => self.judge_exception(&ending, kernel),
@@ -89,10 +103,18 @@ impl Ends {
             Some(end) if crash.is_none() && (self.is_of_test || end.is_success()) => {}
             Some(end) => {
                 let (name, permit) = (Some(program), Some(OF_CHILD));
-                self.judge(
-                    &Case { end, name, program, has_executed, crash, is_for_disk, output, permit },
-                    kernel,
-                );
+                let case = Case {
+                    end,
+                    name,
+                    program,
+                    has_executed,
+                    crash,
+                    is_for_disk,
+                    output,
+                    is_redirected,
+                    permit,
+                };
+                self.judge(&case, kernel);
             }
         }
         !self.has_failed
@@ -139,8 +161,19 @@ impl Ends {
                     is_stopped.then_some(IN_STOP).or(self.rules.restarts.then_some(ALLOWED));
                 let name = name.as_deref();
                 let has_executed = ending.as_ref().is_some_and(|it| it.has_executed);
-                let case =
-                    Case { end, name, program, has_executed, crash, is_for_disk, output, permit };
+                let redirected = redirected_output(ending.as_ref());
+                let (output, is_redirected) = (redirected.unwrap_or(output), redirected.is_some());
+                let case = Case {
+                    end,
+                    name,
+                    program,
+                    has_executed,
+                    crash,
+                    is_for_disk,
+                    output,
+                    is_redirected,
+                    permit,
+                };
                 // An exception of the first thread ends the process.
                 if let Some(ending) =
                     ending.as_ref().filter(|it| is_stopped && it.has_stack_trace())
@@ -188,7 +221,11 @@ impl Ends {
                 return None;
             }
         };
-        let detail = self.with_last_output(&format!("{host} {end}"), output);
+        let message = format!("{host} {end}");
+        let detail = match redirected_output(self.of_first.as_ref()) {
+            Some(output) => with_redirected(&message, output),
+            None => self.with_last_output(&message, output),
+        };
         let notes = self.rules.hidden_paths(kernel, output) + &missing_features(kernel);
         Some(Violation::new(detail + &notes).because(cause))
     }
@@ -213,7 +250,15 @@ impl Ends {
             Err(ref hint) => {
                 let hint =
                     hint.clone() + &self.rules.hidden_paths(kernel, case.output).replace('\n', " ");
-                self.fail_with(place, &case.message(), case.output, hint);
+                match case.is_redirected {
+                    true => self.fail_with(
+                        place,
+                        &with_redirected(&case.message(), case.output),
+                        "",
+                        hint,
+                    ),
+                    false => self.fail_with(place, &case.message(), case.output, hint),
+                }
                 self.name_missing_features(kernel);
             }
         }

@@ -70,6 +70,8 @@ struct Node {
     effects: usize,
     /// Number of these effects that have happened.
     happened: usize,
+    /// Its machine has stopped in that step, as after `SIGTERM`.
+    has_stopped: bool,
     /// Time at which these effects began to happen.
     since: Time,
     /// The entry of the latest fault of its disk.
@@ -314,6 +316,7 @@ impl Recorder {
         let after = snapshot(moment, node);
         let slot = self.node(node);
         (slot.snapshot, slot.effects) = (after.clone(), effects.len());
+        slot.has_stopped = (moment.has_stopped)(node);
         let (step, is_program) = (slot.step, self.trace.of_programs);
         let names = self.trace.names.clone();
         if let Some(entry) = self.trace.get_mut(step) {

@@ -131,6 +131,8 @@ pub(crate) struct Moment<'a> {
     pub(crate) fault: &'a dyn Fn() -> Option<String>,
     /// True if the computer of a node runs.
     pub(crate) has_power: &'a dyn Fn(NodeId) -> bool,
+    /// True if the machine of a node is up, and [has stopped](Machine::has_stopped).
+    pub(crate) has_stopped: &'a dyn Fn(NodeId) -> bool,
     /// Number of readable durable records of a node.
     pub(crate) records: &'a dyn Fn(NodeId) -> usize,
     /// State of a node's machine, if the node is up.
@@ -183,6 +185,7 @@ impl<S: Scenario> Watch<S::Machine> for Observing<'_, S> {
             corrupted: corrupted.as_ref().map(Value::with_kind),
             fault: &|| cluster.fault_in_words(),
             has_power: &|node| cluster.has_power(node),
+            has_stopped: &|node| cluster.get(node).is_some_and(Machine::has_stopped),
             records: &|node| cluster.records(node).len(),
             state: &|node| cluster.get(node).map(Machine::state),
             describe: &|node| {

@@ -84,8 +84,9 @@ impl Kernel {
             self.note_sanitized_write(descriptor, bytes);
         }
         let is_standard_error = descriptor == libc::STDERR_FILENO;
-        if is_standard_error || matches!(self.descriptors.get(id).object, Object::Console) {
-            self.note_output(is_standard_error, bytes);
+        let is_printed = matches!(self.descriptors.get(id).object, Object::Console);
+        if is_standard_error || is_printed {
+            self.note_output(is_standard_error, is_printed, bytes);
         }
         match &mut self.descriptors.get_mut(id).object {
             Object::Stream(_) => self.write_stream(id, bytes),

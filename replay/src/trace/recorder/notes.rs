@@ -167,10 +167,12 @@ impl Recorder {
         let slot = &self.nodes[node.index()];
         let names = &self.trace.names;
         let mut open = self.trace.operations.iter().filter(|it| it.ends.is_none());
-        let is_planned = (moment.has_power)(node)
-            && open
-                .any(|it| names.is_platform(it.client) && names.node_of(it.client) == Some(node));
-        let mut text = if is_planned { "STOPS" } else { "CRASHES" }.to_owned();
+        let is_ordered =
+            open.any(|it| names.is_platform(it.client) && names.node_of(it.client) == Some(node));
+        let has_stopped = slot.has_stopped && slot.happened == slot.effects;
+        let is_planned = (moment.has_power)(node) && (is_ordered || has_stopped);
+        let predicate = if is_planned { "stops" } else { "crashes" };
+        let mut text = predicate.to_uppercase();
         if !(moment.has_power)(node) {
             text.push_str(" in a power failure");
         }
@@ -203,7 +205,7 @@ impl Recorder {
         let actor = Actor::Node(node.0);
         let before = slot.snapshot.clone();
         let entry = Entry::new(now, actor, EntryKind::Crash, text);
-        let entry = Entry { predicate: "crashes".to_owned(), ..entry }.by(self.trace.name(actor));
+        let entry = Entry { predicate: predicate.to_owned(), ..entry }.by(self.trace.name(actor));
         let (weight, entry) =
             (Weight::Deviates, Entry { lost_records: lost, loses_changes, ..entry });
         let number = self.trace.push(Entry { before, cause, interrupts, weight, ..entry });

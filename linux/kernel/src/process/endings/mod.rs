@@ -37,8 +37,8 @@ impl Kernel {
         self.processes.endings.as_mut()?.pop_front()
     }
 
-    /// Notes output of the running thread.
-    pub(crate) fn note_output(&mut self, is_standard_error: bool, bytes: &[u8]) {
+    /// Notes output of the running thread. It is printed if it goes straight to the output of the node.
+    pub(crate) fn note_output(&mut self, is_standard_error: bool, is_printed: bool, bytes: &[u8]) {
         let (Some(thread), Some(_)) = (self.processes.thread, &self.processes.endings) else {
             return;
         };
@@ -51,6 +51,7 @@ impl Kernel {
         }
         last.bytes.extend_from_slice(&bytes[bytes.len().saturating_sub(MOST_BYTES)..]);
         (last.time, last.is_standard_error) = (now, is_standard_error);
+        last.is_redirected = !is_printed;
     }
 
     /// Notes that a write of the running process to a descriptor raises `SIGPIPE`.
@@ -66,7 +67,7 @@ impl Kernel {
             && last.is_standard_error
             && is_stack_trace(&last.bytes)
         {
-            self.add_ending(self.process_of(thread), None, &last.bytes);
+            self.add_ending(self.process_of(thread), None, &last);
         }
     }
 
@@ -76,11 +77,11 @@ impl Kernel {
             let threads = self.processes[id].threads.iter();
             let outputs = threads.filter_map(|thread| self.threads[*thread].output.take());
             let last = outputs.max_by_key(|last| last.time).unwrap_or_default();
-            self.add_ending(id, Some(status), &last.bytes);
+            self.add_ending(id, Some(status), &last);
         }
     }
 
-    fn add_ending(&mut self, process: ProcessId, status: Option<i32>, output: &[u8]) {
+    fn add_ending(&mut self, process: ProcessId, status: Option<i32>, last: &LastOutput) {
         let is_crash =
             || status.is_some_and(|it| it != SIGPIPE && self.crash_of(process, it).is_some());
         if let Some(command) = self.processes[process].inherited.command
@@ -98,7 +99,8 @@ impl Kernel {
             status,
             crash: status.and_then(|status| self.crash_of(process, status)),
             is_for_disk: self.stops_for_disk(is_panic),
-            output: String::from_utf8_lossy(output).into_owned(),
+            output: String::from_utf8_lossy(&last.bytes).into_owned(),
+            is_redirected: last.is_redirected && self.time().since(last.time) <= GAP,
         };
         if let Some(endings) = &mut self.processes.endings {
             endings.push_back(ending);

@@ -26,6 +26,8 @@ pub struct Ending {
     pub is_for_disk: bool,
     /// Its last output.
     pub output: String,
+    /// It has just written that output to a file or a pipe, so the output of the node may lack it.
+    pub is_redirected: bool,
 }
 
 impl Ending {
@@ -52,6 +54,7 @@ pub(crate) struct LastOutput {
     pub(super) bytes: Vec<u8>,
     pub(super) time: Time,
     pub(super) is_standard_error: bool,
+    pub(super) is_redirected: bool,
 }
 
 /// True for several lines, of which one is indented or empty.
