@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use libc::{SIGCHLD, SIGCONT, SIGKILL, SIGSEGV, SIGSTOP, SIGTERM, SIGUSR1, WNOHANG};
 use stormglass_kernel::calls::{Map, Memory, Outcome, Sysno, Value};
-use stormglass_kernel::internal::preemption::{Plan, Rule};
 use stormglass_kernel::{Errno, Kernel, ProcessId, Result, ThreadId};
 use stormglass_machine::{NodeId, Rng, Time};
 
@@ -382,37 +381,4 @@ fn timers_without_an_effect_set_no_deadline() {
     }
     node.call(parent, Sysno::read, &[timer, OUT, 8]);
     assert_eq!((node.get(OUT), node.kernel.deadline()), (7_u64, Some(seconds(8))));
-}
-
-#[test]
-fn a_new_caller_is_held_after_it_reads_a_file_that_another_thread_uses() {
-    let ((mut node, load), from) = (Node::new(), Duration::from_secs(2));
-    let operator = node.kernel.create_thread();
-    let [busy, quiet] = [b"/a\0", b"/b\0"].map(|path| {
-        node.page.write(IN as u64, path).unwrap();
-        let flags = (libc::O_CREAT | libc::O_RDWR).into();
-        node.call(load, Sysno::openat, &[libc::AT_FDCWD.into(), IN, flags, 0o600])
-    });
-    let rules = vec![Rule::AfterSharedReads { from, milliseconds: 7 }];
-    let plan = Plan { rules, ..Plan::default() }.into();
-    node.kernel.begin_preemptions(plan, &mut Default::default(), Time::MAX);
-    // Two further calls give each pass the same history, so that only its depth names its caller.
-    let mut hold = |now, thread, name: Sysno, file, depth| {
-        node.kernel.set_disk_time(now, false);
-        (0..2).for_each(|_| _ = node.kernel.pass_call(thread, Sysno::openat.id() as u64, true, 0));
-        node.call(thread, name, &[file]);
-        node.kernel.pass_call(thread, name.id() as u64, true, depth).and_then(|it| it.hold)
-    };
-    let cases = [
-        (Duration::ZERO, operator, Sysno::write, busy, 1, None),
-        (Duration::ZERO, load, Sysno::lseek, busy, 2, None),
-        (from, operator, Sysno::lseek, busy, 2, None),
-        (from, operator, Sysno::lseek, quiet, 3, None),
-        (from, operator, Sysno::write, busy, 3, None),
-        (from, operator, Sysno::lseek, busy, 3, Some(7)),
-        (from, operator, Sysno::lseek, busy, 3, None),
-    ];
-    for (nth, (now, thread, name, file, depth, expected)) in cases.into_iter().enumerate() {
-        assert_eq!(hold(now, thread, name, file, depth), expected, "case {nth}");
-    }
 }

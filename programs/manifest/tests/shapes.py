@@ -182,17 +182,6 @@ def scan():
         os.truncate("/count", 0)
 
 
-def chase():
-    """An operator that reads the size of the file of `counter` five times. The flaw gives up if each size is new."""
-
-    def sizes_from(depth):
-        return {os.lseek(file, 0, os.SEEK_END)}.union(*map(sizes_from, [depth - 1] if depth else []))
-
-    file = os.open("/count", os.O_RDONLY)
-    if len(sizes_from(4)) == 5 and FLAW == "impatient":
-        os.truncate("/count", 0)
-
-
 def client():
     link, highest = None, 0
     for request in map(json.loads, sys.stdin):
@@ -221,4 +210,4 @@ if ROLE in ("counter", "primary", "loader", "register"):
     os.sync()
 if ROLE == "loader":
     _thread.start_new_thread(lambda: commits.append(os.path.getsize("/count")), ())
-globals()[ROLE]() if ROLE in ("client", "scan", "chase") else serve(globals()[ROLE])
+globals()[ROLE]() if ROLE in ("client", "scan") else serve(globals()[ROLE])

@@ -202,15 +202,6 @@ fn a_stress_test_holds_an_operator_twice_between_requests() {
     assert!(report.passed && report.whole_scope().contains("stress tests"), "{report}");
 }
 
-#[test]
-#[ignore = "slow"]
-fn a_dense_test_holds_an_operator_after_each_read_of_a_busy_file() {
-    let run = "/usr/bin/python3 -S shapes.py chase impatient";
-    let keys = format!("{ADDS}\noperators.chase = {{ in = 'db', run = '{run}' }}");
-    let flawed = with_clients(1, "counter none", "'slow sync', 'hold at call'", &keys);
-    assert_logged(&flawed, &sampled(&flawed), &["chase", "after lseek", "\"seed\": 480000000"]);
-}
-
 /// The members of `members.go`, with a flaw. Their fault phase has room for a series of trials.
 fn members(flaw: &str, fault: &str) -> Project {
     let project = Project::new(&format!(

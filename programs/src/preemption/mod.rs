@@ -273,9 +273,6 @@ impl Preemptor {
                 let calls = only_files.then(|| calls_on_files().collect());
                 Some(Rule::AtRareCallers { odds: odds(one_in), calls })
             }
-            Holds::AfterSharedReads { from, milliseconds } => {
-                Some(Rule::AfterSharedReads { from, milliseconds: milliseconds.into() })
-            }
             Holds::AtStarts { one_in } => Some(Rule::AtStarts(odds(one_in))),
             Holds::AtSyncs { at, lasts } => may_stall.then(|| Rule::AtSyncs(at..at + lasts)),
             Holds::AtCaller(_) | Holds::Surveyed | Holds::AtPlace(_) | Holds::ByPriorities => None,

@@ -91,14 +91,6 @@ pub enum Holds {
     AtPlace(Preemptions),
     /// New threads get random priorities.
     ByPriorities,
-    /// A thread is held after it has read a file that another thread is using. Each caller is held at most once, and not at all
-    /// if it has made such a read earlier. So an operator is slow, while a steady load waits only where it does something new.
-    AfterSharedReads {
-        /// The time of the first hold.
-        from: Duration,
-        /// The length of each hold.
-        milliseconds: u32,
-    },
 }
 
 /// A hold of a [`Schedule`] at one caller. The planned holds of a schedule have the order of their times, and do not overlap.

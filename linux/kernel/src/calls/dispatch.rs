@@ -29,7 +29,6 @@ impl Kernel {
             return Outcome::Waits;
         }
         let caller = &mut self.threads[thread];
-        caller.first_argument = arguments[0];
         if let Some(value) = caller.postponed.take() {
             return Outcome::Returned(value);
         }

@@ -89,8 +89,6 @@ pub(crate) struct Thread {
     pub(crate) used: Duration,
     /// The numbers of its last two calls at which it could be preempted, in 16 bits each.
     pub(crate) last_calls: u32,
-    /// The first argument of its latest call.
-    pub(crate) first_argument: u64,
     /// It was created while threads could be preempted, and has passed no place since.
     pub(crate) is_new: bool,
     /// It belongs to the simulation, and not to the program.

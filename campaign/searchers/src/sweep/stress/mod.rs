@@ -8,7 +8,7 @@
 //! |---|---|
 //! | `scenes` | short bursts in slow motion, so that faults land inside the work |
 //! | `outages` | members that are away for longer than the timeouts of their cluster |
-//! | `load` | thousands of requests beside slow or repeated operators |
+//! | `load` | thousands of requests beside repeated operators |
 //! | `draft` | the parts of schedules that these kinds share |
 //! | `store` | the facts that a run without faults shows |
 

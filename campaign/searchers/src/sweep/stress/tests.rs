@@ -141,29 +141,6 @@ fn a_dense_test_has_thousands_of_requests_and_repeats_the_operators_without_a_li
 }
 
 #[test]
-fn each_operator_is_slow_beside_each_type_of_request_in_turn() {
-    let system = store(Faults::ALL);
-    let pair = |test: Schedule| {
-        let [(DB, Holds::AfterSharedReads { from, .. })] = test.holds[..] else { return None };
-        let (mut starts, mut kinds) = (Vec::new(), BTreeSet::new());
-        let asks = test.asks.unwrap();
-        assert!(asks[0].at() < from && test.episodes.is_empty(), "{asks:?}");
-        for ask in asks {
-            match ask {
-                Ask::Procedure(nth, at) if at >= from => starts.push(nth),
-                Ask::Fresh(it) => _ = kinds.insert(it.kind),
-                other => panic!("{other:?}"),
-            }
-        }
-        Some((starts, Vec::from_iter(kinds)))
-    };
-    let all = (0..system.types()).flat_map(|kind| [0, 1].map(|it| (vec![it], vec![kind])));
-    let pairs = Vec::from_iter(tests_of(&[of_load], &system).into_iter().filter_map(pair));
-    assert!(pairs.len() > all.clone().count(), "{pairs:?}");
-    assert_eq!(pairs, Vec::from_iter(all.cycle().take(pairs.len())));
-}
-
-#[test]
 fn each_member_is_partitioned_just_as_all_senders_send_a_request() {
     let mut system = store(Faults::ALL);
     system.workload.senders = 8;

@@ -80,13 +80,6 @@ impl Kernel {
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, passes), passes)?;
                 Some(length_of_hold(magnitude, part))
             }
-            Rule::AfterSharedReads { from, milliseconds } => {
-                let (call, is_after) = call?;
-                (is_after && self.has_read_shared_file(pass.thread, call)).then_some(())?;
-                let is_new = self.count_caller(caller) == 1;
-                let has_begun = self.write_back.time.now >= *from;
-                (is_new && has_begun && self.may_hold()).then_some(*milliseconds)
-            }
             Rule::AtStarts(odds) => {
                 is_new.then_some(())?;
                 let [magnitude, part, ..] = self.draw_useful(*odds, (caller, pass.nth), 1)?;

@@ -10,7 +10,6 @@ mod lines;
 mod places;
 mod plan;
 mod priorities;
-mod shared_files;
 mod state;
 mod survey;
 mod switches;

@@ -103,13 +103,6 @@ pub enum Rule {
         /// The numbers of the only calls with holds.
         calls: Option<Vec<u64>>,
     },
-    /// A thread is held after it has read a file that another thread is using, if its caller has not done that before.
-    AfterSharedReads {
-        /// The true time of the first hold. Earlier passes only make their callers known.
-        from: Duration,
-        /// The length of each hold.
-        milliseconds: u64,
-    },
     /// One in so many threads is held at its first call.
     AtStarts(Odds),
     /// Each sync that begins in this interval of the true time is held until the interval ends.

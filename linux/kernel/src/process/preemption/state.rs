@@ -11,7 +11,6 @@ use super::budget::Budgets;
 use super::places::PreemptionPoint;
 use super::plan::Plan;
 use super::priorities::Prioritized;
-use crate::files::Ino;
 use crate::{ProcessId, ThreadId};
 
 /// Most preemptions that a seed draws between two starts of a node.
@@ -46,13 +45,6 @@ pub struct Preempted {
     pub stack: Vec<u64>,
 }
 
-/// The latest users of one of the node's own files.
-pub(super) struct FileUsers {
-    pub(super) latest: (ThreadId, Time),
-    /// The time of the latest use by any other thread.
-    pub(super) other: Option<Time>,
-}
-
 #[derive(Default)]
 pub(crate) struct Preemptions {
     /// Only during a step of the fault phase.
@@ -74,7 +66,6 @@ pub(crate) struct Preemptions {
     pub(super) in_code: [Option<ThreadId>; 2],
     pub(super) unreported: Option<Preempted>,
     pub(super) callers: Callers,
-    pub(super) file_users: BTreeMap<Ino, FileUsers>,
     /// The number of the latest [armed](Plan::armed) hold that has occurred.
     pub(super) fired: Option<usize>,
     /// Number of the preemptions by each of the [switches](Plan::switches).
