@@ -23,12 +23,12 @@ metricsProvider.className=org.apache.zookeeper.metrics.impl.NullMetricsProvider
 
 
 class Server:
-    def __init__(self, directory: Path, number: int, count: int, stack: contextlib.ExitStack) -> None:
+    def __init__(self, directory: Path, number: int, count: int, stack: contextlib.ExitStack, settings: str) -> None:
         directory.mkdir()
         self.port, self.stack = 29320 + number, stack
         self.data, self.output, self.configuration = directory / "version-2", directory / "output", directory / "zoo.cfg"
         members = "".join(f"server.{n}=127.0.0.1:{29300 + n}:{29310 + n};127.0.0.1:{29320 + n}\n" for n in range(count))
-        self.configuration.write_text(f"dataDir={directory}{CONFIGURATION}{members}")
+        self.configuration.write_text(f"dataDir={directory}{CONFIGURATION}{settings}{members}")
         (directory / "myid").write_text(str(number))
         self.start()
 
@@ -43,11 +43,14 @@ class Server:
             os.killpg(self.process.pid, signal.SIGKILL)
         self.process.wait()
 
+    def has_joined(self) -> bool:
+        return self.output.read_text().rpartition("Peer state changed:")[2].partition("\n")[0].endswith("broadcast")
+
     def serves(self) -> bool:
         """Waits until the server leads, follows or exits."""
         deadline = time.monotonic() + 90
         while self.process.poll() is None:
-            if self.output.read_text().rpartition("Peer state changed:")[2].partition("\n")[0].endswith("broadcast"):
+            if self.has_joined():
                 return True
             assert time.monotonic() < deadline, "a server neither serves nor exits"
             time.sleep(0.2)
@@ -61,11 +64,11 @@ class Server:
         return Session("127.0.0.1", self.port, timeout=10)
 
 
-def start(directory: Path, count: int, stack: contextlib.ExitStack) -> list[Server]:
+def start(directory: Path, count: int, stack: contextlib.ExitStack, settings: str = "") -> list[Server]:
     """Returns servers that have the node 1, and end with `stack`. The first has the highest id, so it leads."""
     servers = []
     for number in reversed(range(count)):
-        servers.append(Server(directory / str(number), number, count, stack))
+        servers.append(Server(directory / str(number), number, count, stack, settings))
         if len(servers) > count // 2:
             assert all(server.serves() for server in servers), "a server has exited; are its ports free?"
     servers[0].session().add(1)
