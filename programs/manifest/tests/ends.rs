@@ -85,18 +85,19 @@ fn a_key_makes_a_counted_end_a_failure() {
 
 #[test]
 fn a_failure_has_the_report_that_went_to_a_pipe_or_a_file() {
-    let trace = "echo cause >&2; for n in 1 2 3 4 5 6 7 8 9; do echo frame >&2; done";
+    // Like a runtime, Bash writes its own errors to descriptor 2. Its `echo >&2` would write to descriptor 1.
+    let trace = "cd /cause; for n in 1 2 3 4 5 6 7 8 9; do cd /frame; done";
     for target in [">(cat >&2)", "/tmp/log"] {
         let source = format!("exec 2> {target}; sleep 4; {trace}; exit 3");
-        server("bash", &source, "", "").assert_run_fails(&[], "nothing panics", "[log: cause]");
+        server("bash", &source, "", "").assert_run_fails(&[], "nothing panics", "cd: /cause");
         let job = server("bash", &source, "", "must_end = true");
-        job.assert_run_fails(&[], "programs end with success", "[log: cause]");
+        job.assert_run_fails(&[], "programs end with success", "cd: /cause");
     }
 }
 
 #[test]
 fn an_old_line_of_a_file_hides_no_later_output() {
-    let source = "exec 2>/tmp/log; echo old >&2; sleep 4; /bin/echo new; exit 3";
+    let source = "exec 2>/tmp/log; cd /old; sleep 4; /bin/echo new; exit 3";
     server("bash", source, "", "").assert_run_fails(&[], "nothing panics", "[log: new]");
 }
 
