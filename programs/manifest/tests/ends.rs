@@ -96,6 +96,21 @@ fn a_failure_has_the_report_that_went_to_a_pipe_or_a_file() {
 }
 
 #[test]
+fn an_uncaught_exception_keeps_its_long_redirected_trace() {
+    let source = format!(
+        "import os
+os.dup2(os.open('/tmp/log', os.O_WRONLY | os.O_CREAT), 2)
+def cause(): down(4)
+def down(n): up(n - 1) if n else 1 / 0
+def up(n): down(n)
+{THREAD}(target=cause).start()
+time.sleep(99)"
+    );
+    let project = server("python3 -S", &source, "", "fail_on_uncaught_exception = true");
+    project.assert_run_fails(&[], "nothing panics", "in cause");
+}
+
+#[test]
 fn an_old_line_of_a_file_hides_no_later_output() {
     let source = "exec 2>/tmp/log; cd /old; sleep 4; /bin/echo new; exit 3";
     server("bash", source, "", "").assert_run_fails(&[], "nothing panics", "[log: new]");

@@ -28,6 +28,29 @@ const DISK_ERROR: &str = "caused by a disk error";
 /// Number of lines that a failure shows of the last output of a function, and of an executable.
 const LAST_LINES: [usize; 2] = [3, 8];
 
+/// Number of lines that it shows of redirected output. No story has them, so a stack trace must fit.
+const REDIRECTED_LINES: usize = 40;
+
+/// The output that precedes a failure.
+#[derive(Clone, Copy)]
+struct LastOutput<'o> {
+    text: &'o str,
+    /// See [`Ending::is_redirected`].
+    is_redirected: bool,
+}
+
+impl<'o> From<&'o str> for LastOutput<'o> {
+    fn from(text: &'o str) -> Self {
+        LastOutput { text, is_redirected: false }
+    }
+}
+
+impl<'o> From<&'o Ending> for LastOutput<'o> {
+    fn from(ending: &'o Ending) -> Self {
+        LastOutput { text: &ending.output, is_redirected: ending.is_redirected }
+    }
+}
+
 /// A verdict of a step, for the simulator.
 pub(crate) struct Verdict {
     pub(crate) caught: CaughtPanic,
@@ -91,15 +114,25 @@ impl Ends {
         self.add(CaughtPanic::Fatal { place, message: masked(&message) });
     }
 
-    /// The same, with the last output, and with a hint at the switch that changes the verdict.
-    fn fail_with(&mut self, place: String, message: &str, output: &str, hint: String) {
-        let message = self.with_last_output(message, output);
+    /// Fails the run with the last output, and with a hint at the switch that changes the verdict.
+    fn fail_with<'o>(
+        &mut self,
+        place: String,
+        message: &str,
+        output: impl Into<LastOutput<'o>>,
+        hint: String,
+    ) {
+        let message = self.with_last_output(message, output.into());
         self.has_failed = true;
         self.add(CaughtPanic::Avoidable { place, message, hint });
     }
 
-    fn with_last_output(&self, message: &str, output: &str) -> String {
-        with_output(message, &masked(output), LAST_LINES[usize::from(self.executable.is_some())])
+    fn with_last_output(&self, message: &str, output: LastOutput<'_>) -> String {
+        let lines = match output.is_redirected {
+            true => REDIRECTED_LINES,
+            false => LAST_LINES[usize::from(self.executable.is_some())],
+        };
+        with_output(message, &masked(output.text), lines)
     }
 
     /// Adds the features that the node has lacked to its latest failure.
@@ -122,7 +155,7 @@ impl Ends {
         let place = format!("output {}", text.replace(['/', '\\', '\n'], " ").trim());
         let message = format!("{} has printed {text:?}", kernel.launch().host_name);
         let switch = self.rules.switch(".fail_on_output", "fail_on_output");
-        self.fail_with(place, &message, line, format!("{switch} forbids this."));
+        self.fail_with(place, &message, line.as_str(), format!("{switch} forbids this."));
         false
     }
 

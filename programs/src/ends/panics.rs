@@ -80,7 +80,7 @@ impl Ends {
         let Panic { place, message } = panic;
         let others = printed.replace(&format!("panicked at {place}: {message}\n"), "");
         match hint {
-            Some(hint) => self.fail_with(place, &message, &others, hint),
+            Some(hint) => self.fail_with(place, &message, others.as_str(), hint),
             None => self.fail(place, with_output(&message, &others, LAST_LINES[0])),
         }
     }

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use stormglass_decoders::secrets::masked;
 use stormglass_host::signal_name;
 use stormglass_kernel::internal::endings::{CRASH_SIGNALS, Ending};
 use stormglass_kernel::{Kernel, ProcessId};
@@ -11,8 +10,8 @@ use stormglass_simulator::Violation;
 
 use super::calls::hint_of_features;
 use super::rules::ANY_PROGRAM;
-use super::{ALLOWED, DISK_ERROR, Ends, missing_features};
-use crate::output::{gist, with_output};
+use super::{ALLOWED, DISK_ERROR, Ends, LastOutput, missing_features};
+use crate::output::gist;
 use crate::running::{End, file_name};
 
 const SIGABRT: i32 = 6;
@@ -20,9 +19,6 @@ const SIGPIPE: i32 = 13;
 
 /// A crash loop is so many ends with an error within this time. These are the defaults of systemd.
 const CRASH_LOOP: (usize, Duration) = (5, Duration::from_secs(10));
-
-/// Number of lines that a failure shows of [redirected](Ending::is_redirected) output. No story has them, so a stack trace must fit.
-const REDIRECTED_LINES: usize = 40;
 
 // Further reasons in the names of counters.
 const OF_CHILD: &str = "of child processes";
@@ -42,8 +38,7 @@ struct Case<'c> {
     has_executed: bool,
     crash: Option<i32>,
     is_for_disk: bool,
-    output: &'c str,
-    is_redirected: bool,
+    output: LastOutput<'c>,
     /// The reason for which it may end, unless it crashes.
     permit: Option<&'static str>,
 }
@@ -71,7 +66,7 @@ impl Case<'_> {
     }
 
     fn last_words(&self) -> String {
-        match (&self.end, gist(self.output)) {
+        match (&self.end, gist(self.output.text)) {
             (End::Exited(status), gist) => format!("status {status}, {gist}"),
             (_, gist) => gist,
         }
@@ -82,19 +77,15 @@ impl Case<'_> {
     }
 }
 
-/// The last output of the first process, if it has gone to a file, or to a pipe whose reader ends with the node.
-fn redirected_output(ending: Option<&Ending>) -> Option<&str> {
-    ending.filter(|it| it.is_redirected).map(|it| it.output.as_str())
-}
-
-fn with_redirected(message: &str, output: &str) -> String {
-    with_output(message, &masked(output), REDIRECTED_LINES)
+/// The last output of the first process: its own if that was redirected, and otherwise the `printed` output of the node.
+fn output_of_first<'o>(ending: Option<&'o Ending>, printed: &'o str) -> LastOutput<'o> {
+    ending.filter(|it| it.is_redirected).map_or(printed.into(), LastOutput::from)
 }
 
 impl Ends {
     /// Judges the end of a thread or of a child process. False if it fails the run.
     pub(crate) fn tolerate_ending(&mut self, ending: Ending, kernel: &Kernel) -> bool {
-        let Ending { has_executed, crash, is_for_disk, is_redirected, ref output, .. } = ending;
+        let Ending { has_executed, crash, is_for_disk, .. } = ending;
         let program = file_name(&ending.program);
         match ending.status.map(End::of_status) {
             None => self.judge_exception(&ending, kernel),
@@ -102,18 +93,9 @@ impl Ends {
             Some(End::Killed(SIGPIPE)) if crash.is_none() || self.is_of_test => {}
             Some(end) if crash.is_none() && (self.is_of_test || end.is_success()) => {}
             Some(end) => {
-                let (name, permit) = (Some(program), Some(OF_CHILD));
-                let case = Case {
-                    end,
-                    name,
-                    program,
-                    has_executed,
-                    crash,
-                    is_for_disk,
-                    output,
-                    is_redirected,
-                    permit,
-                };
+                let (name, output, permit) = (Some(program), (&ending).into(), Some(OF_CHILD));
+                let case =
+                    Case { end, name, program, has_executed, crash, is_for_disk, output, permit };
                 self.judge(&case, kernel);
             }
         }
@@ -128,7 +110,7 @@ impl Ends {
         } else if self.rules.fails_on_uncaught_exception {
             let message = format!("a thread of {program} has ended with a stack trace");
             let hint = self.forbidden_by("fail_on_uncaught_exception");
-            self.fail_with(place, &message, &ending.output, hint);
+            self.fail_with(place, &message, ending, hint);
         } else {
             self.count(place, OF_THREAD, gist(&ending.output));
         }
@@ -161,19 +143,9 @@ impl Ends {
                     is_stopped.then_some(IN_STOP).or(self.rules.restarts.then_some(ALLOWED));
                 let name = name.as_deref();
                 let has_executed = ending.as_ref().is_some_and(|it| it.has_executed);
-                let redirected = redirected_output(ending.as_ref());
-                let (output, is_redirected) = (redirected.unwrap_or(output), redirected.is_some());
-                let case = Case {
-                    end,
-                    name,
-                    program,
-                    has_executed,
-                    crash,
-                    is_for_disk,
-                    output,
-                    is_redirected,
-                    permit,
-                };
+                let output = output_of_first(ending.as_ref(), output);
+                let case =
+                    Case { end, name, program, has_executed, crash, is_for_disk, output, permit };
                 // An exception of the first thread ends the process.
                 if let Some(ending) =
                     ending.as_ref().filter(|it| is_stopped && it.has_stack_trace())
@@ -221,11 +193,8 @@ impl Ends {
                 return None;
             }
         };
-        let message = format!("{host} {end}");
-        let detail = match redirected_output(self.of_first.as_ref()) {
-            Some(output) => with_redirected(&message, output),
-            None => self.with_last_output(&message, output),
-        };
+        let last = output_of_first(self.of_first.as_ref(), output);
+        let detail = self.with_last_output(&format!("{host} {end}"), last);
         let notes = self.rules.hidden_paths(kernel, output) + &missing_features(kernel);
         Some(Violation::new(detail + &notes).because(cause))
     }
@@ -248,17 +217,9 @@ impl Ends {
         match verdict {
             Ok(reason) => self.count(place, reason, case.last_words()),
             Err(ref hint) => {
-                let hint =
-                    hint.clone() + &self.rules.hidden_paths(kernel, case.output).replace('\n', " ");
-                match case.is_redirected {
-                    true => self.fail_with(
-                        place,
-                        &with_redirected(&case.message(), case.output),
-                        "",
-                        hint,
-                    ),
-                    false => self.fail_with(place, &case.message(), case.output, hint),
-                }
+                let hint = hint.clone()
+                    + &self.rules.hidden_paths(kernel, case.output.text).replace('\n', " ");
+                self.fail_with(place, &case.message(), case.output, hint);
                 self.name_missing_features(kernel);
             }
         }
