@@ -45,7 +45,8 @@ fn frail(command: &str, warm_up: &str) -> Project {
 }
 
 fn report(command: &str, warm_up: &str) -> Report {
-    campaign_of(&frail(command, warm_up), "frail", Options::new(0..8))
+    let project = frail(command, warm_up);
+    campaign_of(&project, "frail", &project.options(0..8))
 }
 
 fn compile(project: &Project, program: &str) {
@@ -57,11 +58,9 @@ fn compile(project: &Project, program: &str) {
 }
 
 /// Compiles a program, and runs a campaign.
-fn campaign_of(project: &Project, program: &str, options: Options) -> Report {
+fn campaign_of(project: &Project, program: &str, options: &Options) -> Report {
     compile(project, program);
-    let Options { out, jobs, .. } = project.options(0..0);
-    let options = Options { out, jobs, ..options };
-    campaign(&project.open().unwrap().scenario().unwrap(), &options)
+    campaign(&project.open().unwrap().scenario().unwrap(), options)
 }
 
 fn needs(found: &Found) -> String {
@@ -98,8 +97,9 @@ fn a_failure_that_needs_a_crash_hides_none_that_needs_no_crash() {
 
 #[test]
 fn a_seed_without_a_crash_gets_its_log_before_any_shrinking() {
-    let options = Options { shrink_attempts: 0, ..Options::new(0..24) };
-    let report = campaign_of(&frail("./frail timed", "1s"), "frail", options);
+    let project = frail("./frail timed", "1s");
+    let options = Options { shrink_attempts: 0, ..project.options(0..24) };
+    let report = campaign_of(&project, "frail", &options);
     let [hidden, _] = &report.failures[..] else { panic!("{report}") };
     assert!(hidden.signature.ends_with("needs no crash]") && hidden.log.is_some(), "{report}");
 }
@@ -120,7 +120,7 @@ fn a_failure_that_needs_a_reset_hides_none_that_needs_only_a_pause() {
         done"#;
     let project =
         Project::new(manifest).with("shop.c", include_str!("shop.c")).with("poll.sh", script);
-    let report = campaign_of(&project, "shop", Options::new(0..24));
+    let report = campaign_of(&project, "shop", &project.options(0..24));
     let [hidden, first] = &report.failures[..] else { panic!("{report}") };
     assert!(
         needs(first).contains("connection reset") && !needs(hidden).contains("reset"),
@@ -141,7 +141,7 @@ fn a_fault_moves_to_an_earlier_call() {
         nodes.web.run = "./shop web"
         clients = { count = 1, run = "./shop client 0", operations = 40, requests = [{ type = "order" }] }"#;
     let project = Project::new(manifest).with("shop.c", include_str!("shop.c"));
-    let found = &campaign_of(&project, "shop", Options::new(0..1)).failures[0];
+    let found = &campaign_of(&project, "shop", &project.options(0..1)).failures[0];
     assert!(found.deviations == Some(2) && needs(found).contains("1st call"), "{}", needs(found));
     assert!(found.shrunk.unwrap().attempts <= 16, "{:?}", found.shrunk);
 }
@@ -158,7 +158,7 @@ fn requests_that_only_keep_the_number_of_a_call_are_removed() {
     for requests in [1, 3] {
         let manifest = manifest.replace("client 3", &format!("client 3 {requests}"));
         let project = Project::new(&manifest).with("shop.c", include_str!("shop.c"));
-        let found = &campaign_of(&project, "shop", Options::new(0..1)).failures[0];
+        let found = &campaign_of(&project, "shop", &project.options(0..1)).failures[0];
         assert_eq!(found.deviations, Some(requests + 1), "{}", needs(found));
     }
 }
@@ -166,7 +166,7 @@ fn requests_that_only_keep_the_number_of_a_call_are_removed() {
 #[test]
 fn a_search_records_the_same_deviations_as_a_second_run() {
     let project = frail("./frail timed", "1s");
-    campaign_of(&project, "frail", Options::new(0..1));
+    campaign_of(&project, "frail", &project.options(0..1));
     let scenario = project.open().unwrap().scenario().unwrap();
     let world = scenario.world(false);
     let failing =
@@ -186,8 +186,8 @@ const POOL: &str = r#"name = "pool"
 #[ignore = "slow"]
 fn the_command_shrinks_an_unshrunk_log_in_as_few_runs_as_a_campaign() {
     let project = Project::new(POOL).with("pool.c", include_str!("pool.c"));
-    let options = Options { shrink_attempts: 0, fail_fast: true, ..Options::new(0..40) };
-    let report = campaign_of(&project, "pool", options);
+    let options = Options { shrink_attempts: 0, fail_fast: true, ..project.options(0..40) };
+    let report = campaign_of(&project, "pool", &options);
     let log = RawLog::open(report.failures[0].log.as_ref().unwrap()).unwrap();
     let scenario = project.open().unwrap().scenario().unwrap();
     let out = project.0.path().join("shrunk.json");
