@@ -2,7 +2,7 @@
 
 import sys
 
-from zookeeper_protocol import ANY_VERSION, GET_DATA, NO_WATCH, NULL, RECONFIG, Session
+from zookeeper_protocol import GET_DATA, NO_WATCH, Session
 
 host, action = sys.argv[1:]
 session = Session(host)
@@ -12,4 +12,4 @@ else:
     server = f"server.{host.removeprefix('zk-')}={host}:2888:3888"
     observes = f"{server}:observer".encode() in session.call(GET_DATA, "/zookeeper/config", NO_WATCH)
     role = "participant" if observes else "observer"
-    session.call(RECONFIG, f"{server}:{role};2181", NULL, NULL, ANY_VERSION.to_bytes(8, "big", signed=True))
+    session.reconfigure(f"{server}:{role};2181")

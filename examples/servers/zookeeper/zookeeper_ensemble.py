@@ -46,15 +46,19 @@ class Server:
     def has_joined(self) -> bool:
         return self.output.read_text().rpartition("Peer state changed:")[2].partition("\n")[0].endswith("broadcast")
 
-    def serves(self) -> bool:
-        """Waits until the server leads, follows or exits."""
-        deadline = time.monotonic() + 90
-        while self.process.poll() is None:
+    def joins_within(self, seconds: float) -> bool:
+        deadline = time.monotonic() + seconds
+        while self.process.poll() is None and time.monotonic() < deadline:
             if self.has_joined():
                 return True
-            assert time.monotonic() < deadline, "a server neither serves nor exits"
             time.sleep(0.2)
         return False
+
+    def serves(self) -> bool:
+        """Waits until the server leads, follows or exits."""
+        has_joined = self.joins_within(90)
+        assert has_joined or self.process.poll() is not None, "a server neither serves nor exits"
+        return has_joined
 
     def leads(self) -> bool:
         return "leading - broadcast" in self.output.read_text()

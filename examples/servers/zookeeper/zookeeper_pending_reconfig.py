@@ -7,13 +7,11 @@ Only the leader sees a request, and then all servers are killed. In the control,
 import contextlib
 import signal
 import sys
-import time
 from pathlib import Path
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "confirm"))
 import confirm
 import zookeeper_ensemble
-from zookeeper_protocol import ANY_VERSION, NULL, RECONFIG
 
 SETTINGS = "reconfigEnabled=true\nstandaloneEnabled=false\nskipACL=yes\n"
 OBSERVER = "server.0=127.0.0.1:29300:29310:observer;127.0.0.1:29320"
@@ -29,7 +27,7 @@ def trial(directory: Path, fault: bool) -> bool:
             server.process.send_signal(signal.SIGSTOP)
         with contextlib.suppress(TimeoutError):
             if fault:
-                session.call(RECONFIG, OBSERVER, NULL, NULL, ANY_VERSION.to_bytes(8, "big", signed=True))
+                session.reconfigure(OBSERVER)
             else:
                 session.add(2)
         assert leader.configuration.with_name("zoo.cfg.dynamic.next").exists() == fault, "the leader has not seen the request"
@@ -40,13 +38,10 @@ def trial(directory: Path, fault: bool) -> bool:
             server.start()
         others[0].session().add(3)
         leader.start()
-        deadline = time.monotonic() + PATIENCE
-        while not leader.has_joined() and time.monotonic() < deadline:
-            assert leader.process.poll() is None, "the former leader has exited"
-            time.sleep(0.2)
-        if leader.has_joined():
+        if leader.joins_within(PATIENCE):
             print("The former leader has the nodes", leader.session().numbers())
             return True
+        assert leader.process.poll() is None, "the former leader has exited"
         assert "n.state:LEADING" in leader.output.read_text(), "the former leader has not heard of the new one"
         print(f"After {PATIENCE} s, the former leader still looks for a leader. The others have the nodes", others[0].session().numbers())
         return False

@@ -45,6 +45,10 @@ class Session:
         # A persistent node with all permissions for all users.
         self.call(CREATE, f"/{number}", data, 1, 31, "world", "anyone", 0)
 
+    def reconfigure(self, server: str) -> None:
+        """Adds a server, or changes its role. `server` is its line of the configuration."""
+        self.call(RECONFIG, server, NULL, NULL, ANY_VERSION.to_bytes(8, "big", signed=True))
+
     def numbers(self) -> list[int]:
         # A read may be stale, even after `sync`, but not after a write of its session.
         self.call(SET_DATA, "/", "", ANY_VERSION)
