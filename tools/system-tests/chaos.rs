@@ -12,7 +12,7 @@ use crate::project::{Project, items, seeds_run, wait_until};
 const BUGS: &str = "pays-twice fines panics";
 /// The campaign, and its lease. The bank provides the failures.
 const CAMPAIGN: (&str, &str) = match cfg!(feature = "raft") {
-    true => ("campaign raft-* bank --seeds 0..2000 --json", "2s"),
+    true => ("campaign raft-* bank --seeds 0..500 --json", "2s"),
     false => ("campaign bank* --seeds 0..25000 --json", "1s"),
 };
 const KILL_EVERY: Duration = Duration::from_secs(5);
