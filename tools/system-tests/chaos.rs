@@ -54,6 +54,8 @@ pub fn survives(exchange: &str, kill_server: &mut dyn FnMut()) {
             kill_worker_after(Duration::ZERO);
             drop(coordinator);
             coordinator = coordinate();
+            // A coordinator needs its exchange until it reports its start.
+            wait_until(|| coordinator.has_reported());
         }
     }
     wait_until(|| {

@@ -118,6 +118,11 @@ impl Process {
         self.child.try_wait().expect("it is a child").is_some()
     }
 
+    /// True once it has written to standard error.
+    pub fn has_reported(&self) -> bool {
+        self.outputs[1].metadata().expect("a file").len() > 0
+    }
+
     /// Sends SIGTERM, and waits.
     pub fn terminate(self) -> Ran {
         let kill = format!("kill {}", self.child.id());
