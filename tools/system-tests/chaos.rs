@@ -22,6 +22,9 @@ static UNDISTURBED: LazyLock<Value> = LazyLock::new(|| {
     project.timeless(&project.run(CAMPAIGN.0).exits(1))
 });
 
+/// The report of a coordinator that has started again.
+const CONTINUES: &str = "continues after";
+
 /// Runs the campaign on four workers, and kills one every five seconds. Twice, it kills a worker and the
 /// coordinator, and later calls `kill_server`.
 pub fn survives(exchange: &str, kill_server: &mut dyn FnMut()) {
@@ -55,7 +58,7 @@ pub fn survives(exchange: &str, kill_server: &mut dyn FnMut()) {
             drop(coordinator);
             coordinator = coordinate();
             // A coordinator needs its exchange until it reports its start.
-            wait_until(|| coordinator.has_reported());
+            wait_until(|| coordinator.has_reported(CONTINUES));
         }
     }
     wait_until(|| {
@@ -63,7 +66,7 @@ pub fn survives(exchange: &str, kill_server: &mut dyn FnMut()) {
         coordinator.has_ended()
     });
     let ran = coordinator.wait().exits(1);
-    assert!(ran.errors.contains("continues after"), "{}", ran.errors);
+    assert!(ran.errors.contains(CONTINUES), "{}", ran.errors);
     assert_eq!(project.timeless(&ran), *UNDISTURBED);
     let status = project.status(exchange);
     assert_eq!((seeds_run(&status), &status["queued"]), (all, &0.into()));

@@ -2,6 +2,7 @@
 
 use std::fs::File;
 use std::io::{Read, Seek};
+use std::os::unix::fs::FileExt;
 use std::path::PathBuf;
 use std::process::{Child, Command};
 use std::time::Duration;
@@ -118,9 +119,13 @@ impl Process {
         self.child.try_wait().expect("it is a child").is_some()
     }
 
-    /// True once it has written to standard error.
-    pub fn has_reported(&self) -> bool {
-        self.outputs[1].metadata().expect("a file").len() > 0
+    /// True once it has written a text to standard error.
+    pub fn has_reported(&self, text: &str) -> bool {
+        let file = &self.outputs[1];
+        let mut bytes = vec![0; file.metadata().expect("a file").len() as usize];
+        // The process shares the position in the file.
+        file.read_exact_at(&mut bytes, 0).expect("it only grows");
+        String::from_utf8_lossy(&bytes).contains(text)
     }
 
     /// Sends SIGTERM, and waits.
