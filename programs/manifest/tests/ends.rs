@@ -96,6 +96,19 @@ fn a_failure_has_the_report_that_went_to_a_pipe_or_a_file() {
 }
 
 #[test]
+fn a_server_that_keeps_ending_shows_its_redirected_error() {
+    let redirect = "exec 2>>/tmp/log";
+    for keys in ["restart = true", "restart = true\nready = { port = 80 }"] {
+        let project = server("bash", &format!("{redirect}; cd /cause; exit 3"), "", keys);
+        let error = project.open().unwrap().scenario().err().expect("it cannot start");
+        assert!(error.contains("cd: /cause"), "{error}");
+    }
+    let looping = format!("{redirect}; sleep 0.6; cd /cause; exit 3");
+    let keys = "restart = true\nmust_recover = false\nfail_on_crash_loop = true";
+    server("bash", &looping, "", keys).assert_run_fails(&[], "nothing panics", "cd: /cause");
+}
+
+#[test]
 fn an_uncaught_exception_keeps_its_long_redirected_trace() {
     let source = format!(
         "import os

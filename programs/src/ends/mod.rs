@@ -88,6 +88,8 @@ pub(crate) struct Ends {
     reason_of_step: Option<&'static str>,
     /// The kernel's report on the end of the first process.
     of_first: Option<Ending>,
+    /// The last output before its latest end, if that went to a file or a pipe.
+    pub(crate) redirected: Option<String>,
     /// The times at which the first process has lately ended with an error.
     errors: Vec<Time>,
 }

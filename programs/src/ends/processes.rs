@@ -89,7 +89,10 @@ impl Ends {
         let program = file_name(&ending.program);
         match ending.status.map(End::of_status) {
             None => self.judge_exception(&ending, kernel),
-            Some(_) if ending.process == ProcessId::FIRST => self.of_first = Some(ending),
+            Some(_) if ending.process == ProcessId::FIRST => {
+                self.redirected = ending.is_redirected.then(|| ending.output.clone());
+                self.of_first = Some(ending);
+            }
             Some(End::Killed(SIGPIPE)) if crash.is_none() || self.is_of_test => {}
             Some(end) if crash.is_none() && (self.is_of_test || end.is_success()) => {}
             Some(end) => {
@@ -195,7 +198,7 @@ impl Ends {
         };
         let last = output_of_first(self.of_first.as_ref(), output);
         let detail = self.with_last_output(&format!("{host} {end}"), last);
-        let notes = self.rules.hidden_paths(kernel, output) + &missing_features(kernel);
+        let notes = self.rules.hidden_paths(kernel, last.text) + &missing_features(kernel);
         Some(Violation::new(detail + &notes).because(cause))
     }
 

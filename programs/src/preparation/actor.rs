@@ -16,7 +16,7 @@ const LAST_LINES: usize = 30;
 /// The last output of a node and the state of its threads, on further lines of an error.
 pub(super) fn state_of(actor: &mut Actor) -> String {
     let indented = |line: &str| format!("\n    {line}");
-    let output = masked(&without_colours(actor.output.latest()));
+    let output = masked(&without_colours(&actor.last_output()));
     let mut text =
         match last_lines(&output, LAST_LINES).into_iter().map(indented).collect::<String>() {
             nothing if nothing.is_empty() => "\nIt has printed nothing.".to_owned(),

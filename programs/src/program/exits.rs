@@ -78,8 +78,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         let kernel = kernel.restarted();
         // No destructor of the old process may run.
         std::mem::forget(self.desk.waiting.take());
-        let delay = self.restarts.add(end, self.output.latest(), now);
         self.output.is_stale = true;
+        let output = self.last_output();
+        let delay = self.restarts.add(end, &output, now);
         self.stop = Stop::None(now + delay);
         self.spawn(kernel, now, delay);
         true

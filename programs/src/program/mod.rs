@@ -285,10 +285,18 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
         self.end.is_none() && self.stop != Stop::Done && !self.ends.borrow().has_failed
     }
 
+    /// The output that an error shows. If the first process has ended, it may have gone to a file or a pipe.
+    pub(crate) fn last_output(&self) -> String {
+        let has_ended = self.output.is_stale || self.end.is_some();
+        let redirected = self.ends.borrow().redirected.clone().filter(|_| has_ended);
+        redirected.unwrap_or_else(|| self.output.latest().to_owned())
+    }
+
     /// Further lines of an error, with the paths of the computer that the node has missed.
     pub(crate) fn hidden_paths(&mut self) -> String {
+        let output = self.last_output();
         let Some(running) = &mut self.running else { return String::new() };
-        self.boot.common.rules.hidden_paths(running.kernel(), self.output.latest())
+        self.boot.common.rules.hidden_paths(running.kernel(), &output)
     }
 
     pub(crate) fn count_missed_libraries(&self, counters: &mut Counters) {

@@ -167,10 +167,10 @@ impl Recorder {
         let slot = &self.nodes[node.index()];
         let names = &self.trace.names;
         let mut open = self.trace.operations.iter().filter(|it| it.ends.is_none());
-        let is_ordered =
+        let is_stopped_by_platform =
             open.any(|it| names.is_platform(it.client) && names.node_of(it.client) == Some(node));
         let has_stopped = slot.has_stopped && slot.happened == slot.effects;
-        let is_planned = (moment.has_power)(node) && (is_ordered || has_stopped);
+        let is_planned = (moment.has_power)(node) && (is_stopped_by_platform || has_stopped);
         let predicate = if is_planned { "stops" } else { "crashes" };
         let mut text = predicate.to_uppercase();
         if !(moment.has_power)(node) {
