@@ -211,7 +211,8 @@ impl Ends {
     pub(crate) fn count_final(&mut self, end: &End, output: &str) {
         let place =
             format!("{} of {}", end.kind(), self.executable.as_deref().unwrap_or("the program"));
-        self.count(place, FINAL, gist(output));
+        let last_words = gist(output_of_first(self.of_first.as_ref(), output).text);
+        self.count(place, FINAL, last_words);
     }
 
     /// Counts an end and returns the reason for that, or fails the run.

@@ -172,7 +172,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
             (None, Some(end)) => format!("after start {}, it {end}", self.restarts.count),
             (None, None) => "it is still running".to_owned(),
         };
-        with_output(&state, self.output.latest(), LAST_LINES)
+        with_output(&state, &self.last_output(), LAST_LINES)
     }
 
     /// Notes a declared port that other nodes can reach. The one that it has noted before comes first.
