@@ -101,7 +101,7 @@ fn a_server_that_keeps_ending_shows_its_redirected_error() {
     for keys in ["restart = true", "restart = true\nready = { port = 80 }"] {
         let project = server("bash", &format!("{redirect}; cd /cause; exit 3"), "", keys);
         let error = project.open().unwrap().scenario().err().expect("it cannot start");
-        assert!(error.contains("cd: /cause"), "{error}");
+        assert!(error.to_string().contains("cd: /cause"), "{error}");
     }
     let looping = format!("{redirect}; sleep 0.6; cd /cause; exit 3");
     let keys = "restart = true\nmust_recover = false\nfail_on_crash_loop = true";
