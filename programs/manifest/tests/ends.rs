@@ -103,6 +103,10 @@ fn a_server_that_keeps_ending_shows_its_redirected_error() {
         let error = project.open().unwrap().scenario().err().expect("it cannot start");
         assert!(error.to_string().contains("cd: /cause"), "{error}");
     }
+    let once = format!("{redirect}; [ -e /tmp/ran ] && exec echo later; : >/tmp/ran; cd /cause");
+    let project = server("bash", &once, "", "restart = true\nready = { port = 80 }");
+    let error = project.open().unwrap().scenario().err().expect("it cannot start").to_string();
+    assert!(error.contains("later") && !error.contains("/cause"), "{error}");
     let looping = format!("{redirect}; sleep 0.6; cd /cause; exit 3");
     let keys = "restart = true\nmust_recover = false\nfail_on_crash_loop = true";
     server("bash", &looping, "", keys).assert_run_fails(&[], "nothing panics", "cd: /cause");

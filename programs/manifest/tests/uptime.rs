@@ -27,7 +27,7 @@ fn a_service_fails_that_never_comes_back() {
             "port 80: it has exited with status 0, and stays down",
         ),
         ("expose: [80], restart: always", "tool create=/lock serve; exit 0", "after start "),
-        ("expose: [80]", "exec 2>/log; tool create=/lock serve || cd /cause; exit 0", "/cause"),
+        ("restart: always", "exec 2>/log; tool create=/lock serve || cd /cause", "/cause"),
         ("expose: [80]", "tool create=/lock serve || tool sleep=9999", "it is still running"),
         (
             "expose: [80]",
