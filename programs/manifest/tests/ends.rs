@@ -113,6 +113,16 @@ fn a_server_that_keeps_ending_shows_its_redirected_error() {
 }
 
 #[test]
+fn a_server_that_stays_down_shows_its_redirected_error() {
+    let allowed = |keys| server("bash", "exec 2>>/tmp/log; cd /cause; exit 3", "", keys);
+    let report = allowed("allow_exit = 3").report(1).to_string();
+    assert!(report.contains("cd: /cause"), "{report}");
+    let project = allowed("allow_exit = 3\nready = { port = 80 }");
+    let error = project.open().unwrap().scenario().err().expect("it cannot start").to_string();
+    assert!(error.contains("stays down") && error.contains("cd: /cause"), "{error}");
+}
+
+#[test]
 fn an_uncaught_exception_keeps_its_long_redirected_trace() {
     let source = format!(
         "import os

@@ -86,10 +86,10 @@ pub(crate) struct Ends {
     tolerated_places: BTreeSet<String>,
     /// The reason for which a panic of this step was tolerated.
     reason_of_step: Option<&'static str>,
-    /// The kernel's report on the end of the first process.
+    /// The kernel's report on the first process, until [`Ends::note_end`].
+    reported: Option<Ending>,
+    /// Its report on the latest end of that process. A function and an exit with status 0 have none.
     of_first: Option<Ending>,
-    /// The last output before its latest end, if that went to a file or a pipe.
-    pub(crate) redirected: Option<String>,
     /// The times at which the first process has lately ended with an error.
     errors: Vec<Time>,
 }

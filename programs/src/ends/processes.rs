@@ -83,16 +83,23 @@ fn output_of_first<'o>(ending: Option<&'o Ending>, printed: &'o str) -> LastOutp
 }
 
 impl Ends {
+    /// Notes that the first process has ended. This precedes each verdict on that end.
+    pub(crate) fn note_end(&mut self) {
+        self.of_first = self.reported.take();
+    }
+
+    /// See [`output_of_first`].
+    pub(crate) fn last_output<'o>(&'o self, printed: &'o str) -> &'o str {
+        output_of_first(self.of_first.as_ref(), printed).text
+    }
+
     /// Judges the end of a thread or of a child process. False if it fails the run.
     pub(crate) fn tolerate_ending(&mut self, ending: Ending, kernel: &Kernel) -> bool {
         let Ending { has_executed, crash, is_for_disk, .. } = ending;
         let program = file_name(&ending.program);
         match ending.status.map(End::of_status) {
             None => self.judge_exception(&ending, kernel),
-            Some(_) if ending.process == ProcessId::FIRST => {
-                self.redirected = ending.is_redirected.then(|| ending.output.clone());
-                self.of_first = Some(ending);
-            }
+            Some(_) if ending.process == ProcessId::FIRST => self.reported = Some(ending),
             Some(End::Killed(SIGPIPE)) if crash.is_none() || self.is_of_test => {}
             Some(end) if crash.is_none() && (self.is_of_test || end.is_success()) => {}
             Some(end) => {
@@ -162,6 +169,7 @@ impl Ends {
                 }
             }
         }
+        self.of_first = ending;
         !self.has_failed
     }
 
@@ -211,7 +219,7 @@ impl Ends {
     pub(crate) fn count_final(&mut self, end: &End, output: &str) {
         let place =
             format!("{} of {}", end.kind(), self.executable.as_deref().unwrap_or("the program"));
-        let last_words = gist(output_of_first(self.of_first.as_ref(), output).text);
+        let last_words = gist(self.last_output(output));
         self.count(place, FINAL, last_words);
     }
 

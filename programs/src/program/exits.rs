@@ -35,10 +35,7 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
     #[inline(never)]
     pub(super) fn handle_end(&mut self, end: End, printed: &str, now: Time) -> bool {
         let end = self.with_usual_signal(end);
-        // The kernel reports no exit with status 0, so the output would be that of an earlier end.
-        if end == End::Exited(0) {
-            self.ends.borrow_mut().redirected = None;
-        }
+        self.ends.borrow_mut().note_end();
         if self.rules().must_end {
             return self.handle_required_end(end, printed);
         }

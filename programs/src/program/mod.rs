@@ -287,9 +287,9 @@ impl<Q: 'static, A: 'static> Program<Q, A> {
 
     /// The output that an error shows. If the first process has ended, it may have gone to a file or a pipe.
     pub(crate) fn last_output(&self) -> String {
+        let (printed, ends) = (self.output.latest(), self.ends.borrow());
         let has_ended = self.output.is_stale || self.end.is_some();
-        let redirected = self.ends.borrow().redirected.clone().filter(|_| has_ended);
-        redirected.unwrap_or_else(|| self.output.latest().to_owned())
+        (if has_ended { ends.last_output(printed) } else { printed }).to_owned()
     }
 
     /// Further lines of an error, with the paths of the computer that the node has missed.
