@@ -18,8 +18,6 @@ const MANIFEST: &str = "stormglass.toml";
 const IGNORED: &str = ".gitignore";
 const LOGS: &str = "stormglass-logs";
 const WRITABLE: &str = "run the command in a folder that can be written to";
-const EMPTY_DATABASES: &str = "  database servers start empty; if the flow needs users, seed data or \
-    stored settings, create them in a node with `once`\n";
 
 #[derive(Serialize)]
 struct Drafted<'d> {
@@ -56,10 +54,7 @@ pub(super) fn new(session: &mut Session, servers: &[String], tries: bool) -> Res
         let advice = match problems.as_deref() {
             None => "check its commands, variables and clients".to_owned(),
             Some([]) => "all nodes start, and the run passes".to_owned(),
-            Some(problems) => {
-                let hint = if has_flows { EMPTY_DATABASES } else { "" };
-                format!("{}{hint}correct that in {MANIFEST}", indented(problems))
-            }
+            Some(problems) => format!("{}correct that in {MANIFEST}", indented(problems)),
         };
         // A number of seeds would also limit the sweep of flows.
         let size = if has_flows { "" } else { " --seeds 50" };

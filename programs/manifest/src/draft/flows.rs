@@ -139,8 +139,14 @@ fn notes_on(flow: &Flow, is_first: bool) -> Vec<String> {
     notes.extend(flow.secrets().first().map(|secret| {
         format!("commit {file} only if its passwords and tokens are for tests; see {secret}")
     }));
+    if is_first {
+        notes.push("database servers start empty; if the flow needs users, seed data or stored settings, create them in a node with `once`".into());
+    }
     if is_first && !flow.secrets().is_empty() {
-        notes.push("if the flow logs in, create its user in a node with `once`, and choose a cheap password hash, or hashing takes most of the time".into());
+        notes.push(
+            "if the flow logs in, choose a cheap password hash, or hashing takes most of the time"
+                .into(),
+        );
     }
     notes
 }
