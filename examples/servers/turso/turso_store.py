@@ -47,7 +47,10 @@ def handle(request: dict[str, Any]) -> dict[str, Any]:
         code = 0  # unknown outcome
         with committing:
             connection.execute("COMMIT")
-    except turso.Error as error:
+    except Exception as error:
+        # The driver also raises `BusySnapshot`, which it does not export, and which is no `turso.Error`.
+        if not isinstance(error, turso.Error) and type(error).__name__ != "BusySnapshot":
+            raise
         print(repr(error), file=sys.stderr)
         connection.close()
         return {"type": "error", "code": code, "text": str(error)}
