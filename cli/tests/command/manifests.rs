@@ -308,7 +308,8 @@ fn new_advises_a_whole_sweep_and_seed_data_once_there_is_a_flow() {
     let folder = tempdir().expect("a folder");
     fs::write(folder.path().join("Procfile"), "web: sleep 99").expect("it is writable");
     let out = stormglass(folder.path(), "new --no-run").out;
-    assert!(out.ends_with("--seeds 50 --fail-fast\n") && !out.contains(EMPTY), "{out}");
+    assert!(out.ends_with("stormglass.toml --seeds 50 --fail-fast\n"), "{out}");
+    assert!(!out.contains(EMPTY), "{out}");
     fs::remove_file(folder.path().join("stormglass.toml")).expect("it exists");
     let entry = r#"{"request": {"method": "POST", "url": "http://localhost/a"}, "response": {"status": 200}}"#;
     fs::write(folder.path().join("a.har"), format!(r#"{{"log": {{"entries": [{entry}]}}}}"#))
